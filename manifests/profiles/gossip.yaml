@@ -7,5 +7,5 @@ memoryBytes: 67108864 # 64 MiB
 diskBytes: 67108864 # 64 MiB
 networkMbps: 1
 latencyMs: 500 # highest peer round-trip time that the defaults support
-minNodes: 2
+minNodes: 1
 maxNodes: 0 # unlimited

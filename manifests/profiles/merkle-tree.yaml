@@ -7,5 +7,5 @@ memoryBytes: 268435456 # 256 MiB
 diskBytes: 268435456 # 256 MiB
 networkMbps: 1
 latencyMs: 1000 # highest peer round-trip time that the defaults support
-minNodes: 2
+minNodes: 1
 maxNodes: 0 # unlimited

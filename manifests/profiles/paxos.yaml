@@ -7,5 +7,5 @@ memoryBytes: 536870912 # 512 MiB
 diskBytes: 2147483648 # 2048 MiB
 networkMbps: 10
 latencyMs: 100 # highest peer round-trip time that the defaults support
-minNodes: 3
+minNodes: 1
 maxNodes: 25

@@ -7,5 +7,5 @@ memoryBytes: 134217728 # 128 MiB
 diskBytes: 134217728 # 128 MiB
 networkMbps: 1
 latencyMs: 500 # highest peer round-trip time that the defaults support
-minNodes: 2
+minNodes: 1
 maxNodes: 64

@@ -24,11 +24,11 @@ export function membersIn(folder: string, except: ReadonlySet<string>, offer: Me
     const file = { path, bytes: toUtf8(readUserText(path, LIMITS.configBytes)) };
     return readNodeConfiguration({ file, environment: {}, flags: {}, cwd: folder }, offer);
   });
-  // A configuration has only the node's own listen address, so advertised addresses come from the others' peers lists.
+  // A node need not list itself, so its advertised address comes from the others' peers lists if possible.
   const addresses = new Map(configurations.flatMap(({ peers }) => peers.map(({ id, address }) => [id, address])));
-  const members = configurations.map(({ nodeId: id, bindAddress, clientAddress, apiAddress }) => ({
+  const members = configurations.map(({ nodeId: id, bindAddress, advertisedAddress, clientAddress, apiAddress }) => ({
     id,
-    address: addresses.get(id) ?? bindAddress,
+    address: addresses.get(id) ?? advertisedAddress ?? bindAddress,
     clientAddress,
     apiAddress,
     signingKey: readUserText(join(folder, id, 'signing.key'), LIMITS.keyFileBytes),

@@ -1,4 +1,5 @@
 import { errorFrom, systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
+import { canonicalSettings } from '@hypersync/manifest';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
@@ -37,7 +38,7 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly joins?: boolean;
   /** The mechanism with which to bootstrap the cluster. A running cluster changes its mechanism by migration. */
   readonly mechanism: string;
-  /** Mechanism settings, which override the defaults of the mechanism and tier. */
+  /** Mechanism settings, which override the defaults of the mechanism and tier. Keys may be in snake_case. */
   readonly config?: Readonly<Record<string, unknown>>;
   /** This node's data directory. It is locked from `start` until `stop`. */
   readonly dataDir: string;
@@ -222,7 +223,7 @@ function networkOf(
 
 function bootstrapEpoch(options: CreateNodeOptions): Epoch {
   const { host, mechanism } = options;
-  const config = plainConfig({ ...host.plugin(mechanism).entry.config, ...options.config });
+  const config = plainConfig({ ...host.plugin(mechanism).entry.config, ...canonicalSettings(options.config ?? {}) });
   return { number: 1, mechanism, config, members: membersOf(options) };
 }
 

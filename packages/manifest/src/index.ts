@@ -27,6 +27,7 @@ export {
 } from './catalog.ts';
 export { readCatalogEntry, withCatalogEntry, type CatalogEntry } from './catalog-entry.ts';
 export { effectiveConfig, mechanismOf } from './mechanism.ts';
+export { canonicalSettings } from './mechanism-settings.ts';
 export { configurationProblems, type CatalogRule, type ConfigurationRule, type Rules } from './rules.ts';
 export {
   parseAccessTable,

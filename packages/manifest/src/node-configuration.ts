@@ -2,6 +2,8 @@ import { isIP } from 'node:net';
 import type { HyperSyncError } from '@hypersync/base';
 import type { Config } from './documents.ts';
 import { nearestOf } from './explain-problem.ts';
+import { canonicalSetting, canonicalSettings } from './mechanism-settings.ts';
+import { defaultMechanismIn, isLoopback, loopbackBeside, PORT_OFFSETS } from './node-defaults.ts';
 import { NodeSettings, type NodeSettingSources } from './node-settings.ts';
 import { configurationProblems, type Rules } from './rules.ts';
 
@@ -57,6 +59,10 @@ export interface NodeConfiguration {
   readonly bindAddress: string;
   readonly clientAddress: string | null;
   readonly apiAddress: string | null;
+  /** The settings that were left out and got a default derived from the others. */
+  readonly derived?: readonly DerivedSetting[];
+  /** This node's address according to the member list. */
+  readonly advertisedAddress?: string | null;
   readonly dataDir: string | null;
   readonly logLevel: LogLevel;
   readonly tracesEndpoint: string | null;
@@ -85,6 +91,9 @@ export interface NodeConfiguration {
   readonly maxClockErrorMs: number;
 }
 
+type ServiceKey = keyof typeof PORT_OFFSETS;
+type DerivedSetting = ServiceKey | 'protocol.type';
+
 /** The source from which member addresses are discovered. */
 export type DiscoveryConfiguration =
   | { readonly kind: 'dns'; readonly name: string; readonly port: number }
@@ -98,6 +107,8 @@ export interface PeerConfiguration {
   readonly address: string | null;
   readonly weight: number;
   readonly publicKey: string | null;
+  /** Set if the member's ID must be read from its certificate. Until then, `id` is its address. */
+  readonly isUnnamed?: true;
 }
 
 /** The mechanisms that `protocol` can select, and the rules for their configuration. */
@@ -116,7 +127,10 @@ export function readNodeConfiguration(sources: NodeSettingSources, offer: Mechan
   const settings = new NodeSettings(sources);
   const { consensus } = settings.document;
   const { node_id: nodeId, protocol, security, fault_tolerance: faults } = consensus;
-  checkProtocol(settings, offer);
+  // With an explicit API address, the node waits for `hypersync select` instead.
+  const mayChoose = consensus.api_address === undefined || consensus.api_address === DISABLED;
+  const type = protocol.type ?? (mayChoose ? defaultMechanismIn(offer.mechanisms) : null);
+  if (type !== null) checkProtocol(settings, type, offer);
   const members = membersOf(settings);
   const own = members.find(({ id }) => id === nodeId);
   const file = (key: FileKey): string | null => {
@@ -128,8 +142,13 @@ export function readNodeConfiguration(sources: NodeSettingSources, offer: Mechan
     nodeId,
     clusterName: consensus.cluster_name,
     bindAddress: consensus.bind_address,
-    clientAddress: consensus.client_address ?? null,
-    apiAddress: consensus.api_address ?? null,
+    clientAddress: serviceAddress(settings, 'client_address'),
+    apiAddress: serviceAddress(settings, 'api_address'),
+    derived: [
+      ...(['client_address', 'api_address'] as const).filter((key) => consensus[key] === undefined),
+      ...(protocol.type === undefined && type !== null ? (['protocol.type'] as const) : []),
+    ],
+    advertisedAddress: own?.address ?? null,
     dataDir: dataDir === undefined ? null : settings.absolute(['consensus', 'data_dir'], dataDir),
     logLevel: consensus.log_level,
     tracesEndpoint: consensus.traces_endpoint ?? null,
@@ -140,10 +159,10 @@ export function readNodeConfiguration(sources: NodeSettingSources, offer: Mechan
     peers: members.filter(({ id }) => id !== nodeId),
     discovery: discoveryOf(consensus.discovery),
     protocol: {
-      type: protocol.type ?? null,
+      type,
       timeoutMs: milliseconds(protocol.timeout),
       retries: protocol.retries,
-      config: protocol.config,
+      config: canonicalSettings(protocol.config),
     },
     tls: security.tls_enabled ? tlsFiles(settings, file) : null,
     signingKey: file('signing_key_file'),
@@ -152,6 +171,17 @@ export function readNodeConfiguration(sources: NodeSettingSources, offer: Mechan
     heartbeatIntervalMs: milliseconds(faults.heartbeat_interval),
     maxClockErrorMs: milliseconds(faults.max_clock_error),
   };
+}
+
+/** The value of `client_address` or `api_address` that disables the service. */
+const DISABLED = 'off';
+
+function serviceAddress({ document: { consensus } }: NodeSettings, key: ServiceKey): string | null {
+  const given = consensus[key];
+  if (given !== undefined) return given === DISABLED ? null : given;
+  const localPeers = consensus.peers.flatMap(({ address = '' }) => (isLoopback(address) ? [address] : []));
+  const taken = [consensus.client_address ?? '', consensus.api_address ?? '', ...localPeers];
+  return loopbackBeside(consensus.bind_address, PORT_OFFSETS[key], taken);
 }
 
 type FileKey = 'signing_key_file' | 'api_tokens_file' | 'cert_file' | 'key_file' | 'ca_file';
@@ -169,9 +199,11 @@ function milliseconds(duration: string): number {
  * cluster with whichever peers it saw first.
  */
 function membersOf(settings: NodeSettings): readonly PeerConfiguration[] {
-  const { peers, node_id: self, discovery } = settings.document.consensus;
+  const { peers, node_id: self, discovery, security } = settings.document.consensus;
   const seen = new Map<string, number>();
-  return peers.map(({ address = null, id = nameIn(address), weight, public_key: publicKey = null }, i) => {
+  return peers.map(({ address = null, id: given, weight, public_key: publicKey = null }, i) => {
+    const isUnnamed = given === undefined && address !== null && security.tls_enabled && namesNoNode(address);
+    const id = given ?? (isUnnamed ? address : nameIn(address));
     const invalid = (message: string, fix: string): HyperSyncError =>
       settings.errorAt(['consensus', 'peers', i], { path: `$.consensus.peers[${i}]`, message, fix });
     if (id === null) {
@@ -190,7 +222,7 @@ function membersOf(settings: NodeSettings): readonly PeerConfiguration[] {
         'Set each member\'s "id" to its node_id. The default is the first label of its host name.',
       );
     seen.set(id, i);
-    return { id, address, weight, publicKey };
+    return { id, address, weight, publicKey, ...(isUnnamed ? { isUnnamed } : {}) };
   });
 }
 
@@ -201,6 +233,9 @@ function discoveryOf(text: string | undefined): DiscoveryConfiguration | null {
   if (kind === 'dns') return { kind, name, port: Number(port) };
   return kind === 'srv' ? { kind, name } : { kind: 'kubernetes', service: name };
 }
+
+/** Whether an address says nothing about the node behind it, as with an IP address or `localhost`. */
+const namesNoNode = (address: string): boolean => nameIn(address) === null || isLoopback(address);
 
 /** Derives a node ID from an address: `node-2.cluster.local:7000` gives `node-2`. Returns null for an IP address. */
 function nameIn(address: string | null): string | null {
@@ -226,9 +261,8 @@ function tlsFiles(
 }
 
 /** Checks `protocol` against the defaults and rules, reporting line and column. The plugin validates it again later. */
-function checkProtocol(settings: NodeSettings, { mechanisms, rules }: MechanismOffer): void {
-  const { type, config } = settings.document.consensus.protocol;
-  if (type === undefined) return;
+function checkProtocol(settings: NodeSettings, type: string, { mechanisms, rules }: MechanismOffer): void {
+  const { config } = settings.document.consensus.protocol;
   const path = ['consensus', 'protocol'];
   const defaults = mechanisms.get(type);
   if (defaults === undefined) {
@@ -238,19 +272,25 @@ function checkProtocol(settings: NodeSettings, { mechanisms, rules }: MechanismO
     throw settings.errorAt([...path, 'type'], { message, fix });
   }
   for (const [key, value] of Object.entries(config)) {
-    const standard = Object.hasOwn(defaults, key) ? defaults[key] : undefined;
+    const name = canonicalSetting(key);
+    if (name !== key && Object.hasOwn(config, name)) {
+      const message = `is the same setting as "${name}".`;
+      throw settings.errorAt([...path, 'config', key], { message, fix: 'Remove one of them.' });
+    }
+    const standard = Object.hasOwn(defaults, name) ? defaults[name] : undefined;
     if (typeof standard === typeof value) continue;
     const message =
       standard === undefined
-        ? `is not a configuration key of ${type}${suggestion(key, Object.keys(defaults))}`
+        ? `is not a configuration key of ${type}${suggestion(name, Object.keys(defaults))}`
         : `is ${JSON.stringify(value)}; expected a ${typeof standard} (default: ${JSON.stringify(standard)}).`;
     const fix = `Run hypersync info ${type} to see every key and its default.`;
     throw settings.errorAt([...path, 'config', key], { message, fix });
   }
-  const [problem] = configurationProblems(rules, type, { ...defaults, ...config });
+  const [problem] = configurationProblems(rules, type, { ...defaults, ...canonicalSettings(config) });
   if (problem === undefined) return;
-  const fix = `Correct ${problem.key}, or remove it to use the default.`;
-  throw settings.errorAt([...path, 'config', problem.key], { message: `${problem.message}.`, fix });
+  const key = Object.keys(config).find((one) => canonicalSetting(one) === problem.key) ?? problem.key;
+  const fix = `Correct ${key}, or remove it to use the default.`;
+  throw settings.errorAt([...path, 'config', key], { message: `${problem.message}.`, fix });
 }
 
 function suggestion(word: string, known: readonly string[]): string {

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { migrateFor, type Epoch, type MigrationPlan, type MigrationTarget, type Node } from '@hypersync/host';
+import { canonicalSettings } from '@hypersync/manifest';
 import type { Handler, Selection } from '../call.ts';
 
 interface TargetBody {
@@ -15,7 +16,8 @@ interface TargetBody {
  * Selects the mechanism before the cluster forms. A running cluster needs a migration, and the error gives its command.
  */
 export const selectMechanism: Handler = async ({ body, caller }, context) => {
-  const { mechanism, config = {} } = body as Partial<Selection> & { readonly mechanism: string };
+  const { mechanism, config: given = {} } = body as Partial<Selection> & { readonly mechanism: string };
+  const config = canonicalSettings(given);
   const { nodeOrNull, select, audit } = context;
   const node = nodeOrNull();
   if (node !== null) {
@@ -91,7 +93,7 @@ function targetOf(node: Node, { mechanism, config, members }: TargetBody): Migra
   }));
   return {
     mechanism,
-    ...(config === undefined ? {} : { config }),
+    ...(config === undefined ? {} : { config: canonicalSettings(config) }),
     ...(next === undefined ? {} : { members: next.sort((a, b) => (a.id < b.id ? -1 : 1)) }),
   };
 }

@@ -80,14 +80,14 @@ export const HOST_ERRORS = {
   'HS-2010': {
     title: 'Plugin call timed out',
     cause: 'A call into the plugin did not return within its time limit, so its worker thread was terminated.',
-    hint: 'Check whether the machine is overloaded; otherwise report a bug in the plugin. Programs that embed the host can raise the stepTimeoutMs limit.',
+    hint: 'Check whether the machine is overloaded; otherwise report a bug in the plugin to its vendor.',
     exit: 70,
     http: 500,
   },
   'HS-2011': {
     title: 'Plugin was terminated',
     cause: "The plugin's worker thread exited because it exceeded its memory limit or tried to escape the sandbox.",
-    hint: 'The message gives the reason. Report a sandbox violation to the vendor. Programs that embed the host can raise the memoryMb and buffersMb limits.',
+    hint: 'The message gives the reason. Report a sandbox violation to the vendor. If the plugin ran out of memory, store less data, or report that to the vendor too.',
     exit: 70,
     http: 500,
   },

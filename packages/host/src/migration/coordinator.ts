@@ -1,5 +1,6 @@
 import { canonicalJson, codes, HyperSyncError, isHyperSyncError, type JsonValue } from '@hypersync/base';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
+import { canonicalSettings } from '@hypersync/manifest';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
@@ -75,6 +76,8 @@ export interface MigrationDeps {
 const CONNECT_MS = 6_000;
 const PREPARE_MS = 10_000;
 const RETRY_MS = 100;
+const MAY_STILL_FINISH =
+  'Run hypersync migrate status to see the outcome, and hypersync status to see which members are missing. It is safe to repeat the request.';
 const UNREACHABLE = 'is unreachable';
 /** Limit on unanswered `prepare` requests from one member. */
 const MAX_PENDING_PER_PEER = 4;
@@ -171,7 +174,7 @@ export class Migration {
     const current = genesis.epoch;
     const { mechanism, members: wanted = current.members } = target;
     const base = mechanism === current.mechanism ? current.config : this.#deps.defaultsOf(mechanism);
-    const config = { ...base, ...target.config };
+    const config = { ...base, ...canonicalSettings(target.config ?? {}) };
     const to = { number: current.number + 1, mechanism, config, members: wanted };
     const members = await this.#preflightAll(to, current, until);
     const nextIds = new Set(to.members.map(({ id }) => id));
@@ -212,7 +215,7 @@ export class Migration {
     this.#phase = 'preparing';
     this.#isCancelled = false;
     try {
-      await this.#awaitInitialState(until);
+      await this.#awaitInitialState(until, 'The migration did not start, and nothing has changed.');
       const plan = await this.#plan(target, until);
       if (plan.problem !== null)
         throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
@@ -224,7 +227,7 @@ export class Migration {
         throw new HyperSyncError(codes.migrationCancelled, 'The migration was cancelled before the epoch ended.');
       this.#phase = 'sealing';
       await this.#seal(plan, until);
-      await this.#awaitInitialState(until);
+      await this.#awaitInitialState(until, 'The migration may still finish.');
       return plan;
     } finally {
       this.#endPreparation();
@@ -237,15 +240,17 @@ export class Migration {
    * Waits until the current epoch has its initial state. Members that ended the previous epoch with different states
    * first agree on one, and until then there is no state to transfer.
    *
+   * @param consequence What a timeout means for the migration, as a sentence.
    * @throws HS-2017 on timeout.
    */
-  async #awaitInitialState(until: number): Promise<void> {
+  async #awaitInitialState(until: number, consequence: string): Promise<void> {
     const { member } = this.#deps;
     if (await this.#until(() => member().state.complete, until - performance.now())) return;
     const { number } = member().genesis.epoch;
     throw new HyperSyncError(
       codes.requestTimeout,
-      `Epoch ${number} has not finished importing the state of the previous epoch.`,
+      `Epoch ${number} has not finished importing the state of the previous epoch. ${consequence}`,
+      { hint: MAY_STILL_FINISH },
     );
   }
 
@@ -412,7 +417,8 @@ export class Migration {
     }
     if (!arrived()) {
       const others = askers > 1 ? `: the operator must send the request directly to at least ${askers} members` : '';
-      throw new HyperSyncError(codes.requestTimeout, `Epoch ${to.number - 1} did not end in time${others}.`);
+      const message = `Epoch ${to.number - 1} did not end in time${others}. The migration may still finish.`;
+      throw new HyperSyncError(codes.requestTimeout, message, { hint: MAY_STILL_FINISH });
     }
     const now = member().genesis.epoch;
     const members = to.members.filter(({ id }) => !mayConvict || now.members.some((one) => one.id === id));

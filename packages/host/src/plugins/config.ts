@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { AbiWriter, decodeProblems, encodeConfig, type ConfigProblem } from '@hypersync/interface';
+import { canonicalSettings } from '@hypersync/manifest';
 import { DEFAULT_LIMITS, type Realm } from '../sandbox/plugin-worker.ts';
 import type { AdmittedPlugin } from './admission.ts';
 import type { Host } from './host.ts';
@@ -75,7 +76,8 @@ export async function validateMechanismConfig(
   nodes: number,
 ): Promise<readonly ConfigProblem[]> {
   const plugin = host.plugin(mechanism);
-  return enqueue(host, () => validateInSandbox(host, plugin, config, nodes));
+  const settings = canonicalSettings(config);
+  return enqueue(host, () => validateInSandbox(host, plugin, settings, nodes));
 }
 
 /** Runs validations one at a time, because each needs a worker thread with enough memory for a whole mechanism. */

@@ -78,6 +78,8 @@ class RetryLoop {
   readonly #target: RequestTarget;
   #attempts = 0;
   #last: Outcome | null = null;
+  /** Whether the request has its result, which an earlier attempt of a read can deliver at any time. */
+  #isSettled = false;
   /** When the first attempt that may have taken effect was made; null if there is none. */
   #since: number | null;
 
@@ -88,6 +90,7 @@ class RetryLoop {
   }
 
   attempt(): void {
+    if (this.#isSettled) return;
     let attempt: Attempt | undefined;
     try {
       const request = this.#request;
@@ -104,12 +107,13 @@ class RetryLoop {
       request.submit(member, attempt);
     } catch (thrown) {
       attempt?.end();
-      this.#request.failed(thrown);
+      this.#fail(thrown);
     }
   }
 
   /** Handles an attempt's outcome, which is null if the attempt timed out. */
   onOutcome({ member, began }: Attempt, outcome: Outcome | null): void {
+    if (this.#isSettled) return;
     try {
       this.#last = outcome;
       if (outcome?.kind === 'committed' || outcome?.kind === 'values') return this.#answer(member, outcome);
@@ -123,8 +127,22 @@ class RetryLoop {
       // Start waiting after the current step, so that the step's own notification does not trigger the retry.
       queueMicrotask(() => this.#attemptAfterChange(Math.min(RETRY_MS, this.#request.until - performance.now())));
     } catch (thrown) {
-      this.#request.failed(thrown);
+      this.#fail(thrown);
     }
+  }
+
+  /**
+   * Handles an outcome that arrives after its attempt timed out. A read that waits for finality can outlast every
+   * attempt, and its answer is as valid as that of a later one. A write needs no such help, because its retry is
+   * answered together with the original.
+   */
+  onLateOutcome(attempt: Attempt, outcome: Outcome): void {
+    if (outcome.kind === 'values') this.onOutcome(attempt, outcome);
+  }
+
+  #fail(error: unknown): void {
+    this.#isSettled = true;
+    this.#request.failed(error);
   }
 
   /**
@@ -132,6 +150,7 @@ class RetryLoop {
    * does.
    */
   #answer(member: EpochMember, answer: Success): void {
+    this.#isSettled = true;
     const { position } = answer;
     if (position.class === 'total-order' && member.state.applied < position.index)
       this.#answerAfter(position.index, member, answer).catch((error: unknown) => this.#request.failed(error));
@@ -178,14 +197,15 @@ class RetryLoop {
 
 /**
  * One attempt. It reports the outcome or the timeout to its retry loop, whichever comes first. After a timeout the
- * request stays pending in the driver, and its outcome is ignored.
+ * request stays pending in the driver, and its outcome is reported as late.
  */
 class Attempt implements OutcomeListener, Waiter {
   readonly member: EpochMember;
   readonly began: number;
   readonly #deadline: Deadline;
   readonly #slot: number;
-  #loop: RetryLoop | null;
+  readonly #loop: RetryLoop;
+  #isOver = false;
 
   constructor(loop: RetryLoop, member: EpochMember, began: number, waitMs: number) {
     this.member = member;
@@ -196,19 +216,20 @@ class Attempt implements OutcomeListener, Waiter {
   }
 
   resolve(outcome: Outcome): void {
-    this.end()?.onOutcome(this, outcome);
+    if (this.end()) this.#loop.onOutcome(this, outcome);
+    else this.#loop.onLateOutcome(this, outcome);
   }
 
   late(): void {
-    this.end()?.onOutcome(this, null);
+    if (this.end()) this.#loop.onOutcome(this, null);
   }
 
-  /** Ends the attempt and returns its retry loop, or null if it had already ended. */
-  end(): RetryLoop | null {
-    const loop = this.#loop;
-    if (loop !== null) this.#deadline.leave(this.#slot);
-    this.#loop = null;
-    return loop;
+  /** Ends the attempt. Returns false if it had already ended. */
+  end(): boolean {
+    if (this.#isOver) return false;
+    this.#isOver = true;
+    this.#deadline.leave(this.#slot);
+    return true;
   }
 }
 

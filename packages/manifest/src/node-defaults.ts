@@ -1,0 +1,35 @@
+/** @file Defaults of node settings that depend on other settings or on the installation. */
+
+/**
+ * The mechanisms that a node may choose by itself, strongest guarantee first. None needs signing keys. The order is
+ * fixed, because all members must make the same choice.
+ */
+const DEFAULT_MECHANISMS = ['raft', 'paxos', 'quorum', 'vector-clock'];
+
+/** The distance of each service's default port from the peer port. `hypersync certs` uses the same. */
+export const PORT_OFFSETS = { client_address: 100, api_address: 1000 } as const;
+
+const HIGHEST_PORT = 65_535;
+
+/** Returns the mechanism for a configuration that names none; null if no suitable one is available. */
+export function defaultMechanismIn(available: ReadonlyMap<string, unknown>): string | null {
+  return DEFAULT_MECHANISMS.find((id) => available.has(id)) ?? null;
+}
+
+/**
+ * Returns the loopback address `offset` ports above the peer listener, in the same address family. Returns null if
+ * there is no such port, or one of the `taken` addresses uses it.
+ */
+export function loopbackBeside(bindAddress: string, offset: number, taken: readonly string[]): string | null {
+  const host = bindAddress.slice(0, bindAddress.lastIndexOf(':'));
+  const port = portOf(bindAddress) + offset;
+  if (port === offset || port > HIGHEST_PORT || taken.some((address) => portOf(address) === port)) return null;
+  // Nodes that share a machine may differ only in their loopback address.
+  if (/^127(\.\d+){3}$/.test(host)) return `${host}:${port}`;
+  return `${host.startsWith('[') ? '[::1]' : '127.0.0.1'}:${port}`;
+}
+
+/** Whether a `host:port` is on this machine's loopback interface. */
+export const isLoopback = (address: string): boolean => /^(localhost|127(\.\d+){3}|\[::1\]):/i.test(address);
+
+const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1));
