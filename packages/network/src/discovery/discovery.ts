@@ -11,7 +11,8 @@ export type DiscoverySource =
   /** All A and AAAA records of a name, each with this port. They carry no node IDs. */
   | { readonly kind: 'dns'; readonly name: string; readonly port: number }
   /**
-   * SRV records, such as `_peers._tcp.hypersync.default.svc.cluster.local`. The first label of a target is the node ID.
+   * SRV records, such as `_peers._tcp.hypersync.default.svc.cluster.local`. A target may have any host name.
+   * One whose first label is a node ID is tried first for that node.
    */
   | { readonly kind: 'srv'; readonly name: string }
   /**

@@ -27,10 +27,13 @@ export function dnsSource(
         return found.map(({ address }) => ({ id: null, address: formatAddress({ host: address, port: source.port }) }));
       }
       const records = await names.resolveSrv(source.name);
-      return records.map(({ name, port }) => ({
-        id: name.split('.')[0] ?? null,
-        address: formatAddress({ host: name, port }),
-      }));
+      // The target "." means that the service is not available (RFC 2782).
+      return records
+        .filter(({ name }) => name !== '' && name !== '.')
+        .map(({ name, port }) => ({
+          id: name.toLowerCase().split('.')[0] ?? null,
+          address: formatAddress({ host: name, port }),
+        }));
     },
     /** DNS has no change notifications, so it is queried only when a member needs to be reached. */
     change: () => pause(MIN_INTERVAL_MS).then(missed),

@@ -1,6 +1,6 @@
 import { createSecureContext, type PeerCertificate, type SecureContextOptions } from 'node:tls';
 import { ChannelCredentials, Client, connectivityState, Metadata, type ClientDuplexStream } from '@grpc/grpc-js';
-import { assertLoopback, formatAddress, parseAddress } from '../primitives/address.ts';
+import { assertLoopback, dnsNameOf, formatAddress, parseAddress } from '../primitives/address.ts';
 
 export interface Dialled {
   /** The dialed `host:port`. */
@@ -51,8 +51,8 @@ export function dial(options: {
     'grpc.enable_channelz': 0,
     'grpc.max_receive_message_length': options.frameBytes,
     'grpc-node.flow_control_window': WINDOW,
-    // The SNI name must not be an IP address (RFC 6066). `mismatch` checks the certificate itself.
-    'grpc.ssl_target_name_override': 'hypersync',
+    // grpc-js always sends SNI, which must not be an IP address (RFC 6066). `mismatch` checks the certificate itself.
+    'grpc.ssl_target_name_override': dnsNameOf(address.host) ?? 'hypersync',
     ...(options.keepalive === true ? KEEPALIVE : {}),
   });
   const connecting = new AbortController();

@@ -21,16 +21,20 @@ export class AddressBook {
   /** Attempts per member since its address was last confirmed. */
   readonly #attempts = new Map<NodeId, number>();
   #anonymous: readonly string[] = [];
+  /** The anonymous addresses, with the names that suggest whose they are. */
+  #guesses: readonly DiscoveredPeer[] = [];
 
   constructor(random: Random) {
     this.#random = random;
   }
 
-  update(peers: readonly DiscoveredPeer[]): void {
+  /** @param namesAreGuesses Whether the source derives IDs from host names, which may have nothing to do with them. */
+  update(peers: readonly DiscoveredPeer[], namesAreGuesses = false): void {
     this.#named.clear();
     this.#attempts.clear();
-    for (const { id, address } of peers) if (id !== null) this.#named.set(id, address);
-    this.#anonymous = peers.filter(({ id }) => id === null).map(({ address }) => address);
+    for (const { id, address } of peers) if (id !== null && !namesAreGuesses) this.#named.set(id, address);
+    this.#guesses = peers.filter(({ id }) => id === null || namesAreGuesses);
+    this.#anonymous = this.#guesses.map(({ address }) => address);
     for (const [id, address] of this.#confirmed) if (!this.#anonymous.includes(address)) this.#confirmed.delete(id);
   }
 
@@ -68,14 +72,16 @@ export class AddressBook {
   }
 
   /**
-   * Candidates in order of preference: the confirmed address, the configured one, or all addresses not confirmed for
-   * another member.
+   * Candidates in order of preference: the confirmed address, the configured one, those named after the member, or
+   * all addresses not confirmed for another member.
    */
   #likely(id: NodeId, address: string): readonly string[] {
     const confirm = this.#confirmed.get(id);
     if (confirm !== undefined) return [confirm];
     const taken = new Set(this.#confirmed.values());
     const free = this.#anonymous.filter((one) => !taken.has(one));
-    return free.includes(address) ? [address] : free;
+    if (free.includes(address)) return [address];
+    const guessed = this.#guesses.filter((one) => one.id === id && !taken.has(one.address));
+    return guessed.length > 0 ? guessed.map((one) => one.address) : free;
   }
 }

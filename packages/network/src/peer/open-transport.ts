@@ -9,18 +9,24 @@ import type { DiscoveredPeer } from '../discovery/source.ts';
 import type { Resolver } from '../discovery/dns.ts';
 import { dial, type Dialled } from '../grpc/dialer.ts';
 import { listen, type Call, type GrpcListener } from '../grpc/listener.ts';
-import { describeNode, nodeOf } from '../tls/identity.ts';
+import { describeNode } from '../tls/identity.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { PeerLink, type PeerContext, type Purpose } from './peer-link.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import type { PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
 import { AddressBook } from './address-book.ts';
+import { PeerIdentities } from './peer-identities.ts';
 
 export interface TransportOptions {
   readonly self: NodeId;
   /** `host:port` to listen on. Port 0 picks a free port. */
   readonly listen: string;
+  /**
+   * `host:port` at which the other members reach this node. It is needed only if the certificate identifies the node by
+   * that host name. @default listen
+   */
+  readonly advertisedAddress?: string;
   readonly credentials?: Credentials;
   /**
    * Use plaintext instead of `credentials`. Peers are then not authenticated, so only loopback addresses are allowed.
@@ -82,8 +88,8 @@ const CHECKS_PER_BEAT = 4;
 
 /**
  * Opens a transport that uses gRPC over mutual TLS 1.3. Of each pair of members, the one with the smaller ID dials,
- * once per lane, and the other sends dial-back requests. Peers are identified by the node ID in their certificates and
- * must belong to the same cluster.
+ * once per lane, and the other sends dial-back requests. Peers are identified by their certificates (see
+ * `identifyMember`) and must belong to the same cluster.
  * @throws HS-2201 if it cannot listen.
  * @throws HS-2202 if the credentials are invalid or belong to another node.
  * @throws HS-2203 for plaintext without `insecure` or on a non-loopback address.
@@ -95,8 +101,8 @@ export async function openTransport(options: TransportOptions): Promise<GrpcTran
       'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
     );
   }
-  const tls = options.credentials === undefined ? null : memberTlsOptions(options.self, options.credentials);
-  const transport = new MemberTransport(options, tls);
+  const transport = new MemberTransport(options);
+  if (options.credentials !== undefined) transport.reload(options.credentials);
   await transport.listen(options.listen);
   if (options.discovery !== undefined) transport.follow(options.discovery, options.names);
   return transport;
@@ -110,19 +116,22 @@ class MemberTransport implements GrpcTransport {
   readonly #links = new Map<NodeId, PeerLink>();
   readonly #refusals = new Refusals();
   readonly #addressBook: AddressBook;
+  readonly #ownAddress: string;
+  readonly #identities: PeerIdentities;
   #discovery: Discovery | null = null;
-  #tls: SecureContextOptions | null;
+  #tls: SecureContextOptions | null = null;
   #listener: GrpcListener | null = null;
   #cancelTick = (): void => {};
   #ticks = 0;
   #closed = false;
 
-  constructor(options: TransportOptions, tls: SecureContextOptions | null) {
+  constructor(options: TransportOptions) {
     const { self, cluster, handlers, heartbeatInterval = 1000, suspectThreshold = SUSPECT_PHI } = options;
     const { time = systemTime, random = systemRandom } = options;
     this.self = self;
     this.#cluster = encodeURIComponent(cluster);
-    this.#tls = tls;
+    this.#ownAddress = options.advertisedAddress ?? options.listen;
+    this.#identities = new PeerIdentities({ id: self, address: this.#ownAddress });
     const { peerQueueBytes: queueBytes, messageBytes, connections, handshakeMs } = LIMITS;
     this.#limits = { queueBytes, messageBytes, connections, handshakeMs, ...options.limits };
     const interval = heartbeatInterval * 1000;
@@ -156,7 +165,7 @@ class MemberTransport implements GrpcTransport {
   follow({ source, failed }: TransportDiscovery, names?: Resolver): void {
     const { time, random } = this.#context;
     const found = (peers: readonly DiscoveredPeer[]): void => {
-      this.#addressBook.update(peers);
+      this.#addressBook.update(peers, source.kind === 'srv');
       for (const [id, link] of this.#links) link.redirect((address) => this.#addressBook.hasLeft(id, address));
     };
     this.#discovery = discover(source, { found, failed }, { time, random, ...(names && { names }) });
@@ -175,6 +184,8 @@ class MemberTransport implements GrpcTransport {
       void link.end();
       link.hangUp('the peer is no longer a member');
     }
+    for (const id of this.#identities.setPeers([...wanted.values()]))
+      this.#links.get(id)?.hangUp(`${codes.peerIdentityMismatch}: the certificate no longer identifies node "${id}"`);
     for (const [id, peer] of wanted) {
       const link = this.#links.get(id);
       if (link !== undefined) link.peer = peer;
@@ -195,7 +206,8 @@ class MemberTransport implements GrpcTransport {
   }
 
   reload(credentials: Credentials): void {
-    this.#tls = memberTlsOptions(this.self, credentials);
+    this.#tls = memberTlsOptions(this.self, credentials, this.#ownAddress);
+    this.#identities.setOwnCertificate(credentials.certificate);
     this.#listener?.reload(this.#tls);
   }
 
@@ -218,7 +230,7 @@ class MemberTransport implements GrpcTransport {
     const { id } = peer;
     this.#discovery?.miss();
     const address = this.#addressBook.nextAddress(peer);
-    return dial({
+    const dialled = dial({
       address,
       tls: this.#tls,
       path: METHOD,
@@ -229,16 +241,19 @@ class MemberTransport implements GrpcTransport {
         'hypersync-cluster': this.#cluster,
         'hypersync-lane': purpose,
       },
-      mismatch: ({ subjectaltname }) => {
-        const named = nodeOf(subjectaltname);
+      mismatch: (certificate) => {
+        const { id: named, description } = this.#identities.identify(certificate);
         if (named !== null) this.#addressBook.confirm(named, address);
-        if (named === id) return;
+        if (named === id) return void this.#identities.record(id, purpose, certificate);
         return new HyperSyncError(
           codes.peerIdentityMismatch,
-          `HS-2206: the certificate at ${address} names ${describeNode(named)}, not node "${id}"`,
+          `HS-2206: the certificate at ${address} names ${description}, not node "${id}"`,
         );
       },
     });
+    // Without certificates, only an accepted call shows who is at an address.
+    if (this.#tls === null) dialled.stream.once('metadata', () => this.#addressBook.confirm(id, address));
+    return dialled;
   };
 
   /**
@@ -246,20 +261,21 @@ class MemberTransport implements GrpcTransport {
    */
   #accept(call: Call, socket: Socket): boolean {
     const header = (key: string): string => String(call.metadata.get(`hypersync-${key}`)[0] ?? '');
-    const from = socket instanceof TLSSocket ? nodeOf(socket.getPeerCertificate().subjectaltname) : header('from');
-    const lane = header('lane');
-    const link = this.#links.get(from ?? '');
+    const [from, lane] = [header('from'), header('lane')];
+    const certificate = socket instanceof TLSSocket ? socket.getPeerCertificate() : null;
+    const named =
+      certificate === null ? { id: from, description: describeNode(from) } : this.#identities.identify(certificate);
+    const link = this.#links.get(named.id ?? '');
     const refuse = (code: ErrorCode, message: string): false => {
       this.#refusals.add(code, message, socket.remoteAddress);
       link?.refuse(`${code}: ${message}`);
       call.emit('error', { code: status.PERMISSION_DENIED, details: `${code}: ${message}` });
       return false;
     };
-    if (from === null || from !== header('from'))
-      return refuse(
-        codes.peerIdentityMismatch,
-        `the certificate names ${describeNode(from)}, not node "${header('from')}"`,
-      );
+    // DNS names identify only members, and a removed member must still learn that it was removed.
+    const isOutsider = named.id === null && from !== this.self && !this.#links.has(from);
+    if (named.id !== from && !isOutsider)
+      return refuse(codes.peerIdentityMismatch, `the certificate names ${named.description}, not node "${from}"`);
     if (header('to') !== this.self)
       return refuse(
         codes.peerIdentityMismatch,
@@ -281,6 +297,7 @@ class MemberTransport implements GrpcTransport {
         `node "${from}" must not dial node "${this.self}": the node with the smaller ID dials`,
       );
     if (lane !== 'control' && lane !== 'bulk') return refuse(codes.protocolViolation, `lane "${lane}" does not exist`);
+    if (certificate !== null) this.#identities.record(from, lane, certificate);
     link.accept(lane, call, () => socket.destroy());
     return true;
   }

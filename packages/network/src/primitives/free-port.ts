@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
+import { loopbackHost } from './address.ts';
 
 /** Below the ephemeral port range, so that no outgoing connection takes a port before its owner listens on it. */
 const RANGE = { first: 15_000, end: 32_000 } as const;
@@ -25,7 +26,7 @@ async function isFree(port: number): Promise<boolean> {
     // Any error other than a used or reserved port would occur for every port.
     const failed = (error: NodeJS.ErrnoException): void =>
       ['EADDRINUSE', 'EACCES'].includes(error.code ?? '') ? resolve(false) : reject(error);
-    server.once('error', failed).listen(port, '127.0.0.1', () => resolve(true));
+    server.once('error', failed).listen(port, loopbackHost(), () => resolve(true));
   });
   if (!(await listening)) return false;
   await new Promise((resolve) => server.close(resolve));

@@ -16,6 +16,8 @@ export class Refusals {
   readonly counts = new Map<ErrorCode, Refusal>();
 
   add(code: ErrorCode, what: string, from = ''): void {
-    this.counts.set(code, { count: (this.counts.get(code)?.count ?? 0) + 1, last: what.slice(0, 200), from });
+    const count = (this.counts.get(code)?.count ?? 0) + 1;
+    // A dual-stack listener sees IPv4 clients at IPv4-mapped addresses.
+    this.counts.set(code, { count, last: what.slice(0, 200), from: from.replace(/^::ffff:(?=\d+\.)/, '') });
   }
 }

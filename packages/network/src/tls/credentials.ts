@@ -2,7 +2,8 @@ import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { describeNode, nodeOf } from './identity.ts';
+import { trustAnchors } from './chain.ts';
+import { identifyMember } from './member-identity.ts';
 
 /** TLS credentials as PEM. `ca` may contain several CAs, and `certificate` may include intermediates. */
 export interface Credentials {
@@ -20,9 +21,8 @@ export type ClientCredentials = Credentials | Pick<Credentials, 'ca'>;
  */
 export function tlsOptions(credentials: ClientCredentials): SecureContextOptions {
   const own = 'key' in credentials ? { cert: credentials.certificate, key: credentials.key } : {};
-  const options: SecureContextOptions = { ca: credentials.ca, ...own, minVersion: 'TLSv1.3' };
   try {
-    assertCaCertificates(credentials.ca);
+    const options: SecureContextOptions = { ca: trustAnchors(credentials.ca), ...own, minVersion: 'TLSv1.3' };
     createSecureContext(options);
     return options;
   } catch (cause) {
@@ -37,27 +37,14 @@ export function tlsOptions(credentials: ClientCredentials): SecureContextOptions
 }
 
 /**
- * Checks that `ca` has at least one certificate and that all of them parse. Node.js skips unparsable entries, and for
- * an empty string it trusts the public root CAs.
- */
-function assertCaCertificates(ca: string): void {
-  const blocks = ca.split(/(?=-----BEGIN )/).filter((block) => /^-----BEGIN [A-Z ]*CERTIFICATE-/.test(block));
-  if (blocks.map((block) => new X509Certificate(block)).length === 0)
-    throw new RangeError('ca contains no certificate');
-}
-
-/**
  * Returns the `node:tls` options for a member.
+ * @param address The member's `host:port`, in case the certificate identifies it by that host name.
  * @throws HS-2202 if the credentials are invalid or the certificate does not name `self`.
  */
-export function memberTlsOptions(self: NodeId, credentials: Credentials): SecureContextOptions {
+export function memberTlsOptions(self: NodeId, credentials: Credentials, address = ''): SecureContextOptions {
   const options = tlsOptions(credentials);
-  const named = nodeOf(new X509Certificate(credentials.certificate).subjectAltName);
-  if (named !== self) {
-    throw new HyperSyncError(
-      codes.invalidCredentials,
-      `The certificate was issued to ${describeNode(named)}, not to node "${self}".`,
-    );
-  }
-  return options;
+  const own = new X509Certificate(credentials.certificate).toLegacyObject();
+  const { id, description } = identifyMember(own, { self, members: [{ id: self, address }] }, own);
+  if (id === self) return options;
+  throw new HyperSyncError(codes.invalidCredentials, `The certificate names ${description}, not node "${self}".`);
 }

@@ -10,8 +10,9 @@ export interface ClientIdentity {
   readonly role: Role;
 }
 
-const NODE = 'urn:hypersync:node:';
-const CLIENT = 'urn:hypersync:client:';
+const NAMESPACE = 'urn:hypersync:';
+const NODE = `${NAMESPACE}node:`;
+const CLIENT = `${NAMESPACE}client:`;
 
 /** Returns the URI subject alternative name that identifies a node. */
 export function nodeUri(id: NodeId): string {
@@ -40,13 +41,33 @@ export function clientOf(alternativeNames: string | undefined): ClientIdentity |
   return known === undefined || name === undefined ? null : { name, role: known };
 }
 
-/**
- * Returns the rest of the single URI that starts with `prefix`. Node.js quotes names with special characters, so any
- * quote is rejected: such a name could be crafted to look like two.
- */
-function only(alternativeNames = '', prefix: string, form: RegExp): string | null {
-  if (alternativeNames.includes('"')) return null;
-  const uris = alternativeNames.split(', ').filter((name) => name.startsWith(`URI:${prefix}`));
-  const rest = uris[0]?.slice(`URI:${prefix}`.length) ?? '';
+/** Whether a certificate has any HyperSync URI, valid or not. Its DNS names then identify nothing. */
+export function hasHyperSyncUri(alternativeNames: string | undefined): boolean {
+  return namesOfType(alternativeNames, 'URI').some((uri) => uri.toLowerCase().includes(NAMESPACE));
+}
+
+/** Returns a certificate's DNS names in lower case, without wildcard names. */
+export function dnsNamesOf(alternativeNames: string | undefined): readonly string[] {
+  return namesOfType(alternativeNames, 'DNS')
+    .map((name) => name.toLowerCase())
+    .filter((name) => /^[a-z0-9._-]+$/.test(name));
+}
+
+/** Returns the rest of the single URI that starts with `prefix`. */
+function only(alternativeNames: string | undefined, prefix: string, form: RegExp): string | null {
+  const uris = namesOfType(alternativeNames, 'URI').filter((uri) => uri.startsWith(prefix));
+  const rest = uris[0]?.slice(prefix.length) ?? '';
   return uris.length === 1 && form.test(rest) ? rest : null;
+}
+
+/**
+ * Returns the alternative names of one type. Node.js separates names with commas and writes a name with special
+ * characters as a JSON string. Such a name keeps its quotes here, so that it cannot pass for another name.
+ */
+function namesOfType(alternativeNames = '', type: 'DNS' | 'URI'): readonly string[] {
+  const entries = alternativeNames.match(/(?:"(?:[^"\\]|\\.)*"|[^,])+/g) ?? [];
+  return entries
+    .map((entry) => entry.trimStart())
+    .filter((entry) => entry.startsWith(`${type}:`))
+    .map((entry) => entry.slice(type.length + 1));
 }

@@ -1,0 +1,58 @@
+import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
+import { codes, HyperSyncError } from '@hypersync/base';
+import { certificatesIn, quotedName } from './chain.ts';
+
+/** PEM text, and where it came from. */
+export interface CredentialFile {
+  readonly pem: string;
+  readonly source: string;
+}
+
+export function invalidCredentials(message: string, hint: string): HyperSyncError {
+  return new HyperSyncError(codes.invalidCredentials, message, { hint });
+}
+
+/** @throws HS-2202 if the file has no certificate or a damaged one. */
+export function readCertificates({ pem, source }: CredentialFile): ReturnType<typeof certificatesIn> {
+  try {
+    return certificatesIn(pem);
+  } catch (cause) {
+    throw invalidCredentials(
+      `${source} contains ${cause instanceof RangeError ? 'no certificate in PEM format' : 'a damaged certificate'}.`,
+      'Check that it is the right file and that it is complete. A PEM certificate starts with -----BEGIN CERTIFICATE-----.',
+    );
+  }
+}
+
+/** @throws HS-2202 if the file has no usable private key. */
+export function readPrivateKey({ pem, source }: CredentialFile): KeyObject {
+  if (/^-----BEGIN ENCRYPTED |^Proc-Type: 4,ENCRYPTED/m.test(pem))
+    throw invalidCredentials(
+      `The private key in ${source} is encrypted.`,
+      'Write a copy without the passphrase: openssl pkey -in encrypted.key -out plain.key',
+    );
+  try {
+    return createPrivateKey(pem);
+  } catch {
+    throw invalidCredentials(
+      `${source} contains no valid private key in PEM format.`,
+      'Check that it is the right file and that it is complete. PKCS#1, SEC1 and PKCS#8 keys are accepted.',
+    );
+  }
+}
+
+/** Names a certificate at the start of a sentence. */
+export function describeCertificate({ ca, subject }: X509Certificate, source: string): string {
+  return ca ? `The CA certificate ${quotedName(subject)} in ${source}` : `The certificate in ${source}`;
+}
+
+/** @throws HS-2202 if the certificate has expired. */
+export function assertNotExpired(certificate: X509Certificate, source: string, now: number): void {
+  if (now <= certificate.validToDate.getTime()) return;
+  throw invalidCredentials(
+    `${describeCertificate(certificate, source)} expired on ${certificate.validToDate.toISOString()}.`,
+    certificate.ca
+      ? "Replace it with the CA's current certificate."
+      : 'Renew it with your CA, or run hypersync certs again. If it should still be valid, check the clock of this machine.',
+  );
+}
