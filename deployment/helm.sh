@@ -3,6 +3,7 @@
 # Implements --helm RELEASE for deploy.sh, validate.sh and rollback.sh. Sourced by common.sh.
 
 need_program helm
+selector=app.kubernetes.io/name=hypersync,app.kubernetes.io/instance=$release
 
 in_namespace() {
   tool=$1
@@ -36,18 +37,88 @@ rollback_containers() {
 }
 
 change_release() {
-  if [ "$dry_run" = yes ]; then set -- "$@" --dry-run; else set -- "$@" --wait --timeout 30m; fi
+  if [ "$dry_run" = yes ]; then
+    set -- "$@" --dry-run
+  elif ! command -v kubectl >/dev/null 2>&1; then
+    # Without kubectl, leave the pods to the chart's Job.
+    set -- "$@" --wait --wait-for-jobs --timeout 30m
+  else
+    stop_rolling_updates
+  fi
   in_namespace helm "$@" || die 69 "helm $1 of $release failed." "see above, and kubectl describe statefulset $release; rollback.sh rolls it back"
-  [ "$dry_run" = no ] || say "dry run: nothing was changed"
+  if [ "$dry_run" = yes ]; then say "dry run: nothing was changed"; elif command -v kubectl >/dev/null 2>&1; then roll_out; fi
+}
+
+# The first chart used RollingUpdate, which deletes a ready pod even while another is down.
+stop_rolling_updates() {
+  strategy=$(in_namespace kubectl get statefulset "$release" --ignore-not-found --output 'jsonpath={.spec.updateStrategy.type}') ||
+    die 69 "cannot read the StatefulSet $release." "kubectl cluster-info"
+  [ "$strategy" = RollingUpdate ] || return 0
+  in_namespace kubectl patch statefulset "$release" --type merge --patch '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}' >/dev/null ||
+    die 69 "cannot change the update strategy of $release." "kubectl describe statefulset $release"
+}
+
+# Replaces the outdated pods without endangering the quorum. helm/files/rollout.mjs takes the same steps in the cluster.
+roll_out() {
+  stop_rolling_updates
+  deadline=$(($(date +%s) + 1800))
+  reported=
+  until rollout_step; do
+    [ "$progress" = "$reported" ] || say "$progress"
+    reported=$progress
+    [ "$(date +%s)" -lt "$deadline" ] || die 69 "the pods of $release are not current and ready after 30 minutes." "kubectl get pods; rollback.sh rolls it back"
+    sleep 1
+  done
+  say "every pod of $release is current and ready"
+}
+
+# Prints a line for each pod, highest ordinal first: name, namespace, UID, revision, and True if it is ready.
+list_pods() {
+  in_namespace kubectl get pods --selector "$selector" --output 'jsonpath={range .items[*]}{.metadata.name} {.metadata.namespace} {.metadata.uid} {.metadata.labels.controller-revision-hash} {.metadata.deletionTimestamp}{.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}' |
+    sort -rV
+}
+
+# Takes at most one step and describes it in $progress. Succeeds when every pod is current and ready.
+rollout_step() {
+  progress='waiting for the StatefulSet controller'
+  read -r replicas generation observed wanted <<EOF
+$(in_namespace kubectl get statefulset "$release" --output 'jsonpath={.spec.replicas} {.metadata.generation} {.status.observedGeneration} {.status.updateRevision}')
+EOF
+  [ -n "$wanted" ] && [ "$generation" = "$observed" ] || return 1
+  pods=$(list_pods)
+  outdated=$(printf '%s\n' "$pods" | awk -v wanted="$wanted" 'NF && $4 != wanted')
+  # The quorum does not depend on a pod that is not ready, and the new revision may be what repairs it.
+  broken=$(printf '%s\n' "$outdated" | awk 'NF && $5 ~ /^(False|Unknown)?$/ { print $1; exit }')
+  if [ -n "$broken" ]; then
+    progress="replacing $broken, which is not ready"
+    in_namespace kubectl delete pod "$broken" --wait=false --ignore-not-found >/dev/null
+    return 1
+  fi
+  ready=$(printf '%s\n' "$pods" | grep -c ' True$' || true)
+  progress="waiting: $ready of $replicas pods are ready"
+  [ "$ready" = "$replicas" ] && [ "$ready" = "$(printf '%s\n' "$pods" | grep -c .)" ] || return 1
+  [ -n "$outdated" ] || return 0
+  # shellcheck disable=SC2086
+  evict $outdated
+  return 1
+}
+
+# evict NAME NAMESPACE UID: the API server checks an eviction against the PodDisruptionBudget.
+evict() {
+  [ "$(in_namespace kubectl get poddisruptionbudget "$release" --output 'jsonpath={.spec.maxUnavailable}')" != 0 ] ||
+    die 78 "the quorum of $release depends on every member, so no pod was replaced." "set rollout.allowDowntime to true in --values, or grow to three members"
+  progress="replacing $1"
+  refusal=$(printf '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"%s"},"deleteOptions":{"preconditions":{"uid":"%s"}}}' "$1" "$3" |
+    kubectl create --raw "/api/v1/namespaces/$2/pods/$1/eviction" --filename - 2>&1 >/dev/null) || progress="retrying: $refusal"
 }
 
 validate_containers() {
   need_program kubectl
-  pods=$(in_namespace kubectl get pods --output name --selector "app.kubernetes.io/name=hypersync,app.kubernetes.io/instance=$release") ||
+  pods=$(in_namespace kubectl get pods --output name --selector "$selector") ||
     die 69 "cannot list the pods of $release." "kubectl cluster-info"
   [ -n "$pods" ] || die 78 "$release has no pods." "check --namespace, and helm list"
   if [ "$dry_run" = no ]; then
-    in_namespace kubectl rollout status "statefulset/$release" --timeout 1m ||
+    in_namespace kubectl wait pods --selector "$selector" --for condition=Ready --timeout 1m ||
       die 69 "not every pod of $release is ready after a minute." "kubectl get pods"
   fi
   for pod in $pods; do check_installation in_namespace kubectl exec "$pod" --container node --; done

@@ -18,6 +18,20 @@ licenseSecret: ""
 # Name of the Secret that contains api.tokens and the files from hypersync certs, each under the key <pod>.<file>.
 identitiesSecret: hypersync-identities
 
+# Set issuer.name to have cert-manager issue and renew each pod's certificate, in place of those in identitiesSecret.
+certManager:
+  issuer: { name: "", kind: Issuer, group: cert-manager.io }
+  # Adds the HyperSync URI, which release 0.1.0 requires. Set to false if the issuer allows only DNS names.
+  uri: true
+  duration: 2160h
+  clusterDomain: cluster.local
+
+rollout:
+  # After every change, a Job replaces the outdated pods one at a time. If false, only deploy.sh and rollback.sh do.
+  job: true
+  # A cluster of one or two members stops while a pod is replaced. If false, none of its ready pods is ever evicted.
+  allowDowntime: false
+
 # Nodes discover each other through their pods' DNS names. If true, they also watch their Service's EndpointSlices,
 # and each pod gets a Kubernetes API token.
 endpointSlices: false

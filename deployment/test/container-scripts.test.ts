@@ -10,6 +10,9 @@ const STAND_IN = `#!/bin/sh
 case "$*" in
   'compose version') exit ;;
   *'config --services') printf 'n2\\ninstall\\nn1\\n'; exit ;;
+  *'get statefulset'*updateStrategy*) echo OnDelete; exit ;;
+  *'get statefulset'*) echo 1 1 1 current; exit ;;
+  *'get pods'*jsonpath*) echo hs-0 ours uid current True; exit ;;
   *'get pods'*) echo pod/hs-0 pod/hs-1; exit ;;
   *'get all'*) echo 1; exit ;;
   *'get manifest'*) exit ;;
@@ -105,15 +108,15 @@ describe('with --helm', () => {
   });
 
   it('rollback.sh takes a number of the history, and has nowhere to go from the first', () => {
-    expect(helm('rollback.sh --to 3').calls).toEqual(['rollback hs 3 --wait --timeout 30m']);
+    expect(helm('rollback.sh --to 3').calls).toEqual(['rollback hs 3']);
     expect(helm('rollback.sh')).toEqual({ status: 78, calls: [] });
   });
 
   it('validate.sh wants every pod ready, and checks the installation of each', () => {
     expect(helm('validate.sh --namespace ours').calls).toEqual([
-      '--namespace=ours rollout status statefulset/hs --timeout 1m',
+      '--namespace=ours wait pods --selector app.kubernetes.io/name=hypersync,app.kubernetes.io/instance=hs --for condition=Ready --timeout 1m',
       ...[0, 1].map((i) => `--namespace=ours exec pod/hs-${i} --container node -- ${check('validate')}`),
     ]);
-    expect(['rollout', 'hs-0'].map((fails) => helm('validate.sh', fails).status)).toEqual([69, 80]);
+    expect(['wait', 'hs-0'].map((fails) => helm('validate.sh', fails).status)).toEqual([69, 80]);
   });
 });

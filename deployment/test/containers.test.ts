@@ -51,7 +51,7 @@ describe.skipIf(!isInstalled('helm'))('the Helm chart (needs the conda-forge pac
   };
 
   it('passes the strict lint, with every part switched on', () => {
-    const all = 'endpointSlices=true,licenseSecret=a,image.pullSecret=b,storage.className=c';
+    const all = 'endpointSlices=true,licenseSecret=a,image.pullSecret=b,certManager.issuer.name=d,storage.className=c';
     expect(outputOf(['helm', 'lint', '--strict', CHART, '--set', all])).toContain('0 chart(s) failed');
   });
 
@@ -72,6 +72,7 @@ describe.skipIf(!isInstalled('helm'))('the Helm chart (needs the conda-forge pac
       identitiesSecret: 'no',
       image: { pullSecret: 'no' },
       storage: { className: 'no' },
+      certManager: { issuer: { name: 'no' } },
     };
     const text = outputOf(
       ['helm', 'template', 'no', CHART, '--namespace=no', '--values=-'],
@@ -101,20 +102,21 @@ describe.skipIf(!isInstalled('helm'))('the Helm chart (needs the conda-forge pac
     expect(spec.serviceName).toBe(rendered.get('Service').metadata.name);
   });
 
-  it.each([{}, { licenseSecret: 'license', storage: { className: 'fast', installation: '1Gi', data: '1Gi' } }])(
-    'mounts only volumes that are there, and uses all: %j',
-    (changed) => {
-      const rendered = render(changed);
-      const pod = podOf(rendered);
-      const claims = rendered.get('StatefulSet').spec.volumeClaimTemplates as { metadata: { name: string } }[];
-      const there = [...pod.volumes.map(({ name }) => name), ...claims.map(({ metadata }) => metadata.name)];
-      const mounted = [...pod.initContainers, ...pod.containers].flatMap((one) =>
-        one.volumeMounts.map(({ name }) => name),
-      );
-      expect([...new Set(mounted)].sort()).toEqual(there.sort());
-      expect(there.includes('license')).toBe('licenseSecret' in changed);
-    },
-  );
+  it.each([
+    {},
+    { certManager: { issuer: { name: 'ca' } } },
+    { licenseSecret: 'license', storage: { className: 'fast', installation: '1Gi', data: '1Gi' } },
+  ])('mounts only volumes that are there, and uses all: %j', (changed) => {
+    const rendered = render(changed);
+    const pod = podOf(rendered);
+    const claims = rendered.get('StatefulSet').spec.volumeClaimTemplates as { metadata: { name: string } }[];
+    const there = [...pod.volumes.map(({ name }) => name), ...claims.map(({ metadata }) => metadata.name)];
+    const mounted = [...pod.initContainers, ...pod.containers].flatMap((one) =>
+      one.volumeMounts.map(({ name }) => name),
+    );
+    expect([...new Set(mounted)].sort()).toEqual(there.sort());
+    expect(there.includes('license')).toBe('licenseSecret' in changed);
+  });
 
   it('asks for probes that the API answers, at a port that is there', () => {
     const [node] = podOf(render()).containers as [Container];
@@ -137,7 +139,7 @@ describe.skipIf(!isInstalled('helm'))('the Helm chart (needs the conda-forge pac
   });
 
   it('lets pods follow the EndpointSlices of their service where that is wanted, and ask the API for nothing else', () => {
-    const rendered = render({ endpointSlices: true });
+    const rendered = render({ endpointSlices: true, rollout: { job: false } });
     const { spec } = rendered.get('StatefulSet').spec.template;
     const [account, role] = ['ServiceAccount', 'Role'].map((kind) => rendered.get(kind));
     expect(role.rules).toEqual([
@@ -151,9 +153,33 @@ describe.skipIf(!isInstalled('helm'))('the Helm chart (needs the conda-forge pac
     const value = `kubernetes:${rendered.get('Service').metadata.name}`;
     expect(spec.containers[0].env).toContainEqual({ name: 'CONSENSUS_DISCOVERY', value });
 
-    const usual = render();
+    const usual = render({ rollout: { job: false } });
     expect(usual.get('StatefulSet').spec.template.spec.automountServiceAccountToken).toBe(false);
     expect(new Set(usual.keys())).toEqual(new Set(['PodDisruptionBudget', 'Service', 'StatefulSet']));
+  });
+
+  it('runs the identity script unchanged after Kubernetes has expanded the command', () => {
+    const { initContainers, containers } = podOf(render());
+    for (const { command } of [initContainers[0]!, containers[1]!])
+      expect(command[2]!.split('$$').join('$')).toBe(read('helm/files/copy-identity.sh'));
+  });
+
+  it('requests a certificate for each pod, and mounts the Secret that cert-manager writes', () => {
+    const rendered = render({ replicas: 1, certManager: { issuer: { name: 'ca', kind: 'ClusterIssuer' } } });
+    const { spec } = rendered.get('Certificate');
+    expect(spec).toMatchObject({
+      issuerRef: { name: 'ca', kind: 'ClusterIssuer' },
+      dnsNames: expect.arrayContaining(['hs-0.hs-peers', 'hs-0.hs-peers.ours.svc']),
+      usages: expect.arrayContaining(['server auth', 'client auth']),
+    });
+    const volume = podOf(rendered).volumes.find(({ name }) => name === 'certificates');
+    expect(volume).toHaveProperty('projected.sources.0.secret.name', spec.secretName);
+  });
+
+  it('starts a new rollout Job for every change', () => {
+    const nameOf = (changed?: object): string => render(changed).get('Job').metadata.name;
+    expect(nameOf({})).toBe(nameOf());
+    expect(nameOf({ revision: 2 })).not.toBe(nameOf());
   });
 
   it('sets variables that exist', () => expect(unknownVariables(read('helm/templates/statefulset.yaml'))).toEqual([]));

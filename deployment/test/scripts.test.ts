@@ -257,6 +257,7 @@ it.skipIf(!shellcheck)('the scripts are shellcheck-clean (needs the Debian packa
     'validate.sh',
     'rollback.sh',
     'container/install.sh',
+    'helm/files/copy-identity.sh',
   ].map((name) => join('deployment', name));
   const result = spawnSync('shellcheck', ['-x', ...files], { cwd: join(scripts, '..'), encoding: 'utf8' });
   expect(result.stdout).toBe('');

@@ -1,3 +1,4 @@
+{{- include "hypersync.defaults" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -6,12 +7,19 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ .Values.replicas }}
-  # Start pods in parallel, because none is ready without a quorum. Updates still roll one pod at a time.
+  # Start pods in parallel, because none is ready without a quorum.
   podManagementPolicy: Parallel
+  # With that policy, a RollingUpdate deletes a ready pod even while another is down. rollout.yaml replaces pods instead.
+  {{- if include "hypersync.convertsStrategy" . }}
+  updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: {{ .Values.replicas }} } }
+  {{- else }}
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
+  {{- end }}
   selector:
     matchLabels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
   template:
     metadata:
+      annotations: { kubectl.kubernetes.io/default-container: node }
       labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
     spec:
       automountServiceAccountToken: {{ .Values.endpointSlices }}
@@ -40,28 +48,7 @@ spec:
       initContainers:
         # Copies this pod's keys out of the shared Secret, so the node container never sees other nodes' keys.
         - name: identity
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command:
-            - sh
-            - -ec
-            - |
-              for file in node.yaml node.crt node.key ca.crt signing.key; do
-                install -m 0400 "/identities/$POD_NAME.$file" "/etc/hypersync/$file"
-              done
-              install -m 0400 /identities/api.tokens /etc/hypersync/api.tokens
-          env:
-            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-          # A ResourceQuota requires these on every container. Init containers run in sequence, so they add nothing.
-          resources: &needed
-            {{- toYaml .Values.resources | nindent 12 }}
-          securityContext: &confined
-            readOnlyRootFilesystem: true
-            allowPrivilegeEscalation: false
-            capabilities: { drop: [ALL] }
-          volumeMounts:
-            - { name: identities, mountPath: /identities, readOnly: true }
-            - { name: identity, mountPath: /etc/hypersync }
+          {{- include "hypersync.copyIdentity" (list . "") | nindent 10 }}
         - name: install
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -73,8 +60,13 @@ spec:
             {{- if .Values.licenseSecret }}
             - { name: HYPERSYNC_LICENSE, value: /license/license.jwt }
             {{- end }}
-          resources: *needed
-          securityContext: *confined
+          # A ResourceQuota requires these on every container. Init containers run in sequence, so they add nothing.
+          resources: &needed
+            {{- toYaml .Values.resources | nindent 12 }}
+          securityContext: &confined
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: installation, mountPath: /var/lib/hypersync }
             - { name: tmp, mountPath: /tmp }
@@ -88,7 +80,7 @@ spec:
           command: [hypersync, serve]
           env:
             # The kubelet probes from outside the pod. Listening on a non-loopback address requires API tokens.
-            - { name: CONSENSUS_API_ADDRESS, value: "0.0.0.0:8443" }
+            - { name: CONSENSUS_API_ADDRESS, value: "[::]:8443" }
             - { name: CONSENSUS_API_TOKENS, value: /etc/hypersync/api.tokens }
             {{- if .Values.endpointSlices }}
             - { name: CONSENSUS_DISCOVERY, value: "kubernetes:{{ .Release.Name }}-peers" }
@@ -117,11 +109,31 @@ spec:
             - { name: data, mountPath: /var/lib/hypersync-node }
             - { name: identity, mountPath: /etc/hypersync, readOnly: true }
             - { name: tmp, mountPath: /tmp }
+        # Copies renewed certificates and changed tokens. The node notices them and reloads.
+        - name: identity-refresh
+          {{- include "hypersync.copyIdentity" (list . "5") | nindent 10 }}
       volumes:
         # defaultMode 288 is octal 0440.
         - { name: identity, emptyDir: { medium: Memory } }
         - { name: tmp, emptyDir: {} }
         - { name: identities, secret: { secretName: {{ .Values.identitiesSecret | quote }}, defaultMode: 288 } }
+        {{- if .Values.certManager.issuer.name }}
+        - name: certificates
+          projected:
+            defaultMode: 288
+            # The Secrets are optional, so that a pod does not depend on the certificates of the others.
+            sources:
+              {{- range until (int .Values.replicas) }}
+              {{- $pod := printf "%s-%d" $.Release.Name . }}
+              - secret:
+                  name: {{ $pod }}-tls
+                  optional: true
+                  items:
+                    - { key: tls.crt, path: {{ $pod }}.node.crt }
+                    - { key: tls.key, path: {{ $pod }}.node.key }
+                    - { key: ca.crt, path: {{ $pod }}.ca.crt }
+              {{- end }}
+        {{- end }}
         {{- if .Values.licenseSecret }}
         - { name: license, secret: { secretName: {{ .Values.licenseSecret | quote }}, defaultMode: 288 } }
         {{- end }}

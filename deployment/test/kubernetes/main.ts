@@ -10,6 +10,7 @@ import type { DiscoveredPeer } from '../../../packages/network/src/discovery/sou
 import { kubernetesSource } from '../../../packages/network/src/discovery/kubernetes.ts';
 import { CHART, isInstalled, PACKAGE_DIR } from '../programs.ts';
 import { ControlPlane, eventually } from './control-plane.ts';
+import { checkRollouts } from './rollout.ts';
 
 const PACKAGES = {
   etcd: 'the Debian package etcd-server',
@@ -88,6 +89,9 @@ async function assertFound(): Promise<void> {
 }
 
 await plane.start();
+await checkRollouts(plane, folder);
+passed('releases of the first chart upgrade, and no ready pod is replaced while another is down');
+
 await kubectl('create namespace ours');
 await kubectl(
   'label namespace ours pod-security.kubernetes.io/enforce=restricted pod-security.kubernetes.io/warn=restricted',

@@ -1,0 +1,8 @@
+{{/*
+Not empty if the installed StatefulSet uses RollingUpdate, as the first chart did. Server-side apply cannot change that
+to OnDelete, so the chart pauses the RollingUpdate instead, and the Job changes the strategy.
+*/}}
+{{- define "hypersync.convertsStrategy" -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- if eq (dig "spec" "updateStrategy" "type" "" $installed) "RollingUpdate" }}true{{ end }}
+{{- end }}
