@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { canIssue, chainOf, isIssuedBy, quotedName } from './chain.ts';
+import { canIssue, certificatesIn, chainOf, isIssuedBy, quotedName } from './chain.ts';
 import {
   assertNotExpired,
   describeCertificate,
@@ -17,13 +17,12 @@ export type CredentialSources = Readonly<Record<keyof Credentials, string>>;
 
 /**
  * Checks a member's credentials as its peers will: format, key, chain, dates, key usage and identity.
- * @returns The certificate and its issuers, up to the trusted CA.
  * @throws HS-2202 with the file and the cause.
  */
 export function checkCredentials(
   credentials: Credentials,
   { sources, roster, now }: { readonly sources: CredentialSources; readonly roster: Roster; readonly now: number },
-): readonly X509Certificate[] {
+): void {
   const trusted = readCertificates({ pem: credentials.ca, source: sources.ca });
   const [leaf, ...intermediates] = readCertificates({ pem: credentials.certificate, source: sources.certificate });
   const key = readPrivateKey({ pem: credentials.key, source: sources.key });
@@ -41,7 +40,13 @@ export function checkCredentials(
   }
   checkIdentity(leaf, sources.certificate, roster);
   checkUsable(credentials, sources.certificate);
-  return chain;
+}
+
+/** Returns the certificate in the chain of valid credentials that expires first. */
+export function firstToExpire({ certificate, ca }: Credentials, now: number): X509Certificate {
+  const [leaf, ...intermediates] = certificatesIn(certificate);
+  const chain = chainOf(leaf, [...certificatesIn(ca), ...intermediates], now);
+  return chain.reduce((first, one) => (one.validToDate < first.validToDate ? one : first));
 }
 
 /** Returns the chain up to its last certificate from the CA file. */
