@@ -33,6 +33,7 @@ export { verifyAudit, type AuditSummary } from './audit/verify-audit.ts';
 export type { AuditEntry } from './audit/entry.ts';
 export { migrateFor } from './service/migrate-for.ts';
 export { reportRefusals } from './telemetry/refusal-reports.ts';
+export { readTraceSettings } from './telemetry/otel-environment.ts';
 export { Traces } from './telemetry/traces.ts';
 export { snapshotLines, SnapshotReader, type SavedState, type SnapshotHead } from './state/saved-state.ts';
 export type { StateMachine } from './state/state-machine.ts';

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import { canonicalSettings } from '@hypersync/manifest';
 import { MemoryNetwork } from '@hypersync/network';
 import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
@@ -71,7 +72,7 @@ export async function startClusterIn(
     notifier: new ChangeNotifier(),
     random: options.random ?? systemRandom,
   };
-  const config = plainConfig({ ...plugin.entry.config, ...options.config });
+  const config = plainConfig({ ...plugin.entry.config, ...canonicalSettings(options.config ?? {}) });
   const epoch: Epoch = { number: 1, mechanism: options.mechanism, config, members };
   const network = new MemoryNetwork();
   const keys = createKeyRing(members.map((member) => member.id));

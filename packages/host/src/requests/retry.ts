@@ -78,7 +78,7 @@ class RetryLoop {
   readonly #target: RequestTarget;
   #attempts = 0;
   #last: Outcome | null = null;
-  /** Whether the request has its result, which an earlier attempt of a read can deliver at any time. */
+  /** Whether the request has its result, which an earlier attempt can deliver at any time. */
   #isSettled = false;
   /** When the first attempt that may have taken effect was made; null if there is none. */
   #since: number | null;
@@ -133,11 +133,11 @@ class RetryLoop {
 
   /**
    * Handles an outcome that arrives after its attempt timed out. A read that waits for finality can outlast every
-   * attempt, and its answer is as valid as that of a later one. A write needs no such help, because its retry is
-   * answered together with the original.
+   * attempt, and its answer is as valid as that of a later one. The same holds for a write, because its retries
+   * are deduplicated.
    */
   onLateOutcome(attempt: Attempt, outcome: Outcome): void {
-    if (outcome.kind === 'values') this.onOutcome(attempt, outcome);
+    if (outcome.kind === 'values' || outcome.kind === 'committed') this.onOutcome(attempt, outcome);
   }
 
   #fail(error: unknown): void {

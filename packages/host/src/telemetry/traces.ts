@@ -1,43 +1,44 @@
-import { codes, HyperSyncError, isHyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { codes, errorFrom, isHyperSyncError, systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
 import type { Micros, NodeId, Position } from '@hypersync/interface';
 import { systemTime, type Time } from '../primitives/time.ts';
+import { exportSpans, type CollectorOptions } from './otlp-export.ts';
+import { ERROR_STATUS, SERVER_KIND, type Attribute, type Span } from './otlp-messages.ts';
+import { parseTraceContext, SAMPLED, type TraceContext } from './trace-context.ts';
 
-/** A W3C `traceparent` header of version 00: trace ID, parent span ID and flags. */
-const PARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/;
-const SAMPLED = 1;
 /**
- * Rate limit for spans of requests without a trace context. Requests in a sampled trace are always recorded while the
- * buffer has space.
+ * The default sampler's rate limit for requests without a trace context. It records every request in a sampled trace
+ * while the buffer has space.
  */
 const ROOT_SPANS_PER_SECOND = 10;
 const MAX_BUFFERED = 2048;
 const PERIOD_MICROS = 1_000_000;
-const EXPORT_TIMEOUT_MS = 5000;
+/** Limit on exports in flight, so that a collector that never answers cannot use up connections. */
+const MAX_EXPORTS = 8;
+/** The longest that a stopping node waits for the collector, in ms. */
+const CLOSE_TIMEOUT_MS = 5000;
 
-/** Enum values of OTLP; see trace.proto in opentelemetry-proto. */
-const SERVER_KIND = 2;
-const ERROR_STATUS = 2;
+/** Decides which requests are recorded. */
+export interface Sampler {
+  /** Whether the sampled flag of the client's trace context decides, if there is one. */
+  readonly followsParent: boolean;
+  /** The share of the other traces that is recorded, from 0 to 1. */
+  readonly ratio: number;
+}
 
-export interface TracesOptions {
-  /** The URL of a collector that accepts OTLP over HTTP with JSON, such as `http://127.0.0.1:4318/v1/traces`. */
-  readonly endpoint: string;
+/** Which spans are exported, and where to. */
+export interface TraceSettings extends CollectorOptions {
+  /** The default follows the client's sampled flag, and starts up to ten traces per second for other requests. */
+  readonly sampler?: Sampler;
+  /** Resource attributes. They can override `service.name` and `service.instance.id`. */
+  readonly resource?: Readonly<Record<string, string>>;
+}
+
+export interface TracesOptions extends TraceSettings {
   readonly node: NodeId;
   /** Called when an export fails, but only once until an export has succeeded again. */
   readonly failed: (error: HyperSyncError) => void;
   readonly random?: Random;
   readonly time?: Time;
-}
-
-interface Span {
-  readonly traceId: string;
-  readonly spanId: string;
-  readonly parentSpanId?: string;
-  readonly name: string;
-  readonly kind: typeof SERVER_KIND;
-  readonly startTimeUnixNano: string;
-  readonly endTimeUnixNano: string;
-  readonly attributes: readonly object[];
-  readonly status: { readonly code?: typeof ERROR_STATUS; readonly message?: string };
 }
 
 /**
@@ -52,6 +53,8 @@ export class Traces {
   #waiting: Span[] = [];
   #rootSpans = 0;
   #hasFailed = false;
+  #exports = 0;
+  readonly #closed = new AbortController();
 
   constructor(options: TracesOptions) {
     this.#options = options;
@@ -64,24 +67,29 @@ export class Traces {
    * Runs a request and records a span for it, if it is sampled.
    *
    * @param traceparent The client's header. If it is missing or invalid, a new trace starts.
+   * @param tracestate The client's header. It is recorded only with a valid `traceparent`.
    */
   async span<T extends { readonly position: Position }>(
     name: string,
     traceparent: string | undefined,
     request: () => Promise<T>,
+    tracestate?: string,
   ): Promise<T> {
-    const [, traceId, parentSpanId, flags = ''] = PARENT.exec(traceparent ?? '') ?? [];
-    const isWanted = traceId === undefined ? this.#sampleRoot() : (Number.parseInt(flags, 16) & SAMPLED) === SAMPLED;
-    if (!isWanted) return request();
+    const parent = parseTraceContext(traceparent, tracestate);
+    const traceId = this.#sample(parent);
+    if (traceId === null) return request();
     const start = this.#time.monotonic();
     const end = (facts: Pick<Span, 'attributes' | 'status'>): void => {
       if (this.#waiting.length >= MAX_BUFFERED) return;
-      const ids = { traceId: traceId ?? this.#id(16), spanId: this.#id(8) };
+      const ids = { traceId, spanId: this.#id(8), flags: SAMPLED };
       const { at } = this.#time.wall();
       const took = this.#time.monotonic() - start;
       const times = { startTimeUnixNano: nanoseconds(at - took), endTimeUnixNano: nanoseconds(at) };
-      const parent = parentSpanId === undefined ? {} : { parentSpanId };
-      this.#waiting.push({ ...ids, ...parent, name, kind: SERVER_KIND, ...times, ...facts });
+      const context = {
+        ...(parent === null ? {} : { parentSpanId: parent.spanId }),
+        ...(parent === null || parent.state === '' ? {} : { traceState: parent.state }),
+      };
+      this.#waiting.push({ ...ids, ...context, name, kind: SERVER_KIND, ...times, ...facts });
     };
     try {
       const answer = await request();
@@ -98,25 +106,28 @@ export class Traces {
   /** Exports the buffered spans. */
   async flush(): Promise<void> {
     this.#rootSpans = 0;
-    if (this.#waiting.length === 0) return;
+    if (this.#waiting.length === 0 || this.#exports === MAX_EXPORTS) return;
     const spans = this.#waiting;
     this.#waiting = [];
-    const attributes = [text('service.name', 'hypersync'), text('service.instance.id', this.#options.node)];
-    const scopeSpans = [{ scope: { name: 'hypersync' }, spans }];
+    const { node, resource: given, failed } = this.#options;
+    const attributes = { 'service.name': 'hypersync', 'service.instance.id': node, ...given };
+    const resource = Object.entries(attributes).map(([key, value]) => text(key, value));
+    this.#exports++;
     try {
-      await this.#send(JSON.stringify({ resourceSpans: [{ resource: { attributes }, scopeSpans }] }));
+      await exportSpans(this.#options, { resource, spans }, this.#closed.signal);
       this.#hasFailed = false;
-    } catch (cause) {
-      const { endpoint, failed } = this.#options;
-      const message = `Cannot export traces to ${new URL(endpoint).host}: ${(cause as Error).message}. The spans of ${spans.length} requests were dropped.`;
-      if (!this.#hasFailed) failed(new HyperSyncError(codes.traceExportFailed, message, { cause }));
+    } catch (thrown) {
+      if (!this.#hasFailed) failed(errorFrom(thrown));
       this.#hasFailed = true;
+    } finally {
+      this.#exports--;
     }
   }
 
   /** Stops the periodic export and exports the remaining spans. */
   async close(): Promise<void> {
     this.#cancel();
+    setTimeout(() => this.#closed.abort(), CLOSE_TIMEOUT_MS).unref();
     await this.flush();
   }
 
@@ -127,17 +138,14 @@ export class Traces {
     });
   }
 
-  async #send(body: string): Promise<void> {
-    const headers = { 'content-type': 'application/json' };
-    const signal = AbortSignal.timeout(EXPORT_TIMEOUT_MS);
-    const answer = await fetch(this.#options.endpoint, { method: 'POST', headers, body, signal, redirect: 'error' });
-    await answer.body?.cancel();
-    if (!answer.ok)
-      throw new HyperSyncError(codes.traceExportFailed, `the collector responded with status ${answer.status}`);
-  }
-
-  #sampleRoot(): boolean {
-    return this.#rootSpans++ < ROOT_SPANS_PER_SECOND;
+  /** Returns the ID of the request's trace, or null if the request is not to be recorded. */
+  #sample(parent: TraceContext | null): string | null {
+    const { sampler } = this.#options;
+    if (parent !== null && (sampler?.followsParent ?? true)) return parent.isSampled ? parent.traceId : null;
+    if (sampler === undefined) return this.#rootSpans++ < ROOT_SPANS_PER_SECOND ? this.#id(16) : null;
+    const traceId = parent?.traceId ?? this.#id(16);
+    // The decision depends only on the random end of the ID, so that all nodes agree on it.
+    return Number.parseInt(traceId.slice(-13), 16) < sampler.ratio * 16 ** 13 ? traceId : null;
   }
 
   #id(bytes: number): string {
@@ -146,5 +154,5 @@ export class Traces {
 }
 
 const nanoseconds = (at: Micros): string => `${at}000`;
-const text = (key: string, stringValue: string): object => ({ key, value: { stringValue } });
-const number = (key: string, value: number): object => ({ key, value: { intValue: String(value) } });
+const text = (key: string, stringValue: string): Attribute => ({ key, value: { stringValue } });
+const number = (key: string, value: number): Attribute => ({ key, value: { intValue: String(value) } });
