@@ -1,4 +1,4 @@
-import { generateKeyPairSync } from 'node:crypto';
+import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { systemClock, systemRandom, type Clock, type Random } from '@hypersync/base';
@@ -78,6 +78,15 @@ export function issueCertificates(options: {
     ),
     clients: new Map(clients.map((client) => leaf(client.name, leafExtensions([clientAuth], clientUri(client), [])))),
   };
+}
+
+/** Whether PEM text starts with the certificate of a CA that `issueCertificates` created. */
+export function isGeneratedAuthority(certificate: string): boolean {
+  try {
+    return new X509Certificate(certificate).subject === `CN=${AUTHORITY}`;
+  } catch {
+    return false;
+  }
 }
 
 /** Certificates must not have fractional seconds (RFC 5280, 4.1.2.5.2). */
