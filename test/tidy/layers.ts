@@ -113,6 +113,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'driver',
     'epoch',
     'datadir',
+    'health',
     'telemetry',
     'audit',
     'replay',

@@ -15,6 +15,8 @@ export type { Cluster, ClusterCallOptions, ClusterReport } from './embedded/clus
 export { clientHandler } from './service/client-handler.ts';
 export { lockDataFolder } from './datadir/durable-storage.ts';
 export { recoverNode } from './recovery/recover-node.ts';
+export type { Health, MemberHealth, MemberState, Unreadiness } from './health/health.ts';
+export type { MigrationReadiness } from './health/health-monitor.ts';
 export { reportOf, type MemberReport, type NodeReport } from './node/report.ts';
 export type { CallOptions, Committed, ProposeOptions, ReadAnswer, ReadOptions } from './requests/calls.ts';
 export type { Node } from './node/node.ts';

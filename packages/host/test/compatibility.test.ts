@@ -1,6 +1,7 @@
 import type { Member } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { requiredAuthorizers, hasQuorum } from '../src/migration/compatibility.ts';
+import { quorumOf } from '../src/epoch/quorum.ts';
+import { requiredAuthorizers } from '../src/migration/compatibility.ts';
 import { reportOf } from '../src/node/report.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
@@ -8,12 +9,19 @@ import { startNodes } from './running-nodes.ts';
 
 const faults = (model: 'crash' | 'byzantine', numerator: number, denominator: number) => {
   const liveness = { numerator, denominator };
-  return { faults: { model, safety: liveness, liveness, minNodes: 1 } };
+  return { faults: { model, safety: liveness, liveness, minNodes: 1 }, capabilities: { weights: true } };
 };
 const CRASH = faults('crash', 1, 2);
 const BYZANTINE = faults('byzantine', 1, 3);
 const weighing = (...weights: number[]): Member[] => weights.map((weight, i) => ({ id: `n${i + 1}`, weight }));
 const FIVE = weighing(1, 1, 1, 1, 1);
+
+const hasQuorum = (
+  descriptor: typeof CRASH,
+  config: Readonly<Record<string, number>>,
+  members: readonly Member[],
+  available: readonly Member[],
+): boolean => quorumOf(descriptor, { members, config }).isMetBy(available.map(({ id }) => id));
 
 describe('ending an epoch', () => {
   it('needs one member to authorize it, or more members than may be Byzantine', () => {

@@ -15,13 +15,10 @@ export const startupz: Handler = async (_call, { node }) => {
 };
 
 export const readyz: Handler = async (_call, { node }) => {
-  const { id, isMember, ended } = node();
+  const { id, isMember } = node();
   if (!isMember) throw new HyperSyncError(codes.nodeNotReady, `Node "${id}" is waiting to be added to the cluster.`);
-  const { fault, member } = node();
-  const why = ended ?? fault;
-  if (why !== null) throw new HyperSyncError(codes.nodeNotReady, `Node "${id}" is not participating: ${why.message}`);
-  if (member.driver.lastStatus?.ready !== true)
-    throw new HyperSyncError(codes.nodeNotReady, `Node "${id}" cannot reach a quorum.`);
+  const { reason } = node().health;
+  if (reason !== null) throw new HyperSyncError(codes.nodeNotReady, reason.message);
   return OK;
 };
 

@@ -20,6 +20,9 @@ export interface StorageIds {
    */
   readonly stateLostInEpoch: number;
   markStateLost(epoch: number): void;
+  /** Returns how long the other members' logs of an epoch were when this node last stored that. */
+  marksIn(epoch: number): Readonly<Record<NodeId, LogMark>>;
+  setMarks(epoch: number, marks: Readonly<Record<NodeId, LogMark>>): void;
   /**
    * Resolves when all changes are durable.
    *
@@ -28,12 +31,17 @@ export interface StorageIds {
   flush(): Promise<void>;
 }
 
+/** The greatest length that a member has reported for its write-ahead log, and the run that reported it. */
+export type LogMark = Readonly<Record<'run' | 'records', number>>;
+
 /** The JSON content of the `lives` file. The field names are part of the on-disk format. */
 interface StoredIds {
   readonly own: string;
   readonly epoch: number;
   readonly forgotten?: number;
   readonly others: Readonly<Record<NodeId, string>>;
+  readonly marksEpoch?: number;
+  readonly marks?: Readonly<Record<NodeId, LogMark>>;
 }
 
 const MAX_BYTES = 64 * 1024;
@@ -86,6 +94,14 @@ class StorageIdTable implements StorageIds {
 
   markStateLost(epoch: number): void {
     if (epoch !== this.stateLostInEpoch) this.#change({ forgotten: epoch });
+  }
+
+  marksIn(epoch: number): Readonly<Record<NodeId, LogMark>> {
+    return epoch === this.#current.marksEpoch ? (this.#current.marks ?? {}) : {};
+  }
+
+  setMarks(epoch: number, marks: Readonly<Record<NodeId, LogMark>>): void {
+    this.#change({ marksEpoch: epoch, marks });
   }
 
   async flush(): Promise<void> {

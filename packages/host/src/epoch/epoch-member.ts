@@ -84,6 +84,9 @@ export class EpochMember {
   #driver: NodeDriver | null = null;
   #realm: Realm | null = null;
   #disk: Disk | null = null;
+  /** The last disk that was opened. Unlike `#disk`, it is kept while the mechanism is stopped. */
+  #log: Pick<Disk, 'records'> | null = null;
+  #recordsAtStart: number | null = null;
   #lastOutput: Uint8Array | null = null;
   #sealed = false;
   #retired: HyperSyncError | null = null;
@@ -119,6 +122,16 @@ export class EpochMember {
   /** Whether the epoch has ended on this node, so that nothing more is decided in it. */
   get sealed(): boolean {
     return this.#sealed;
+  }
+
+  /** The number of durable records in the epoch's write-ahead log. */
+  get records(): number {
+    return this.#log?.records ?? 0;
+  }
+
+  /** The value of `records` when this process first opened the log. */
+  get recordsAtStart(): number {
+    return this.#recordsAtStart ?? 0;
   }
 
   get descriptor(): Descriptor {
@@ -157,7 +170,9 @@ export class EpochMember {
     if (record !== undefined) this.#realm = await record(this.#realm, plugin, number);
     const init = this.#init();
     this.#disk = await openDisk(number);
+    this.#recordsAtStart ??= this.#disk.records ?? 0;
     if (this.#disk.image().size === 0) await this.#importState(init);
+    this.#log = this.#disk;
     this.#driver = new NodeDriver({
       realm: this.#realm,
       init,

@@ -14,8 +14,13 @@ export const PEER_CHANNEL = 0;
  *   record.
  * - `forgot` says that the receiver presented a different storage ID earlier in this epoch.
  * - `vouch` carries the sender's signature for the epoch certificate.
+ * - `progress` is the sender's periodic {@link Progress} report.
+ * - `outdated` says that the receiver's given run started with a shorter log than the receiver had reported earlier.
+ *
+ * A node ignores message types that it does not know.
  */
 export type PeerMessage =
+  | ProgressMessage
   | {
       readonly t: 'at';
       readonly epoch: number;
@@ -43,6 +48,29 @@ export type PeerMessage =
       readonly signature: Uint8Array;
     };
 
+/** A member's report on itself. */
+export interface Progress {
+  readonly t: 'progress';
+  /** The sender's epoch; 0 while it waits to join. */
+  readonly epoch: number;
+  /** A random number that identifies the sender's process. */
+  readonly run: number;
+  /** The number of durable records in the epoch's write-ahead log when this run opened it, and now. */
+  readonly recordsAtStart: number;
+  readonly records: number;
+  /** Under total order, the number of the epoch's decisions that the sender has applied. */
+  readonly applied: number;
+  /** Whether the sender leads and reaches a quorum. */
+  readonly hasQuorum: boolean;
+  /** The versions of the sender's runtime and plugin. */
+  readonly runtime: string;
+  readonly plugin: string;
+  /** Names the last epoch for which the sender has passed its preflight checks; empty if there is none. */
+  readonly prepared: string;
+}
+
+export type ProgressMessage = Progress | { readonly t: 'outdated'; readonly epoch: number; readonly run: number };
+
 export type MigrationMessage = Extract<PeerMessage, { t: 'prepare' | 'ready' | 'over' }>;
 
 const TAGS = [
@@ -55,6 +83,8 @@ const TAGS = [
   'life',
   'forgot',
   'over',
+  'progress',
+  'outdated',
 ] as const satisfies readonly PeerMessage['t'][];
 
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
@@ -100,8 +130,37 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       writer.text(message.plugin);
       writer.bytes(message.signature);
       break;
+    case 'progress':
+      writeProgress(writer, message);
+      break;
+    case 'outdated':
+      writer.uint(message.epoch);
+      writer.uint(message.run);
+      break;
   }
   return writer.written().slice();
+}
+
+function writeProgress(writer: AbiWriter, progress: Progress): void {
+  const { epoch, run, recordsAtStart, records, applied, hasQuorum, runtime, plugin, prepared } = progress;
+  for (const count of [epoch, run, recordsAtStart, records, applied]) writer.uint(count);
+  writer.flag(hasQuorum);
+  for (const text of [runtime, plugin, prepared]) writer.text(text);
+}
+
+function readProgress(reader: AbiReader): Progress {
+  return {
+    t: 'progress',
+    epoch: reader.uint(),
+    run: reader.uint(),
+    recordsAtStart: reader.uint(),
+    records: reader.uint(),
+    applied: reader.uint(),
+    hasQuorum: reader.flag(),
+    runtime: readBoundedText(reader),
+    plugin: readBoundedText(reader),
+    prepared: readBoundedText(reader),
+  };
 }
 
 /** Decodes a control message. Returns null if it is malformed. */
@@ -116,15 +175,15 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage | null {
   }
 }
 
-/** The length of a SHA-512 digest in hex. Storage IDs are shorter. */
+/** The length of a SHA-512 digest in hex. Storage IDs and versions are shorter. */
 const MAX_DIGEST_LENGTH = 128;
 
 /**
- * Reads a digest or storage ID. The length is bounded because the receiver keeps these values, some of them on disk.
+ * Reads a digest, storage ID or version. The length is bounded because the receiver keeps these values, some of them on disk.
  */
 function readBoundedText(reader: AbiReader): string {
   const text = reader.text();
-  if (text.length > MAX_DIGEST_LENGTH) throw new RangeError('digest or storage ID is too long');
+  if (text.length > MAX_DIGEST_LENGTH) throw new RangeError('text is too long');
   return text;
 }
 
@@ -160,6 +219,10 @@ function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage {
         plugin: reader.text(),
         signature: reader.bytes(),
       };
+    case 'progress':
+      return readProgress(reader);
+    case 'outdated':
+      return { t, epoch: reader.uint(), run: reader.uint() };
     case undefined:
       throw new RangeError('unknown message type');
   }

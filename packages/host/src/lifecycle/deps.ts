@@ -7,6 +7,7 @@ import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import type { RealmRecorder } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
+import type { Reporting } from '../health/health-monitor.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { Time } from '../primitives/time.ts';
@@ -49,6 +50,8 @@ export interface NodeDeps {
   /** Whether a failed mechanism is restarted from its durable state. */
   readonly autoRestart: boolean;
   readonly retryPolicy?: RetryPolicy;
+  /** Makes the node exchange progress reports with its peers. Nodes that share a process do not need them. */
+  readonly reporting?: Reporting;
   /** Exports request spans. */
   readonly traces?: Traces;
 }

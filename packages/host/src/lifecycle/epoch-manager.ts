@@ -1,10 +1,11 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import type { NodeId, Sealed } from '@hypersync/interface';
+import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
 import { EpochCertifier } from '../epoch/certifier.ts';
 import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
+import { HealthMonitor } from '../health/health-monitor.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import { CatchUp, GRACE_MS, ownEpoch, validateGenesis, type OwnEpoch } from './catch-up.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
@@ -41,6 +42,7 @@ export class EpochManager {
   readonly #supervisor: Supervisor;
   /** Collects the members' signatures on each epoch's genesis. */
   readonly certifier: EpochCertifier;
+  readonly health: HealthMonitor;
   #transport: Transport | null = null;
   #member: EpochMember | null = null;
   #catchUp: CatchUp | null = null;
@@ -72,7 +74,19 @@ export class EpochManager {
       stability: () => stabilityOf(this.peers),
       certified: (certificate) => events.emit({ type: 'certificate', node: deps.self, certificate }),
     });
+    this.health = new HealthMonitor({
+      self: deps.self,
+      node: this,
+      reporting: deps.reporting,
+      random: this.#randomSeed,
+      now: () => deps.time.monotonic() / 1000,
+      send: (to, message, lane) => this.send(to, message, lane),
+      storageIds: storage.storageIds,
+      onPeerOutdated: (peer) => this.#reports.peerIgnored('forgetful', peer),
+      onOutdated: (epoch) => this.#onStateLost(epoch),
+    });
     this.#router = new PeerRouter({
+      progress: this.health.progress,
       current: () => this.#member,
       previous: () => this.#previous.member,
       catchUp: () => this.#catchUp,
@@ -108,6 +122,7 @@ export class EpochManager {
     this.#transport = await cleanUpOnError(network(handlers), async (error) => member?.end(error));
     if (member === null) this.#waitToJoin(bootstrap);
     else this.#switchTo(member);
+    if (this.#deps.reporting !== undefined) this.health.progress.start();
   }
 
   /**
@@ -179,25 +194,32 @@ export class EpochManager {
 
   /** Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if it could not. */
   preflight(epoch: Epoch): Promise<void> {
-    return preflight(epoch, this.#member, this.#deps, this.#preloader);
+    return this.health.trackPreflight(epoch, preflight(epoch, this.#member, this.#deps, this.#preloader));
   }
 
-  send(to: NodeId, message: PeerMessage): boolean {
-    const lane = message.t === 'part' ? 'bulk' : 'control';
+  send(to: NodeId, message: PeerMessage, lane: Lane = message.t === 'part' ? 'bulk' : 'control'): boolean {
     return this.#transport?.send(to, PEER_CHANNEL, encodePeerMessage(message), lane) ?? false;
   }
 
   async end(reason: HyperSyncError, drainMs: number): Promise<void> {
     if (this.#ended !== null) return;
     this.#ended = reason;
+    this.health.progress.stop();
     await this.#supervisor.stop();
     await Promise.all([this.#member?.end(reason), this.#previous.member?.end(reason), this.#preloader.drop()]);
     await this.#transport?.close({ drainMs });
+    // The peers' log marks are only a safeguard, so a disk that cannot store them must not prevent the stop.
+    await this.#deps.storage.storageIds.flush().catch(() => {});
   }
 
   async #load(genesis: Genesis): Promise<EpochMember> {
     const { self, plugin, machine, keys, time, record } = this.#deps;
     const { epoch } = genesis;
+    const send: Transport['send'] = (to, channel, bytes, lane) => {
+      this.health.progress.introduce(to, lane);
+      return this.#transport?.send(to, channel, bytes, lane) ?? false;
+    };
+    const sender = { self, send };
     const member: EpochMember = new EpochMember(self, genesis, stateAt(genesis, machine), {
       exportState,
       plugin: plugin(epoch.mechanism),
@@ -208,7 +230,7 @@ export class EpochManager {
       openRealm: (wanted) => this.#preloader.openRealm(wanted),
       ...(record === undefined ? {} : { record }),
       openDisk: (number) => this.#preloader.openDisk(number),
-      send: (to, bytes, lane) => sendToMembers(this.#transport, epoch, to, bytes, lane),
+      send: (to, bytes, lane) => sendToMembers(sender, epoch, to, bytes, lane),
       events: this.#eventsOf(() => member),
     });
     // On failure, close what was opened so far, which would block the next attempt.
@@ -247,6 +269,7 @@ export class EpochManager {
 
   #onPeer(peer: PeerState): void {
     this.#events.emit({ type: 'peer', node: this.#deps.self, peer });
+    this.health.progress.peerChanged(peer.id, peer.connected);
     if (peer.connected) {
       // A peer accepts this node, so it has not been removed after all.
       if (this.#excluded !== null && this.#excluded === this.#presumedRemoved) this.#excluded = null;
@@ -304,6 +327,7 @@ export class EpochManager {
     this.#member = member;
     this.#connect();
     this.#trackEpoch(own);
+    this.health.progress.enter(epoch, own);
     this.#dropPreviousSoon();
     this.#announceToAll();
     this.#router.epochEntered();

@@ -32,10 +32,10 @@ export class EpochReports {
     return this.#leadership?.leader ?? null;
   }
 
-  status({ leader, term }: Status): void {
+  status({ leader, term, detail }: Status): void {
     if (leader === null || (this.#leadership?.leader === leader && this.#leadership.term === term)) return;
     this.#leadership = { leader, term };
-    this.#emit({ type: 'leader', node: this.#self, leader, term });
+    if (detail['rotatesLeader'] !== true) this.#emit({ type: 'leader', node: this.#self, leader, term });
   }
 
   evidence(report: Misbehaviour): void {

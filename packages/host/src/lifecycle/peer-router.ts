@@ -2,6 +2,7 @@ import type { Lane, NodeId } from '@hypersync/interface';
 import type { EpochCertifier } from '../epoch/certifier.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { decodePeerMessage, PEER_CHANNEL, type MigrationMessage } from '../epoch/peer-messages.ts';
+import type { ProgressExchange } from '../health/progress-exchange.ts';
 import { GRACE_MS, type CatchUp } from './catch-up.ts';
 import type { EpochReports } from './epoch-reports.ts';
 
@@ -13,6 +14,7 @@ export interface PeerRoutes {
   readonly previous: () => EpochMember | null;
   readonly catchUp: () => CatchUp | null;
   readonly certifier: Pick<EpochCertifier, 'receive'>;
+  readonly progress: Pick<ProgressExchange, 'receive' | 'isOutdated'>;
   readonly reports: Pick<EpochReports, 'peerIgnored'>;
   readonly migration: (from: NodeId, message: MigrationMessage) => void;
   /** Called after a peer has announced which epoch it is in. */
@@ -42,6 +44,7 @@ export class PeerRouter {
     if (channel === PEER_CHANNEL) return this.#receiveControl(from, bytes);
     const catchUp = this.#routes.catchUp();
     if (catchUp !== null && catchUp.reasonToIgnore(from) !== null) return;
+    if (this.#routes.progress.isOutdated(from)) return;
     const current = this.#routes.current();
     const previous = this.#routes.previous();
     const member = [current, previous].find((one) => one?.genesis.epoch.number === channel);
@@ -56,10 +59,12 @@ export class PeerRouter {
   #receiveControl(from: NodeId, bytes: Uint8Array): void {
     const message = decodePeerMessage(bytes);
     if (message === null) return;
-    const { migration, certifier, reports, epochAnnounced } = this.#routes;
+    const { migration, certifier, progress, reports, epochAnnounced } = this.#routes;
     if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over') return migration(from, message);
     if (message.t === 'vouch') return certifier.receive(from, message);
     const catchUp = this.#routes.catchUp();
+    if (message.t === 'progress' || message.t === 'outdated')
+      return catchUp?.reasonToIgnore(from) == null ? progress.receive(from, message) : undefined;
     catchUp?.receive(from, message);
     const reason = message.t === 'life' ? catchUp?.reasonToIgnore(from) : null;
     if (reason != null) reports.peerIgnored(reason, from);

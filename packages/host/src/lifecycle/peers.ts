@@ -22,13 +22,12 @@ export function peerAddresses(
 
 /** Sends a mechanism message to one member of an epoch, or to all others if `to` is `all`. */
 export function sendToMembers(
-  transport: Transport | null,
+  transport: Pick<Transport, 'self' | 'send'>,
   { number, members }: Epoch,
   to: NodeId,
   bytes: Uint8Array,
   lane: Lane,
 ): void {
-  if (transport === null) return;
   if (to !== 'all') return void transport.send(to, number, bytes, lane);
   for (const { id } of members) if (id !== transport.self) transport.send(id, number, bytes, lane);
 }
@@ -58,7 +57,7 @@ export function removedError(self: NodeId, epoch: number | null): HyperSyncError
 
 /** Returns the error for a node that rejoined an epoch after losing its state. */
 export function stateLostError(self: NodeId, epoch: number): HyperSyncError {
-  const message = `Node "${self}" took part in epoch ${epoch} with a different data directory, so its votes and log for that epoch are lost.`;
+  const message = `Node "${self}" took part in epoch ${epoch} with a different data directory, or with a newer state of this one. Votes and log entries of that epoch are lost, so it cannot catch up safely and must be replaced.`;
   return new HyperSyncError(codes.storageCorrupt, message, { details: { node: self, epoch } });
 }
 

@@ -1,3 +1,4 @@
+import type { Health } from '../health/health.ts';
 import type { Node } from '../node/node.ts';
 import type { NodeReport } from '../node/report.ts';
 import { each, info, single, type Family } from './family.ts';
@@ -6,15 +7,20 @@ import { each, info, single, type Family } from './family.ts';
  * Returns a node's metrics about its cluster. Labels never contain keys, values or client names, which keeps their
  * cardinality bounded.
  */
-export function clusterMetrics(node: Node, report: NodeReport): readonly Family[] {
+export function clusterMetrics(node: Node, report: Required<NodeReport>): readonly Family[] {
   const { record, migration } = node;
   const { id: mechanism, version, guarantee } = report.mechanism;
-  const { status, members, leader } = report;
+  const { status, members, leader, health } = report;
   return [
     info('hypersync_node_info', 'Identity of this node and the mechanism that it runs.', [
       { node: node.id, mechanism, version, guarantee },
     ]),
-    single('gauge', 'hypersync_ready', 'Whether the mechanism on this node can make progress.', status?.ready === true),
+    single(
+      'gauge',
+      'hypersync_ready',
+      'Whether a write sent to this node can commit, as /readyz reports.',
+      health.ready,
+    ),
     single(
       'gauge',
       'hypersync_epoch',
@@ -52,6 +58,7 @@ export function clusterMetrics(node: Node, report: NodeReport): readonly Family[
       migration.behind.length,
     ),
     ...faultMetrics(node, report),
+    ...memberMetrics(health),
     ...peerMetrics(node),
   ];
 }
@@ -124,6 +131,21 @@ function faultMetrics({ record }: Node, { fault }: NodeReport): readonly Family[
       'hypersync_mechanism_restarts_total',
       'Number of mechanism restarts.',
       record.count('node-restarted'),
+    ),
+  ];
+}
+
+function memberMetrics({ members }: Health): readonly Family[] {
+  return [
+    each(['gauge', 'hypersync_member_up', 'Whether the member counts toward the quorum.'], 'member', members, (one) => [
+      one.id,
+      one.state === 'up',
+    ]),
+    each(
+      ['gauge', 'hypersync_member_lag_decisions', 'Number of decisions that the member has yet to apply.'],
+      'member',
+      members,
+      ({ id, lag }) => [id, lag],
     ),
   ];
 }

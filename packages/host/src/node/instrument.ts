@@ -67,6 +67,9 @@ function instrumentDisk(disk: Disk, stats: NodeStats, seconds: () => number): Di
     get durable() {
       return disk.durable;
     },
+    get records() {
+      return disk.records;
+    },
     write: (batch) => disk.write(batch),
     async flush() {
       const began = seconds();

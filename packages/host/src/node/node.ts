@@ -8,6 +8,8 @@ import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
+import type { Health } from '../health/health.ts';
+import type { MigrationReadiness } from '../health/health-monitor.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
 import { EpochManager } from '../lifecycle/epoch-manager.ts';
 import { exportState } from '../lifecycle/state-export.ts';
@@ -158,7 +160,27 @@ export class Node {
 
   /** Returns why a reachable member is not participating, or null if no reason is known. */
   absenceOf(peer: NodeId): string | null {
-    return this.#epochs.peerEpochs.absenceOf(peer);
+    return this.#epochs.health.absenceOf(peer);
+  }
+
+  /**
+   * Whether a write to this node can commit, the remaining fault tolerance and the condition of each member.
+   *
+   * @throws HS-2020 while the node waits to be added to the cluster.
+   */
+  get health(): Health {
+    return this.#epochs.health.judge();
+  }
+
+  /** The target of the migration in progress and which members are ready for it; null if there is none. */
+  get migrationTarget(): MigrationReadiness | null {
+    const { phase, behind } = this.migration;
+    if (phase === 'idle') return null;
+    const { number, mechanism, members } = this.epoch;
+    if (phase === 'draining')
+      return { epoch: number, mechanism, members: members.map(({ id }) => ({ id, ready: !behind.includes(id) })) };
+    const { preparation } = this.#epochs.health;
+    return preparation !== null && preparation.epoch >= number ? preparation : null;
   }
 
   /** The last leader known to this node; null if there is none. */
@@ -166,7 +188,7 @@ export class Node {
     return this.#epochs.leader;
   }
 
-  /** Whether the mechanism last reported that it can make progress. */
+  /** Whether the mechanism last reported that it can make progress. `health` also checks the quorum and the lag. */
   get isReady(): boolean {
     return this.isMember && this.fault === null && this.member.driver.lastStatus?.ready === true;
   }

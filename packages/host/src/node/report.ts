@@ -1,6 +1,7 @@
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import { hasQuorum } from '../migration/compatibility.ts';
+import type { Health, MemberHealth } from '../health/health.ts';
+import type { MigrationReadiness } from '../health/health-monitor.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { Node } from './node.ts';
 
@@ -34,41 +35,38 @@ export interface NodeReport {
    */
   readonly mayStillFail: number;
   readonly migration: MigrationPhase;
+  /** The judgement from which `mayStillFail` and the state of the peers are derived. */
+  readonly health?: Health;
+  /** The target of the migration in progress; null if there is none. */
+  readonly migrationTarget?: MigrationReadiness | null;
 }
 
 /** Builds a node's status report. It also works for a node whose mechanism has failed. */
-export async function reportOf(node: Node): Promise<NodeReport> {
-  const { descriptor, epoch, member, leader } = node;
+export async function reportOf(node: Node): Promise<Required<NodeReport>> {
+  const status = (node.ended ?? node.fault) === null ? await node.status().catch(() => null) : null;
+  const { descriptor, epoch, member, leader, health } = node;
   const fault = node.ended ?? node.fault;
-  const peers = new Map(node.peers.map((peer) => [peer.id, withAbsence(node, peer)]));
-  const members = epoch.members.map(({ id, weight }) => ({ id, weight, peer: peers.get(id) ?? null }));
+  const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
+  const members = epoch.members.map(({ id, weight }, i) => {
+    const peer = peers.get(id);
+    return { id, weight, peer: peer === undefined ? null : withCondition(peer, health.members[i]!) };
+  });
   return {
     node: node.id,
     epoch: epoch.number,
     mechanism: { id: descriptor.id, version: descriptor.version, guarantee: descriptor.guarantee },
     leader,
-    status: fault === null ? await node.status().catch(() => null) : null,
+    status,
     fault: fault === null ? null : { code: fault.code, message: fault.message },
     applied: member.state.applied,
     members,
-    // A stopped or excluded node knows nothing about the health of the others.
-    mayStillFail: node.ended === null ? mayStillFail(node, members) : 0,
+    mayStillFail: health.mayStillFail,
     migration: node.migration.phase,
+    health,
+    migrationTarget: node.migrationTarget,
   };
 }
 
-function withAbsence(node: Node, peer: PeerState): PeerState {
-  const absence = peer.connected ? node.absenceOf(peer.id) : null;
-  return absence === null ? peer : { ...peer, connected: false, problem: absence };
-}
-
-/** Computes the worst case, in which the members with the most weight fail first. */
-function mayStillFail({ id: self, descriptor, epoch, fault }: Node, members: readonly MemberReport[]): number {
-  const available = members.filter(({ id, peer }) => (id === self ? fault === null : peer?.connected === true));
-  const byWeight = available.toSorted((a, b) => b.weight - a.weight);
-  const worksWithout = (count: number): boolean => hasQuorum(descriptor, epoch.config, members, byWeight.slice(count));
-  if (!worksWithout(0)) return -1;
-  let failed = 0;
-  while (failed < available.length && worksWithout(failed + 1)) failed++;
-  return failed;
+function withCondition(peer: PeerState, { state, problem }: MemberHealth): PeerState {
+  return state === 'up' ? peer : { ...peer, connected: false, problem };
 }

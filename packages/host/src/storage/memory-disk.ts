@@ -9,6 +9,7 @@ export class MemoryDisk implements Disk {
   #pending: Persist[] = [];
   #newest: Token = 0;
   #durable: Token = 0;
+  #records = 0;
 
   /** Creates a disk with the given durable contents. */
   constructor(image: DurableImage = new Map()) {
@@ -21,6 +22,10 @@ export class MemoryDisk implements Disk {
 
   get newest(): Token {
     return this.#newest;
+  }
+
+  get records(): number {
+    return this.#records;
   }
 
   write(batch: Persist): void {
@@ -40,6 +45,7 @@ export class MemoryDisk implements Disk {
       this.#durable = batch.token;
       if (batch.sync) tokens.push(batch.token);
     }
+    if (tokens.length > 0) this.#records++;
     return tokens;
   }
 

@@ -52,7 +52,7 @@ export function describeEvent(event: DescribableEvent): EventDescription {
       return { id: 'peer.stranger', level: 'error', text, facts: { peer: event.peer } };
     }
     case 'forgetful': {
-      const text = `Node "${event.peer}" rejoined without its data for this epoch; its messages are ignored, and it must be replaced`;
+      const text = `Node "${event.peer}" rejoined without its data for this epoch, or with an old copy of it; its messages are ignored, and it must be replaced`;
       return { id: 'peer.forgetful', level: 'error', text, facts: { peer: event.peer } };
     }
     case 'evidence': {

@@ -79,6 +79,9 @@ export class SimulatedDataDirectory {
       get durable() {
         return disk.durable;
       },
+      get records() {
+        return disk.records;
+      },
       write: (batch) => {
         if (!incarnation.isOver) disk.write(batch);
       },

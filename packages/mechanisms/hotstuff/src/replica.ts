@@ -174,6 +174,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       position: ledger.index === 0 ? null : { class: 'total-order', epoch: setup.epoch, index: ledger.index },
       ready: s.stored === null && !s.isHalted,
       detail: {
+        rotatesLeader: true,
         round: s.round,
         chainLength: setup.config.chainLength,
         committedRound: tree.tip.round,

@@ -129,6 +129,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
       position: ledger.index === 0 ? null : { class: 'total-order', epoch: s.setup.epoch, index: ledger.index },
       ready: s.started && s.clock.isKnown && s.isAnchored && ledger.sealed === null,
       detail: {
+        rotatesLeader: true,
         slot,
         headSlot: head.slot,
         headRoot: head.key,

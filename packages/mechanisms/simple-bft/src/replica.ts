@@ -119,6 +119,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       position: ledger.index === 0 ? null : { class: 'total-order', epoch: s.setup.epoch, index: ledger.index },
       ready: s.started && !s.broken && ledger.sealed === null,
       detail: {
+        rotatesLeader: true,
         iteration: s.iteration,
         finalizedHeight: chain.tip.height,
         finalizedHash: chain.tip.key,

@@ -147,6 +147,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       position: ledger.index === 0 ? null : { class: 'total-order', epoch: s.setup.epoch, index: ledger.index },
       ready: s.started && !s.broken && ledger.sealed === null,
       detail: {
+        rotatesLeader: true,
         height: i.height,
         round: i.round,
         step: i.step,
@@ -156,6 +157,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         decidedId: chain.key,
         blockTime: chain.time,
         validators: chain.validators.table.size,
+        weights: chain.validators.weights,
         members: s.setup.table.size,
         convicted: chain.convicted.join(','),
         logBlocks: s.log.size,

@@ -8,11 +8,14 @@ export class ValidatorSet {
   readonly table: WeightTable;
   readonly hash: Uint8Array;
   readonly key: string;
+  /** The validators in the format of the `weights` entry of the status. */
+  readonly weights: string;
 
   constructor(members: readonly Member[]) {
     this.table = new WeightTable(members);
     this.hash = sha256(encodeMembers(this.table.members));
     this.key = hashKey(this.hash);
+    this.weights = this.table.members.map(({ id, weight }) => `${id}:${weight}`).join(',');
   }
 
   has(id: NodeId): boolean {

@@ -15,6 +15,7 @@ import {
   table,
   text,
 } from '../schema.ts';
+import { HEALTH_SCHEMAS } from './health.ts';
 
 const LEADER = orNull(
   text('Node ID of the leader; null if the mechanism is leaderless or there is currently no leader.'),
@@ -68,27 +69,36 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     problem: orNull(text('Why the peer is not connected or not participating.')),
   }),
   Status: STATUS,
-  Cluster: object('Status of a node and its cluster.', {
-    node: text('ID of the responding node.'),
-    at: moment('Time of the report.'),
-    epoch: count('Epoch number, starting at 1. An epoch is a period with one mechanism, configuration and membership.'),
-    mechanism: object('The running mechanism.', {
-      id: text('Mechanism ID.'),
-      version: text('Plugin version.'),
-      guarantee: GUARANTEE,
-    }),
-    leader: LEADER,
-    status: refOrNull('Status', 'Null while the mechanism is not running.'),
-    fault: refOrNull('Fault', 'Null while the mechanism is running.'),
-    applied: count('Under total order, the number of decisions of this epoch that have been applied to the state.'),
-    members: list(ref('Member'), 'Sorted by node ID.'),
-    mayStillFail: {
-      type: 'integer',
-      description:
-        'Remaining fault tolerance: how many more members may fail. Negative if the cluster has lost its quorum.',
+  Cluster: object(
+    'Status of a node and its cluster.',
+    {
+      node: text('ID of the responding node.'),
+      at: moment('Time of the report.'),
+      epoch: count(
+        'Epoch number, starting at 1. An epoch is a period with one mechanism, configuration and membership.',
+      ),
+      mechanism: object('The running mechanism.', {
+        id: text('Mechanism ID.'),
+        version: text('Plugin version.'),
+        guarantee: GUARANTEE,
+      }),
+      leader: LEADER,
+      status: refOrNull('Status', 'Null while the mechanism is not running.'),
+      fault: refOrNull('Fault', 'Null while the mechanism is running.'),
+      applied: count('Under total order, the number of decisions of this epoch that have been applied to the state.'),
+      members: list(ref('Member'), 'Sorted by node ID.'),
+      mayStillFail: {
+        type: 'integer',
+        description:
+          'Remaining fault tolerance: how many more members may fail. Negative if the cluster has lost its quorum.',
+      },
+      migration: PHASE,
+      health: ref('Health'),
+      migrationTarget: refOrNull('MigrationReadiness', 'Null unless a migration is in progress.'),
     },
-    migration: PHASE,
-  }),
+    ['health', 'migrationTarget'],
+  ),
+  ...HEALTH_SCHEMAS,
   Fault: object('Why the mechanism is not running.', {
     code: text('Error code, of the form HS-nnnn.'),
     message: text('Error message.'),

@@ -120,6 +120,10 @@ class LogDisk implements Disk {
     return this.#durable;
   }
 
+  get records(): number {
+    return this.#log.sequence;
+  }
+
   write({ token, writes, sync }: Persist): void {
     if (token <= this.#newest)
       throw new RangeError(`Persist token ${token} is not greater than the previous token ${this.#newest}.`);

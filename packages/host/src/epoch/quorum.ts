@@ -1,0 +1,99 @@
+import type { Descriptor, Member, NodeId, Status } from '@hypersync/interface';
+import type { PlainConfig } from '../plugins/config.ts';
+import { faultyStores } from './fault-model.ts';
+
+/** The parts of a descriptor that determine a mechanism's quorum. */
+interface QuorumTraits extends Pick<Descriptor, 'faults'> {
+  readonly capabilities: Pick<Descriptor['capabilities'], 'weights'>;
+}
+
+/** The quorum that a mechanism applies to the members of an epoch. */
+export interface Quorum {
+  /** The members, with the weights that their votes really have. */
+  readonly voters: readonly Member[];
+  /** Whether the mechanism can commit a write with only these members. */
+  readonly isMetBy: (available: readonly NodeId[]) => boolean;
+}
+
+/**
+ * Returns a mechanism's quorum. The descriptor and the configuration give the static rule. A running mechanism refines
+ * it through the `weights` and `tolerates` entries of its status (see `Status.detail`).
+ */
+export function quorumOf(
+  descriptor: QuorumTraits,
+  { members, config }: { readonly members: readonly Member[]; readonly config: PlainConfig },
+  detail: Status['detail'] = {},
+): Quorum {
+  const inForce = parseWeights(detail['weights']);
+  const voters = members.map(({ id, weight }) => {
+    if (inForce !== null) return { id, weight: inForce.get(id) ?? 0 };
+    return { id, weight: descriptor.capabilities.weights ? weight : 1 };
+  });
+  const { tolerates } = detail;
+  const isMetBy = (ids: readonly NodeId[]): boolean => {
+    const available = voters.filter(({ id }) => ids.includes(id));
+    if (typeof tolerates === 'number') return available.length >= voters.length - tolerates;
+    return isEnough(descriptor, config, voters, available);
+  };
+  return { voters, isMetBy };
+}
+
+/**
+ * Returns how many of the available members can fail before the quorum is lost, or -1 if it is already lost. It assumes
+ * the worst case, in which the members with the most weight fail first.
+ */
+export function remainingTolerance({ voters, isMetBy }: Quorum, available: readonly NodeId[]): number {
+  const heaviestFirst = voters
+    .filter(({ id }) => available.includes(id))
+    .sort((a, b) => b.weight - a.weight)
+    .map(({ id }) => id);
+  let failed = 0;
+  while (failed < heaviestFirst.length && isMetBy(heaviestFirst.slice(failed))) failed++;
+  return failed - 1;
+}
+
+function isEnough(
+  { faults }: QuorumTraits,
+  config: PlainConfig,
+  voters: readonly Member[],
+  available: readonly Member[],
+): boolean {
+  const [total, availableWeight] = [weightOf(voters), weightOf(available)];
+  const byzantine = faultyStores(config);
+  const heaviest = voters.toSorted((a, b) => b.weight - a.weight).slice(0, byzantine);
+  if (byzantine > 0) return 2 * availableWeight > total + weightOf(heaviest);
+  const most = largerQuorum(config, 'readQuorum', 'writeQuorum', voters.length);
+  if (most !== null) return available.length >= most;
+  const percent = largerQuorum(config, 'readPercent', 'writePercent', 100);
+  if (percent !== null) return availableWeight * 100 >= percent * total;
+  const { numerator, denominator } = faults.liveness;
+  return availableWeight === total || (total - availableWeight) * denominator < numerator * total;
+}
+
+/** Parses a list such as `a:3,b:1`. Returns null if there is none or it is malformed. */
+function parseWeights(list: Status['detail'][string] | undefined): ReadonlyMap<NodeId, number> | null {
+  if (typeof list !== 'string') return null;
+  const weights = new Map<NodeId, number>();
+  for (const entry of list.split(',')) {
+    const [, id, weight] = /^(.+):(\d+)$/.exec(entry) ?? [];
+    if (id === undefined) return null;
+    weights.set(id, Number(weight));
+  }
+  return weights;
+}
+
+/**
+ * Returns the larger of two intersecting quorums, deriving one from the other if necessary. Returns null if neither is
+ * configured.
+ */
+function largerQuorum(config: PlainConfig, one: string, other: string, whole: number): number | null {
+  const [a, b] = [numberIn(config, one), numberIn(config, other)];
+  return a + b === 0 ? null : Math.max(a || whole + 1 - b, b || whole + 1 - a);
+}
+
+function numberIn(config: PlainConfig, key: string): number {
+  const value = config[key];
+  return typeof value === 'number' ? value : 0;
+}
+
+const weightOf = (members: readonly Member[]): number => members.reduce((sum, { weight }) => sum + weight, 0);

@@ -1,0 +1,139 @@
+import type { HyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { PeerState } from '@hypersync/network';
+import type { Epoch } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { Progress } from '../epoch/peer-messages.ts';
+import { judgeHealth, type Health, type MemberFacts } from './health.ts';
+import { ProgressExchange, type ProgressDeps } from './progress-exchange.ts';
+
+/** The state of the node that a {@link HealthMonitor} observes. */
+export interface MonitoredNode {
+  readonly isMember: boolean;
+  readonly member: EpochMember;
+  readonly ended: HyperSyncError | null;
+  readonly fault: HyperSyncError | null;
+  readonly peers: readonly PeerState[];
+  readonly peerEpochs: { absenceOf(peer: NodeId): string | null };
+}
+
+export interface MonitorDeps extends Omit<ProgressDeps, 'own' | 'run' | 'applied' | 'connectedPeers'> {
+  readonly node: MonitoredNode;
+  /** Without it, the node sends no progress reports. */
+  readonly reporting: Reporting | undefined;
+  /** Returns 32 random bits. */
+  readonly random: () => number;
+}
+
+/** What a networked node knows about itself beyond its epoch. */
+export interface Reporting {
+  readonly runtimeVersion: string;
+  /** The address on which the node listens for peers. */
+  readonly address: string;
+}
+
+/** The epoch that a migration leads to, and which of its members have passed their preflight checks. */
+export interface MigrationReadiness {
+  readonly epoch: number;
+  readonly mechanism: string;
+  readonly members: readonly { readonly id: NodeId; readonly ready: boolean }[];
+}
+
+/** Gathers the facts about a node and its peers from which {@link judgeHealth} judges. */
+export class HealthMonitor {
+  readonly progress: ProgressExchange;
+  readonly #deps: MonitorDeps;
+  /** Distinguishes this process from earlier ones on the same data directory. */
+  readonly #run: number;
+  /** The last epoch for which this node was asked to run its preflight checks. */
+  #candidate: { readonly epoch: Epoch; isReady: boolean } | null = null;
+
+  constructor(deps: MonitorDeps) {
+    const { node, reporting, random } = deps;
+    this.#deps = deps;
+    this.#run = reporting === undefined ? 0 : random();
+    const connectedPeers = (): NodeId[] => node.peers.filter(({ connected }) => connected).map(({ id }) => id);
+    this.progress = new ProgressExchange({
+      ...deps,
+      run: this.#run,
+      own: () => this.#ownProgress(),
+      applied: () => node.member.state.applied,
+      connectedPeers,
+    });
+  }
+
+  /** @throws HS-2020 if the node has entered no epoch. */
+  judge(): Health {
+    const { self, node, reporting } = this.#deps;
+    const { descriptor, genesis, driver } = node.member;
+    const { lastStatus: status } = driver;
+    const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
+    const lags = descriptor.guarantee === 'total-order' ? this.progress.lags() : null;
+    const members = genesis.epoch.members.map(({ id, address }): MemberFacts => {
+      const peer = peers.get(id);
+      return {
+        id,
+        address: peer?.address || address || (id === self ? (reporting?.address ?? '') : ''),
+        versions: this.#versionsOf(id),
+        peer,
+        absence: this.absenceOf(id),
+        lag: lags?.get(id),
+      };
+    });
+    const leaderHasQuorum = this.progress.currentReportOf(status?.leader ?? self)?.hasQuorum === true;
+    const { ended, fault } = node;
+    return judgeHealth({ self, descriptor, epoch: genesis.epoch, status, ended, fault, leaderHasQuorum, members });
+  }
+
+  /** Returns why a reachable member is not participating, or null if no reason is known. */
+  absenceOf(peer: NodeId): string | null {
+    if (this.progress.isOutdated(peer)) return 'it was restored from an old copy of its data directory';
+    return this.#deps.node.peerEpochs.absenceOf(peer);
+  }
+
+  /** Records the outcome of this node's preflight checks for an epoch, which the other members then learn. */
+  async trackPreflight(epoch: Epoch, checks: Promise<void>): Promise<void> {
+    const candidate = { epoch, isReady: false };
+    this.#candidate = candidate;
+    await checks;
+    candidate.isReady = true;
+  }
+
+  /** The readiness of the members for the last epoch that this node was asked to prepare; null if there is none. */
+  get preparation(): MigrationReadiness | null {
+    if (this.#candidate === null) return null;
+    const { epoch, isReady } = this.#candidate;
+    const isPrepared = (id: NodeId): boolean =>
+      id === this.#deps.self ? isReady : this.progress.lastReportOf(id)?.prepared === nameOf(epoch);
+    const members = epoch.members.map(({ id }) => ({ id, ready: isPrepared(id) }));
+    return { epoch: epoch.number, mechanism: epoch.mechanism, members };
+  }
+
+  #versionsOf(id: NodeId): MemberFacts['versions'] {
+    const { self, node, reporting } = this.#deps;
+    if (id === self && reporting !== undefined)
+      return { runtime: reporting.runtimeVersion, plugin: node.member.descriptor.version };
+    const report = this.progress.lastReportOf(id);
+    return report === null ? null : { runtime: report.runtime, plugin: report.plugin };
+  }
+
+  #ownProgress(): Progress | null {
+    const { self, node, reporting } = this.#deps;
+    if (reporting === undefined) return null;
+    const member = node.isMember ? node.member : null;
+    return {
+      t: 'progress',
+      epoch: member?.genesis.epoch.number ?? 0,
+      run: this.#run,
+      recordsAtStart: member?.recordsAtStart ?? 0,
+      records: member?.records ?? 0,
+      applied: member?.state.applied ?? 0,
+      hasQuorum: member?.driver.lastStatus?.leader === self && this.judge().mayStillFail >= 0,
+      runtime: reporting.runtimeVersion,
+      plugin: member?.descriptor.version ?? '',
+      prepared: this.#candidate?.isReady === true ? nameOf(this.#candidate.epoch) : '',
+    };
+  }
+}
+
+const nameOf = ({ number, mechanism }: Epoch): string => `${number} ${mechanism}`;

@@ -1,0 +1,126 @@
+/** @file The one judgement of health behind `hypersync status`, `/readyz`, the metrics and the dashboard. */
+import { codes, type HyperSyncError } from '@hypersync/base';
+import type { Descriptor, NodeId, Status } from '@hypersync/interface';
+import type { PeerState } from '@hypersync/network';
+import type { Epoch } from '../epoch/epoch.ts';
+import { quorumOf, remainingTolerance } from '../epoch/quorum.ts';
+import type { Lag } from './progress-exchange.ts';
+
+/**
+ * The condition of a member. Only a member that is `up` counts toward the quorum.
+ *
+ * - `behind`: it is reachable, but lacks decisions that it should have by now.
+ * - `failed`: it is reachable, but its mechanism is not running or its messages are ignored.
+ * - `unreachable`: it is not connected, or has stopped sending heartbeats.
+ */
+export type MemberState = 'up' | 'behind' | 'failed' | 'unreachable';
+
+export interface MemberHealth {
+  readonly id: NodeId;
+  /** The address for peer connections; empty if it is unknown. */
+  readonly address: string;
+  readonly state: MemberState;
+  /** Why the member is not up; null if it is. */
+  readonly problem: string | null;
+  /** The weight that the mechanism currently gives to the member's votes. */
+  readonly votingWeight: number;
+  /** The number of decisions that the member has yet to apply; null without total order, or if it has not reported. */
+  readonly lag: number | null;
+  /** The versions of the member's runtime and plugin; null if it has not reported them. */
+  readonly versions: { readonly runtime: string; readonly plugin: string } | null;
+}
+
+/** Why a node cannot serve writes. */
+export interface Unreadiness {
+  readonly kind: 'removed' | 'not-running' | 'no-quorum' | 'behind' | 'waiting';
+  readonly message: string;
+}
+
+/** A node's judgement of itself and its cluster. */
+export interface Health {
+  /** Whether a write sent to this node can commit. */
+  readonly ready: boolean;
+  /** Null if the node is ready. */
+  readonly reason: Unreadiness | null;
+  /** How many more members can fail before the quorum is lost. Negative if it is already lost. */
+  readonly mayStillFail: number;
+  readonly members: readonly MemberHealth[];
+}
+
+/** What a node knows about one member. */
+export interface MemberFacts extends Pick<MemberHealth, 'id' | 'address' | 'versions'> {
+  /** Undefined for the judging node. */
+  readonly peer: PeerState | undefined;
+  /** Why the member does not participate although it may be reachable; null if no reason is known. */
+  readonly absence: string | null;
+  readonly lag: Lag | undefined;
+}
+
+/** Everything that the judgement depends on. */
+export interface HealthFacts {
+  readonly self: NodeId;
+  readonly descriptor: Descriptor;
+  readonly epoch: Epoch;
+  readonly status: Status | null;
+  /** Why the node was stopped or excluded, and why its mechanism is not running. */
+  readonly ended: HyperSyncError | null;
+  readonly fault: HyperSyncError | null;
+  /** Whether another member leads and has recently reported that it reaches a quorum. */
+  readonly leaderHasQuorum: boolean;
+  readonly members: readonly MemberFacts[];
+}
+
+/** Judges a node and its cluster by the quorum that the mechanism applies and by each member's progress. */
+export function judgeHealth(facts: HealthFacts): Health {
+  const quorum = quorumOf(facts.descriptor, facts.epoch, facts.status?.detail);
+  const weights = new Map(quorum.voters.map(({ id, weight }) => [id, weight]));
+  const members = facts.members.map((member): MemberHealth => {
+    const { id, address, versions, lag } = member;
+    const condition = conditionOf(member, facts);
+    return { id, address, ...condition, votingWeight: weights.get(id) ?? 0, lag: lag?.decisions ?? null, versions };
+  });
+  const up = members.filter(({ state }) => state === 'up').map(({ id }) => id);
+  const direct = remainingTolerance(quorum, up);
+  // A follower of a crash-tolerant mechanism needs only its leader, even if it cannot reach the other members.
+  const leader = facts.status?.leader;
+  const followsLeader = facts.descriptor.faults.model === 'crash' && leader != null && up.includes(leader);
+  const tolerance = followsLeader && facts.leaderHasQuorum ? Math.max(0, direct) : direct;
+  const reason = reasonOf(facts, members, tolerance);
+  // A stopped or excluded node knows nothing about the health of the others.
+  return { ready: reason === null, reason, mayStillFail: facts.ended === null ? tolerance : 0, members };
+}
+
+function conditionOf(
+  { id, peer, absence, lag }: MemberFacts,
+  { self, ended, fault }: HealthFacts,
+): Pick<MemberHealth, 'state' | 'problem'> {
+  if (id === self) {
+    const failure = ended ?? fault;
+    if (failure !== null) return { state: 'failed', problem: `it has stopped with ${failure.code}` };
+  } else if (peer?.connected !== true) return { state: 'unreachable', problem: peer?.problem ?? 'not connected yet' };
+  else if (peer.suspected) return { state: 'unreachable', problem: 'it has stopped sending heartbeats' };
+  else if (absence !== null) return { state: 'failed', problem: absence };
+  if (lag?.isBehind === true) return { state: 'behind', problem: `it is ${decisions(lag.decisions)} behind` };
+  return { state: 'up', problem: null };
+}
+
+function reasonOf(
+  { self, ended, fault, status, descriptor }: HealthFacts,
+  members: readonly MemberHealth[],
+  tolerance: number,
+): Unreadiness | null {
+  if (ended?.code === codes.nodeNotInCluster) return { kind: 'removed', message: ended.message };
+  const failure = ended ?? fault;
+  if (failure !== null)
+    return { kind: 'not-running', message: `Node "${self}" is not participating: ${failure.code}: ${failure.message}` };
+  const own = members.find(({ id }) => id === self);
+  if (own?.state === 'behind')
+    return { kind: 'behind', message: `Node "${self}" is ${decisions(own.lag ?? 0)} behind the cluster.` };
+  if (tolerance < 0) return { kind: 'no-quorum', message: `Node "${self}" cannot reach a quorum.` };
+  if (status?.ready === true) return null;
+  const awaited =
+    descriptor.capabilities.leader && status?.leader == null ? 'a leader' : 'its mechanism to become ready';
+  return { kind: 'waiting', message: `Node "${self}" is waiting for ${awaited}.` };
+}
+
+const decisions = (count: number): string => (count === 1 ? '1 decision' : `${count} decisions`);

@@ -1,0 +1,205 @@
+import type { Lane, NodeId } from '@hypersync/interface';
+import type { StorageIds } from '../datadir/storage-ids.ts';
+import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
+import type { PeerMessage, Progress, ProgressMessage } from '../epoch/peer-messages.ts';
+import { HeadHistory, MAX_LAG_MS } from './head-history.ts';
+import { LogMarks } from './log-marks.ts';
+
+/** A changed report is sent at the next tick, and an unchanged one after `REPEAT_MS`. */
+const TICK_MS = 200;
+const REPEAT_MS = 1000;
+/** Storing the log marks delays one flush of the write-ahead log, so it is done rarely while all peers are connected. */
+const SAVE_MS = 60_000;
+
+export interface ProgressDeps {
+  readonly self: NodeId;
+  /** The `run` of this node's reports. */
+  readonly run: number;
+  /** Returns the number of decisions that this node has applied in its epoch. */
+  readonly applied: () => number;
+  /** Returns monotonic time, in ms. */
+  readonly now: () => number;
+  /** Returns this node's report, or null if it has none to send. */
+  readonly own: () => Progress | null;
+  readonly connectedPeers: () => readonly NodeId[];
+  readonly send: (to: NodeId, message: PeerMessage, lane: Lane) => boolean;
+  readonly storageIds: StorageIds;
+  /** Called when a member turns out to run on an old copy of its data directory. */
+  readonly onPeerOutdated: (peer: NodeId) => void;
+  /** Called when enough members report the same of this node. */
+  readonly onOutdated: (epoch: number) => void;
+}
+
+/** What is tracked for the epoch that this node is in. */
+interface Tracked {
+  readonly number: number;
+  readonly model: FaultModel;
+  readonly marks: LogMarks;
+  readonly history: HeadHistory;
+  /** The members that have found this node outdated. */
+  readonly accusers: Set<NodeId>;
+}
+
+/** A member's position in the total order, relative to the cluster. */
+export interface Lag {
+  /** The number of decisions that the cluster has applied and the member has not. */
+  readonly decisions: number;
+  /** Whether the member is too far behind to count as healthy. */
+  readonly isBehind: boolean;
+}
+
+/**
+ * Exchanges progress reports with the other members, and derives their lag from them. Nodes of release 0.1.0 ignore the
+ * reports and send none, so their lag is unknown.
+ */
+export class ProgressExchange {
+  readonly #deps: ProgressDeps;
+  readonly #reports = new Map<NodeId, { readonly at: number; readonly progress: Progress }>();
+  /** The peers that were sent a report on each lane of the current connection. */
+  readonly #introduced: Readonly<Record<Lane, Set<NodeId>>> = { control: new Set(), bulk: new Set() };
+  #epoch: Tracked | null = null;
+  #sent = { at: Number.NEGATIVE_INFINITY, text: '' };
+  #savedAt: number;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(deps: ProgressDeps) {
+    this.#deps = deps;
+    this.#savedAt = deps.now();
+  }
+
+  /** Starts sending reports periodically. */
+  start(): void {
+    this.#timer = setTimeout(() => {
+      this.start();
+      this.#tick();
+    }, TICK_MS).unref();
+  }
+
+  /** Stops sending reports, and stores what this node knows about the logs of the others. */
+  stop(): void {
+    clearTimeout(this.#timer);
+    this.#epoch?.marks.save();
+    this.#epoch = null;
+  }
+
+  /** Call when this node has entered an epoch. */
+  enter(number: number, model: FaultModel): void {
+    const marks = new LogMarks(number, this.#deps.storageIds);
+    this.#epoch = { number, model, marks, history: new HeadHistory(), accusers: new Set() };
+    for (const peers of Object.values(this.#introduced)) peers.clear();
+    for (const [peer, { progress }] of this.#reports) this.#checkLog(peer, progress);
+  }
+
+  /** Call when a peer has connected or disconnected. */
+  peerChanged(peer: NodeId, isConnected: boolean): void {
+    for (const peers of Object.values(this.#introduced)) peers.delete(peer);
+    if (isConnected) this.introduce(peer, 'control');
+    else this.#epoch?.marks.save();
+  }
+
+  /**
+   * Call before sending a mechanism message. It puts a report in front of the first message on each lane, so that a peer
+   * never accepts a vote from an outdated member.
+   */
+  introduce(to: NodeId, lane: Lane): void {
+    if (this.#introduced[lane].has(to)) return;
+    const own = this.#deps.own();
+    if (own === null || this.#deps.send(to, own, lane)) this.#introduced[lane].add(to);
+  }
+
+  receive(from: NodeId, message: ProgressMessage): void {
+    if (message.t === 'outdated') return this.#onAccused(from, message);
+    this.#reports.set(from, { at: this.#deps.now(), progress: message });
+    this.#checkLog(from, message);
+    this.#recordHead();
+  }
+
+  /** Whether a member runs on an old copy of its data directory. Its messages must then be ignored. */
+  isOutdated(member: NodeId): boolean {
+    return this.#epoch?.marks.isOutdated(member) === true;
+  }
+
+  /** Returns the last report of a peer, however old; null if it has sent none. */
+  lastReportOf(peer: NodeId): Progress | null {
+    return this.#reports.get(peer)?.progress ?? null;
+  }
+
+  /** Returns a peer's report if it is recent and about this node's epoch; otherwise null. */
+  currentReportOf(peer: NodeId): Progress | null {
+    const report = this.#reports.get(peer);
+    if (report === undefined || report.progress.epoch !== this.#epoch?.number) return null;
+    return this.#deps.now() - report.at < MAX_LAG_MS ? report.progress : null;
+  }
+
+  /** Returns the lag of each member that has reported in this epoch. */
+  lags(): ReadonlyMap<NodeId, Lag> {
+    if (this.#epoch === null) return new Map();
+    const { model, history } = this.#epoch;
+    const applied = this.#appliedByMember(this.#epoch);
+    const head = headOf(model, applied);
+    const lagOf = (id: NodeId, count: number): Lag => {
+      // A node that has just started is behind until it has what the cluster had then.
+      const required = id === this.#deps.self ? history.oldest : history.overdue(this.#deps.now());
+      const isJudged = id === this.#deps.self || this.currentReportOf(id) !== null;
+      return { decisions: Math.max(0, head - count), isBehind: isJudged && count < Math.min(head, required) };
+    };
+    return new Map([...applied].map(([id, count]) => [id, lagOf(id, count)]));
+  }
+
+  #appliedByMember({ number, model }: Tracked): ReadonlyMap<NodeId, number> {
+    const applied = new Map([[this.#deps.self, this.#deps.applied()]]);
+    for (const { id } of model.members) {
+      const progress = this.#reports.get(id)?.progress;
+      if (progress?.epoch === number) applied.set(id, progress.applied);
+    }
+    return applied;
+  }
+
+  #recordHead(): void {
+    if (this.#epoch === null) return;
+    const { model, history } = this.#epoch;
+    const applied = this.#appliedByMember(this.#epoch);
+    // Wait for a trustworthy head. An earlier sample would make a node that has just started look up to date.
+    if (includesHonestMember(model, ({ id }) => id !== this.#deps.self && applied.has(id)))
+      history.record(this.#deps.now(), headOf(model, applied));
+  }
+
+  #tick(): void {
+    const { own, now, connectedPeers, send } = this.#deps;
+    const progress = own();
+    if (progress === null) return;
+    const text = JSON.stringify(progress);
+    if (text !== this.#sent.text || now() - this.#sent.at >= REPEAT_MS) {
+      this.#sent = { at: now(), text };
+      for (const peer of connectedPeers()) send(peer, progress, 'control');
+    }
+    if (now() - this.#savedAt < SAVE_MS) return;
+    this.#savedAt = now();
+    this.#epoch?.marks.save();
+  }
+
+  #checkLog(peer: NodeId, progress: Progress): void {
+    const { epoch, run } = progress;
+    if (epoch !== this.#epoch?.number || !this.#epoch.model.members.some(({ id }) => id === peer)) return;
+    const wasOutdated = this.isOutdated(peer);
+    this.#epoch.marks.check(peer, progress);
+    if (!this.isOutdated(peer)) return;
+    this.#deps.send(peer, { t: 'outdated', epoch, run }, 'control');
+    if (!wasOutdated) this.#deps.onPeerOutdated(peer);
+  }
+
+  #onAccused(from: NodeId, { epoch, run }: Extract<ProgressMessage, { t: 'outdated' }>): void {
+    // A delayed report of an earlier run can look outdated too, so the verdict must name this run.
+    if (epoch !== this.#epoch?.number || run !== this.#deps.run) return;
+    const { accusers, model } = this.#epoch;
+    accusers.add(from);
+    if (includesHonestMember(model, ({ id }) => accusers.has(id))) this.#deps.onOutdated(epoch);
+  }
+}
+
+/** Returns the highest count that an honest member has reached, so that a false report cannot make others look behind. */
+function headOf(model: FaultModel, applied: ReadonlyMap<NodeId, number>): number {
+  const isReached = (count: number): boolean =>
+    includesHonestMember(model, ({ id }) => (applied.get(id) ?? 0) >= count);
+  return [...applied.values()].sort((a, b) => b - a).find(isReached) ?? 0;
+}
