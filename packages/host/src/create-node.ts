@@ -28,6 +28,8 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly host: Host;
   /** The `host:port` on which to listen for peers. */
   readonly bindAddress: string;
+  /** The `host:port` at which the others reach this node. Needed only if its certificate identifies it by that host. */
+  readonly advertisedAddress?: string;
   /** Resolves members' addresses, taking precedence over those in `peers`. It never changes who is a member. */
   readonly discovery?: DiscoverySource;
   /**
@@ -173,6 +175,7 @@ async function start(
       random,
       ...(options.witness === undefined ? {} : { onEvent: options.witness }),
       autoRestart: true,
+      reporting: { runtimeVersion: host.runtimeVersion, address: options.bindAddress },
       ...(options.patience === undefined ? {} : { retryPolicy: options.patience }),
       ...(options.traces === undefined ? {} : { traces: options.traces }),
     },
@@ -209,6 +212,7 @@ function networkOf(
     const transport = await openTransport({
       self,
       listen: options.bindAddress,
+      ...(options.advertisedAddress === undefined ? {} : { advertisedAddress: options.advertisedAddress }),
       cluster: options.clusterName ?? 'hypersync',
       handlers,
       ...(source === undefined ? {} : { discovery: { source, failed } }),

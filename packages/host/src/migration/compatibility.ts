@@ -50,41 +50,6 @@ export function requiredAuthorizers(
   return count;
 }
 
-/** Whether the mechanism can make progress with only the `available` members. */
-export function hasQuorum(
-  { faults }: Pick<Descriptor, 'faults'>,
-  config: PlainConfig,
-  members: readonly Member[],
-  available: readonly Member[],
-): boolean {
-  const [total, availableWeight] = [weightOf(members), weightOf(available)];
-  const byzantine = faultyStores(config);
-  const heaviest = members.toSorted((a, b) => b.weight - a.weight).slice(0, byzantine);
-  if (byzantine > 0) return 2 * availableWeight > total + weightOf(heaviest);
-  const most = largerQuorum(config, 'readQuorum', 'writeQuorum', members.length);
-  if (most !== null) return available.length >= most;
-  const percent = largerQuorum(config, 'readPercent', 'writePercent', 100);
-  if (percent !== null) return availableWeight * 100 >= percent * total;
-  const { numerator, denominator } = faults.liveness;
-  return availableWeight === total || (total - availableWeight) * denominator < numerator * total;
-}
-
-/**
- * Returns the larger of two intersecting quorums, deriving one from the other if necessary. Returns null if neither is
- * configured.
- */
-function largerQuorum(config: PlainConfig, one: string, other: string, whole: number): number | null {
-  const [a, b] = [numberIn(config, one), numberIn(config, other)];
-  return a + b === 0 ? null : Math.max(a || whole + 1 - b, b || whole + 1 - a);
-}
-
-function numberIn(config: PlainConfig, key: string): number {
-  const value = config[key];
-  return typeof value === 'number' ? value : 0;
-}
-
-const weightOf = (members: readonly Member[]): number => members.reduce((sum, { weight }) => sum + weight, 0);
-
 /**
  * Determines whether a migration between two mechanisms is possible and what it loses. The result depends only on the
  * descriptors, so it is the same on every node. The table in the migration guide is generated from it.

@@ -6,8 +6,9 @@ import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { faultyStores, includesHonestMember, needsAllToSeal, sealsSameState } from '../epoch/fault-model.ts';
 import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
+import { quorumOf } from '../epoch/quorum.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
-import { assessMigration, hasQuorum, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
+import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
 
 /** The mechanism, settings and members that the next epoch should have. */
 export interface MigrationTarget {
@@ -346,19 +347,20 @@ export class Migration {
     const unknown = notReady.filter(([id]) => !current.members.some((member) => member.id === id));
     if (unknown.length > 0)
       return `These new members do not answer: ${unknown.map(([id]) => id).join(', ')}. Start each of them with "join: true" before adding it`;
-    const { descriptor } = this.#deps.member();
+    const { descriptor, driver } = this.#deps.member();
     if (needsAllToSeal(descriptor) && notReady.length > 0)
       return `${reasons}. An epoch of "${descriptor.id}" can end only with all of its members, so remove any member that is permanently lost`;
     const unavailable = new Set([...lost, ...notReady.map(([id]) => id)]);
-    const available = (members: Epoch['members']): Epoch['members'] => members.filter(({ id }) => !unavailable.has(id));
+    const available = ({ members }: Epoch): NodeId[] =>
+      members.map(({ id }) => id).filter((id) => !unavailable.has(id));
     const next = this.#deps.descriptorOf(to.mechanism);
     const stays = ({ id }: Member): boolean => !unavailable.has(id) && nextIds.has(id);
     const hasNewcomers = to.members.some(({ id }) => !current.members.some((member) => member.id === id));
     if (hasNewcomers && !includesHonestMember({ ...current, faults: descriptor.faults }, stays))
       return 'Too few current members remain to transfer the state to the new ones. Add the new members first, then remove the old ones';
     const enough =
-      hasQuorum(descriptor, current.config, current.members, available(current.members)) &&
-      hasQuorum(next, to.config, to.members, available(to.members));
+      quorumOf(descriptor, current, driver.lastStatus?.detail).isMetBy(available(current)) &&
+      quorumOf(next, to).isMetBy(available(to));
     return enough ? null : `${reasons}. The remaining members do not form a quorum`;
   }
 
