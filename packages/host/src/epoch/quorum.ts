@@ -9,7 +9,7 @@ interface QuorumTraits extends Pick<Descriptor, 'faults'> {
 
 /** The quorum that a mechanism applies to the members of an epoch. */
 export interface Quorum {
-  /** The members, with the weights that their votes really have. */
+  /** The members, with the weights that their votes really have. The most costly to lose come first. */
   readonly voters: readonly Member[];
   /** Whether the mechanism can commit a write with only these members. */
   readonly isMetBy: (available: readonly NodeId[]) => boolean;
@@ -18,11 +18,14 @@ export interface Quorum {
 /**
  * Returns a mechanism's quorum. The descriptor and the configuration give the static rule. A running mechanism refines
  * it through the `weights` and `tolerates` entries of its status (see `Status.detail`).
+ *
+ * @param leader The established leader. While it is available, Flexible Paxos needs no quorum for an election.
  */
 export function quorumOf(
   descriptor: QuorumTraits,
   { members, config }: { readonly members: readonly Member[]; readonly config: PlainConfig },
   detail: Status['detail'] = {},
+  leader: NodeId | null = null,
 ): Quorum {
   const inForce = parseWeights(detail['weights']);
   const voters = members.map(({ id, weight }) => {
@@ -33,8 +36,12 @@ export function quorumOf(
   const isMetBy = (ids: readonly NodeId[]): boolean => {
     const available = voters.filter(({ id }) => ids.includes(id));
     if (typeof tolerates === 'number') return available.length >= voters.length - tolerates;
-    return isEnough(descriptor, config, voters, available);
+    const [toElect, toWrite] = quorumSizes(config, 'readQuorum', 'writeQuorum', voters.length) ?? [];
+    if (toElect === undefined || toWrite === undefined) return hasEnoughWeight(descriptor, config, voters, available);
+    return available.length >= (leader !== null && ids.includes(leader) ? toWrite : Math.max(toElect, toWrite));
   };
+  // Among members of equal weight, the leader is the most costly to lose.
+  voters.sort((a, b) => b.weight - a.weight || Number(b.id === leader) - Number(a.id === leader));
   return { voters, isMetBy };
 }
 
@@ -43,16 +50,13 @@ export function quorumOf(
  * the worst case, in which the members with the most weight fail first.
  */
 export function remainingTolerance({ voters, isMetBy }: Quorum, available: readonly NodeId[]): number {
-  const heaviestFirst = voters
-    .filter(({ id }) => available.includes(id))
-    .sort((a, b) => b.weight - a.weight)
-    .map(({ id }) => id);
+  const heaviestFirst = voters.filter(({ id }) => available.includes(id)).map(({ id }) => id);
   let failed = 0;
   while (failed < heaviestFirst.length && isMetBy(heaviestFirst.slice(failed))) failed++;
   return failed - 1;
 }
 
-function isEnough(
+function hasEnoughWeight(
   { faults }: QuorumTraits,
   config: PlainConfig,
   voters: readonly Member[],
@@ -60,12 +64,10 @@ function isEnough(
 ): boolean {
   const [total, availableWeight] = [weightOf(voters), weightOf(available)];
   const byzantine = faultyStores(config);
-  const heaviest = voters.toSorted((a, b) => b.weight - a.weight).slice(0, byzantine);
+  const heaviest = voters.slice(0, byzantine);
   if (byzantine > 0) return 2 * availableWeight > total + weightOf(heaviest);
-  const most = largerQuorum(config, 'readQuorum', 'writeQuorum', voters.length);
-  if (most !== null) return available.length >= most;
-  const percent = largerQuorum(config, 'readPercent', 'writePercent', 100);
-  if (percent !== null) return availableWeight * 100 >= percent * total;
+  const percents = quorumSizes(config, 'readPercent', 'writePercent', 100);
+  if (percents !== null) return availableWeight * 100 >= Math.max(...percents) * total;
   const { numerator, denominator } = faults.liveness;
   return availableWeight === total || (total - availableWeight) * denominator < numerator * total;
 }
@@ -83,12 +85,12 @@ function parseWeights(list: Status['detail'][string] | undefined): ReadonlyMap<N
 }
 
 /**
- * Returns the larger of two intersecting quorums, deriving one from the other if necessary. Returns null if neither is
+ * Returns the sizes of two intersecting quorums, deriving one from the other if necessary. Returns null if neither is
  * configured.
  */
-function largerQuorum(config: PlainConfig, one: string, other: string, whole: number): number | null {
+function quorumSizes(config: PlainConfig, one: string, other: string, whole: number): [number, number] | null {
   const [a, b] = [numberIn(config, one), numberIn(config, other)];
-  return a + b === 0 ? null : Math.max(a || whole + 1 - b, b || whole + 1 - a);
+  return a + b === 0 ? null : [a || whole + 1 - b, b || whole + 1 - a];
 }
 
 function numberIn(config: PlainConfig, key: string): number {

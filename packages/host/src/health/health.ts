@@ -72,7 +72,7 @@ export interface HealthFacts {
 
 /** Judges a node and its cluster by the quorum that the mechanism applies and by each member's progress. */
 export function judgeHealth(facts: HealthFacts): Health {
-  const quorum = quorumOf(facts.descriptor, facts.epoch, facts.status?.detail);
+  const quorum = quorumOf(facts.descriptor, facts.epoch, facts.status?.detail, facts.status?.leader);
   const weights = new Map(quorum.voters.map(({ id, weight }) => [id, weight]));
   const members = facts.members.map((member): MemberHealth => {
     const { id, address, versions, lag } = member;

@@ -9,10 +9,11 @@ export class MemoryDisk implements Disk {
   #pending: Persist[] = [];
   #newest: Token = 0;
   #durable: Token = 0;
-  #records = 0;
+  #records: number;
 
-  /** Creates a disk with the given durable contents. */
-  constructor(image: DurableImage = new Map()) {
+  /** Creates a disk with the given durable contents, and the number of flushes that led to them. */
+  constructor(image: DurableImage = new Map(), records = 0) {
+    this.#records = records;
     for (const [key, value] of image) this.#image.set(key, Buffer.from(value));
   }
 

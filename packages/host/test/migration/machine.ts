@@ -7,6 +7,7 @@ import { memoryStorage, type NodeStorage } from '../../src/datadir/node-storage.
 import type { Realm } from '../../src/sandbox/plugin-worker.ts';
 import { Dispatcher } from '../../src/sandbox/prelude/dispatcher.ts';
 import type { Disk } from '../../src/storage/disk.ts';
+import { MemoryDisk } from '../../src/storage/memory-disk.ts';
 import type { Simulation } from './simulation.ts';
 
 /** One incarnation of a node. */
@@ -28,6 +29,8 @@ export class SimulatedDataDirectory {
   readonly #simulation: Simulation;
   readonly #kept = memoryStorage();
   readonly #open = new Set<Disk>();
+  /** Logs that were put back from a copy, by epoch. */
+  readonly #restored = new Map<number, Disk>();
 
   constructor(simulation: Simulation) {
     this.#simulation = simulation;
@@ -57,6 +60,13 @@ export class SimulatedDataDirectory {
     };
   }
 
+  /** Copies an epoch's log. After a call of the returned function, the next incarnation finds the copy. */
+  async copy(epoch: number): Promise<() => void> {
+    const disk = await this.#kept.openDisk(epoch);
+    const copy = new MemoryDisk(disk.image(), disk.records);
+    return () => void this.#restored.set(epoch, copy);
+  }
+
   async #reach(incarnation: Incarnation, what: string, about?: string): Promise<void> {
     await this.#simulation.take('disk');
     incarnation.step(what, about);
@@ -67,7 +77,7 @@ export class SimulatedDataDirectory {
   async #openDisk(incarnation: Incarnation, epoch: number): Promise<Disk> {
     await this.#reach(incarnation, 'before it opens a log', `epoch ${epoch}`);
     this.epochs.add(epoch);
-    const disk = await this.#kept.openDisk(epoch);
+    const disk = this.#restored.get(epoch) ?? (await this.#kept.openDisk(epoch));
     // A real log is locked.
     if (this.#open.has(disk)) this.#simulation.fail(new Error(`the log of epoch ${epoch} is opened twice`));
     this.#open.add(disk);

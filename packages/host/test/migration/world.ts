@@ -40,6 +40,10 @@ export interface WorldOptions extends Partial<Conditions> {
   readonly machine?: () => StateMachine;
   /** The default is weight 1 and no public key, so that the member signs no epoch certificate. */
   readonly member?: (id: NodeId) => Partial<ClusterMember>;
+  /** Overrides settings of the first mechanism. */
+  readonly config?: Epoch['config'];
+  /** Makes the nodes exchange progress reports, as networked nodes do. */
+  readonly reporting?: true;
   /** Wraps the mechanism on the nodes that are Byzantine. */
   readonly faulty?: Readonly<Record<NodeId, (honest: MechanismPlugin) => MechanismPlugin>>;
 }
@@ -93,6 +97,11 @@ export class World {
   /** Returns the epochs for which a node's data directory holds data. */
   epochsOf(id: NodeId): readonly number[] {
     return [...this.#folders.get(id)!.epochs];
+  }
+
+  /** Copies a node's log of its current epoch. The returned function puts the copy back. */
+  copyLog(id: NodeId): Promise<() => void> {
+    return this.#folders.get(id)!.copy(this.node(id).epoch.number);
   }
 
   isDead(id: NodeId): boolean {
@@ -174,7 +183,7 @@ export class World {
   }
 
   async #load(id: NodeId): Promise<Node> {
-    const { mechanisms, nodes, machine = () => new KeyValue(), member, faulty } = this.#options;
+    const { mechanisms, nodes, machine = () => new KeyValue(), member, faulty, reporting } = this.#options;
     const { simulation } = this;
     const { host, plugins } = this.installed;
     const incarnation: Incarnation = {
@@ -185,7 +194,8 @@ export class World {
     this.#incarnations.set(id, incarnation);
     const members = nodes.map((one) => ({ id: one, address: '', weight: 1, publicKey: '', ...member?.(one) }));
     const mechanism = mechanisms[0]!;
-    const epoch = { number: 1, mechanism, config: host.plugin(mechanism).entry.config as Epoch['config'], members };
+    const config = { ...(host.plugin(mechanism).entry.config as Epoch['config']), ...this.#options.config };
+    const epoch = { number: 1, mechanism, config, members };
     const wrap = faulty?.[id] ?? ((honest) => honest);
     const node = new Node(
       {
@@ -203,6 +213,7 @@ export class World {
         time: systemTime,
         random: { bytes: (length) => Uint8Array.from({ length }, () => simulation.random.nextInt(256)) },
         autoRestart: true,
+        ...(reporting && { reporting: { runtimeVersion: host.runtimeVersion, address: '' } }),
         // An epoch that a node enters as it crashes is durable, so its event counts.
         onEvent: (event) => void ((incarnation.isOver && event.type !== 'epoch') || this.#saw(event)),
       },
