@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { describeQuarantine, type Quarantine } from '@hypersync/host';
+import { describeQuarantine, type Health, type Quarantine, type Unreadiness } from '@hypersync/host';
 import { integerFlag, type Context } from '../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../endpoints.ts';
 import { withInstallation } from '../installation.ts';
@@ -25,6 +25,13 @@ interface Installed {
   readonly mechanisms: Readonly<Record<string, string>>;
 }
 
+/** A member that does not count toward the quorum is shown as not `connected`, with the reason in `problem`. */
+interface RunningMember {
+  readonly id: string;
+  readonly connected: boolean;
+  readonly problem: string | null;
+}
+
 /** What the running node reports. */
 interface Running {
   readonly node: string;
@@ -35,7 +42,9 @@ interface Running {
   readonly ready: boolean;
   readonly mayStillFail: number;
   readonly migration: string;
-  readonly members: readonly { readonly id: string; readonly connected: boolean }[];
+  /** Why the node is not ready; null if it is. */
+  readonly reason: Unreadiness | null;
+  readonly members: readonly RunningMember[];
   readonly fault: string | null;
   readonly quarantined: readonly Quarantine[];
 }
@@ -85,18 +94,24 @@ async function poll(
 }
 
 function problemOf(running: Running): HyperSyncError | null {
-  const { node, ready, fault } = running;
+  const { node, reason, fault } = running;
+  if (reason === null) return null;
+  if (reason.kind === 'removed')
+    return new HyperSyncError(codes.nodeNotRunning, reason.message, {
+      hint: 'Stop this node and point its clients at a current member. To use this host again, add it as a new member with an empty data directory.',
+    });
   if (fault !== null)
     return new HyperSyncError(codes.nodeNotRunning, `The mechanism on node "${node}" is not running: ${fault}`, {
       hint: `Run hypersync explain ${fault.split(':', 1)[0]} for the remedy, and check the log of node "${node}" for the cause.`,
     });
-  if (ready) return null;
-  const unreachable = unreachableMembers(running);
-  const hint =
-    unreachable.length === 0
-      ? 'All members are reachable. Wait a moment for them to elect a leader.'
-      : `Start the unreachable members (${quotedList(unreachable)}) or repair the network to them. hypersync members shows the problem with each.`;
-  return new HyperSyncError(codes.requestTimeout, `Node "${node}" cannot reach a quorum.`, { hint });
+  return new HyperSyncError(codes.requestTimeout, reason.message, { hint: remedyFor(reason, downMembers(running)) });
+}
+
+function remedyFor({ kind }: Unreadiness, down: readonly string[]): string {
+  if (kind === 'behind')
+    return 'Wait for it to catch up. If the lag does not shrink, check its log, its disk and its network, or replace it.';
+  if (down.length === 0) return 'All members are reachable. Wait a moment for them to elect a leader.';
+  return `Start the members that are down (${quotedList(down)}) or repair the network to them. hypersync members shows the problem with each.`;
 }
 
 /** Adds the remedy for a node that is waiting to join, the only case in which a running node has no epoch to report. */
@@ -107,7 +122,7 @@ function withJoinHint(problem: HyperSyncError): HyperSyncError {
   });
 }
 
-const unreachableMembers = ({ members }: Running): readonly string[] =>
+const downMembers = ({ members }: Running): readonly string[] =>
   members.filter(({ connected }) => !connected).map(({ id }) => id);
 
 interface ClusterAnswer {
@@ -119,7 +134,9 @@ interface ClusterAnswer {
   readonly mayStillFail: number;
   readonly migration: string;
   readonly fault: { readonly code: string; readonly message: string } | null;
-  readonly members: readonly { readonly id: string; readonly peer: { readonly connected: boolean } | null }[];
+  readonly members: readonly { readonly id: string; readonly peer: Omit<RunningMember, 'id'> | null }[];
+  /** Nodes of release 0.1.0 do not report it. */
+  readonly health?: Health;
 }
 
 async function runningOf(remote: Remote): Promise<Running> {
@@ -129,19 +146,32 @@ async function runningOf(remote: Remote): Promise<Running> {
     remote.request<{ readonly generation: number; readonly quarantined?: readonly Quarantine[] }>('GET', '/v1/node'),
   ]);
   const { node, epoch, leader, mayStillFail, migration, fault, mechanism } = cluster;
+  const reason = cluster.health === undefined ? inferredReason(cluster) : cluster.health.reason;
   return {
     node,
     generation: installation.generation,
     epoch,
     mechanism: { id: mechanism.id, version: mechanism.version },
     leader,
-    ready: cluster.status?.ready === true,
+    ready: reason === null,
+    reason,
     mayStillFail,
     migration,
-    members: cluster.members.map(({ id, peer }) => ({ id, connected: peer === null || peer.connected })),
+    members: cluster.members.map(({ id, peer }) => ({
+      id,
+      connected: peer?.connected ?? true,
+      problem: peer?.problem ?? null,
+    })),
     fault: fault === null ? null : `${fault.code}: ${fault.message}`,
     quarantined: installation.quarantined ?? [],
   };
+}
+
+/** Derives the reason from the fields that every release reports. */
+function inferredReason({ node, status: mechanism, fault }: ClusterAnswer): Unreadiness | null {
+  if (fault !== null)
+    return { kind: fault.code === codes.nodeNotInCluster ? 'removed' : 'not-running', message: fault.message };
+  return mechanism?.ready === true ? null : { kind: 'no-quorum', message: `Node "${node}" cannot reach a quorum.` };
 }
 
 function desiredOf(context: Context, flags: NodeFlags): Desired | null {
@@ -172,6 +202,8 @@ interface States {
 }
 
 function statusText({ desired, installed, running }: States, problem: HyperSyncError | null, style: Style): string {
+  // What a removed node last knew about the cluster is out of date, so the removal is all that is shown.
+  if (running?.reason?.kind === 'removed') return style.red(running.reason.message);
   const id = running?.mechanism.id ?? desired?.mechanism ?? null;
   const version = id === null ? undefined : installed?.mechanisms[id];
   const rows = [
@@ -193,23 +225,32 @@ const mechanismText = (running: Running | null): string =>
 
 function clusterLines(running: Running | null, problem: HyperSyncError | null, style: Style): readonly string[] {
   if (running === null) return ['', style.red(problem?.message ?? 'The node is not responding.')];
-  const { node, leader, members, mayStillFail, ready } = running;
-  const unreachable = unreachableMembers(running);
+  const { node, leader, members, mayStillFail, ready, reason } = running;
+  if (reason?.kind === 'not-running') return ['', style.red(reason.message), ...quarantineLines(running, style)];
   const health = ready ? style.green('is ready') : style.red('is not ready');
   return [
     '',
     `Node "${node}" ${health}. The cluster has ${members.length === 1 ? '1 member' : `${members.length} members`} and ${leader === null ? 'no leader' : `is led by node "${leader}"`}.`,
-    ...(unreachable.length === 0 ? [] : [style.yellow(`Unreachable members: ${quotedList(unreachable)}.`)]),
+    ...(reason?.kind === 'behind' ? [style.yellow(reason.message)] : []),
+    ...members
+      .filter(({ connected }) => !connected)
+      .map(({ id, problem: why }) =>
+        style.yellow(`Node "${id}" is down: ${plain(why ?? 'it is unreachable').replace(/\.$/, '')}.`),
+      ),
     mayStillFail < 0
       ? style.red('The cluster has lost its quorum and makes no decisions.')
       : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
     ...migrationLines(running),
-    ...running.quarantined.map((one) =>
-      style.red(
-        `${describeQuarantine(one)} The node will not start with it again. Run hyper-install upgrade, or migrate to another mechanism.`,
-      ),
-    ),
+    ...quarantineLines(running, style),
   ];
+}
+
+function quarantineLines({ quarantined }: Running, style: Style): readonly string[] {
+  return quarantined.map((one) =>
+    style.red(
+      `${describeQuarantine(one)} The node will not start with it again. Run hyper-install upgrade, or migrate to another mechanism.`,
+    ),
+  );
 }
 
 /** `draining` also occurs just after a cluster forms or a node starts. */
@@ -225,8 +266,14 @@ function advice({ desired, installed, running }: States, style: Style): readonly
   if (installed !== null && running !== null && installed.generation !== running.generation)
     lines.push(`The node runs generation ${running.generation}. Restart it to run generation ${installed.generation}.`);
   if (desired?.mechanism != null && running !== null && desired.mechanism !== running.mechanism.id)
-    lines.push(
-      `The configuration names ${desired.mechanism}, but that setting applies only when a cluster first forms. Run hypersync migrate start --to ${desired.mechanism}, or correct the file.`,
-    );
+    lines.push(mechanismAdvice(desired.mechanism, running));
   return lines.length === 0 ? [] : ['', ...lines.map(style.yellow)];
+}
+
+/** After the first epoch, an operator has chosen what the cluster runs, so it is the file that is out of date. */
+function mechanismAdvice(configured: string, { epoch, mechanism }: Running): string {
+  const difference = `The configuration names ${configured}, but that setting applies only when a cluster first forms.`;
+  return epoch > 1
+    ? `${difference} The cluster now runs ${mechanism.id}, so you can change the file to match.`
+    : `${difference} Run hypersync migrate start --to ${configured}, or correct the file.`;
 }
