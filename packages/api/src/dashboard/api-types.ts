@@ -16,6 +16,16 @@ export interface Peer {
   readonly problem: string | null;
 }
 
+export interface MemberHealth {
+  readonly id: string;
+  readonly address: string;
+  readonly state: 'up' | 'behind' | 'failed' | 'unreachable';
+  readonly problem: string | null;
+  readonly votingWeight: number;
+  readonly lag: number | null;
+  readonly versions: { readonly runtime: string; readonly plugin: string } | null;
+}
+
 export interface Cluster {
   readonly node: string;
   readonly at: string;
@@ -33,6 +43,18 @@ export interface Cluster {
   readonly members: readonly Member[];
   readonly mayStillFail: number;
   readonly migration: 'idle' | 'preparing' | 'sealing' | 'draining';
+  readonly health: {
+    readonly reason: {
+      readonly kind: 'removed' | 'not-running' | 'no-quorum' | 'behind' | 'waiting';
+      readonly message: string;
+    } | null;
+    readonly members: readonly MemberHealth[];
+  };
+  readonly migrationTarget: {
+    readonly epoch: number;
+    readonly mechanism: string;
+    readonly members: readonly { readonly id: string; readonly ready: boolean }[];
+  } | null;
 }
 
 export interface Second {

@@ -33,9 +33,14 @@ export function sparkline(values: readonly (number | null)[], label: string, hei
   );
 }
 
-/** Draws each member as a dot: filled if it is counted, with a ring if it is the leader. */
+/** Draws each member as a dot: filled if it is up, hollow if it is spare or down, with a ring if it is the leader. */
 export function memberDots(
-  members: readonly { readonly id: string; readonly here: boolean; readonly leads: boolean }[],
+  members: readonly {
+    readonly id: string;
+    readonly here: boolean;
+    readonly leads: boolean;
+    readonly spare?: boolean;
+  }[],
   label: string,
 ): Element {
   const size = 18;
@@ -43,12 +48,12 @@ export function memberDots(
   return g(
     'svg',
     { class: 'dots', viewBox: `0 0 ${width} 40`, width, height: 40, role: 'img', 'aria-label': label },
-    members.map(({ here, leads }, i) =>
+    members.map(({ here, leads, spare }, i) =>
       g(
         'g',
         { transform: `translate(${i * size + size / 2} 20)` },
         leads ? g('circle', { class: 'ring', r: 7.5 }) : null,
-        g('circle', { class: here ? 'here' : 'away', r: 4.5 }),
+        g('circle', { class: !here ? 'away' : spare === true ? 'spare' : 'here', r: 4.5 }),
       ),
     ),
   );

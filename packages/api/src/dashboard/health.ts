@@ -27,37 +27,29 @@ export function assess(known: FeedState, now: number): Health {
   if (problem !== null)
     return { state: 'unknown', headline: `${problem.title}.`, reason: `${problem.detail} ${problem.hint}` };
   if (cluster === null) return { state: 'unknown', headline: 'The node has not responded yet.', reason: '' };
-  return assessCluster(cluster, describeCluster(cluster, titleOf(known, cluster.mechanism.id)));
+  return assessCluster(cluster, known);
 }
 
-function assessCluster(cluster: Cluster, summary: string): Health {
-  const { fault, mayStillFail, members, status, migration, node } = cluster;
-  const unreachable = members.filter(({ peer }) => peer?.connected === false).map(({ id }) => id);
-  if (fault !== null)
-    return {
-      state: 'down',
-      headline: `The mechanism on node "${node}" is not running.`,
-      reason: `${fault.code}: ${fault.message}`,
-    };
-  if (mayStillFail < 0)
-    return {
-      state: 'down',
-      headline: 'The cluster has lost its quorum.',
-      reason: `Too many members are unreachable: ${quoted(unreachable)}.`,
-    };
-  if (status?.ready !== true)
-    return {
-      state: 'down',
-      headline: 'The cluster is not making decisions.',
-      reason: `Node "${node}" has no leader or cannot reach a quorum.`,
-    };
-  if (migration !== 'idle')
-    return { state: 'degraded', headline: 'The cluster is migrating to a new epoch.', reason: `${summary}.` };
-  const spare = `The cluster tolerates ${plural(mayStillFail, 'more failure', 'more failures')}`;
-  if (unreachable.length > 0)
+/** Puts the node's own judgement into words. */
+function assessCluster(cluster: Cluster, known: FeedState): Health {
+  const { mayStillFail, members, health, migrationTarget: target } = cluster;
+  const down = health.members.filter(({ state }) => state !== 'up').map(({ id }) => id);
+  if (health.reason !== null) return { state: 'down', ...describeOutage(cluster, health.reason, down) };
+  const summary = describeCluster(cluster, titleOf(known, cluster.mechanism.id));
+  const spare =
+    mayStillFail === 0
+      ? 'The cluster cannot tolerate another failure'
+      : `The cluster tolerates ${plural(mayStillFail, 'more failure', 'more failures')}`;
+  if (target !== null && (cluster.migration !== 'draining' || down.length === 0))
     return {
       state: 'degraded',
-      headline: `The cluster is running without ${unreachable.length === 1 ? 'node' : 'nodes'} ${quoted(unreachable)}.`,
+      headline: `The cluster is migrating to ${titleOf(known, target.mechanism)}.`,
+      reason: `${summary}. Members ready for epoch ${target.epoch}: ${target.members.filter(({ ready }) => ready).length} of ${target.members.length}.`,
+    };
+  if (down.length > 0)
+    return {
+      state: 'degraded',
+      headline: `The cluster is running without ${down.length === 1 ? 'node' : 'nodes'} ${quoted(down)}.`,
       reason: `${summary}. ${spare}.`,
     };
   if (mayStillFail === 0 && members.length > 1)
@@ -67,6 +59,28 @@ function assessCluster(cluster: Cluster, summary: string): Health {
       reason: `${summary}. The cluster cannot tolerate a failure.`,
     };
   return { state: 'healthy', headline: 'The cluster is healthy.', reason: `${summary}. ${spare}.` };
+}
+
+function describeOutage(
+  { node, fault }: Cluster,
+  { kind, message }: NonNullable<Cluster['health']['reason']>,
+  down: readonly string[],
+): Omit<Health, 'state'> {
+  switch (kind) {
+    case 'removed':
+      return { headline: `Node "${node}" was removed from the cluster.`, reason: message };
+    case 'not-running':
+      return {
+        headline: `The mechanism on node "${node}" is not running.`,
+        reason: fault === null ? message : `${fault.code}: ${fault.message}`,
+      };
+    case 'no-quorum':
+      return { headline: 'The cluster has lost its quorum.', reason: `Too many members are down: ${quoted(down)}.` };
+    case 'behind':
+      return { headline: `Node "${node}" is behind the cluster.`, reason: message };
+    case 'waiting':
+      return { headline: 'The cluster is not making decisions.', reason: message };
+  }
 }
 
 function describeCluster({ leader, members }: Cluster, title: string): string {

@@ -33,7 +33,13 @@ export function mechanism(known: FeedState, now: number): Child {
     ]),
     section(
       'Leaders',
-      history.length === 0 ? quiet('The node has seen no leader since it started.') : leaderTimeline(history),
+      history.length === 0
+        ? quiet(
+            status?.detail['rotatesLeader'] === true
+              ? 'The members take turns as leader.'
+              : 'The node has seen no leader since it started.',
+          )
+        : leaderTimeline(history),
       history.length < 2
         ? null
         : table('Leader history, newest first', ['Leader', '>Term', '>Since', '>Duration'], rowsOf(history)),

@@ -1,19 +1,48 @@
-import type { Member } from './api-types.ts';
+import type { Cluster, MemberHealth, Peer } from './api-types.ts';
 import { g, h, type Child } from './dom.ts';
 import type { FeedState } from './feed.ts';
 import { bytes, duration, figure, plural } from './format.ts';
-import { quiet, table } from './components.ts';
+import { quiet, section, table } from './components.ts';
 
 export function members({ cluster }: FeedState): Child {
   if (cluster === null) return quiet('The node has not reported its members yet.');
-  const { leader, node, mayStillFail } = cluster;
-  const heads = ['Member', 'State', 'Suspicion', '>Round trip', '>Queued', '>Dropped', '>Weight'];
-  const rows = cluster.members.map((member) => [
-    h('span', {}, member.id, member.id === leader ? h('em', { class: 'tag' }, 'leader') : null),
-    ...peerCells(member),
-    String(member.weight),
-  ]);
-  return [table(`Members as seen by node "${node}"`, heads, rows), quiet(outlook(mayStillFail))];
+  const heads = ['Peer', 'Suspicion', '>Round trip', '>Queued', '>Dropped'];
+  const rows = cluster.members.flatMap(({ id, peer }) => (peer === null ? [] : [[id, ...peerCells(peer)]]));
+  return [
+    memberTable(cluster),
+    cluster.fault === null ? quiet(outlook(cluster.mayStillFail)) : null,
+    rows.length === 0 ? null : section('Connections', table(`Connections from node "${cluster.node}"`, heads, rows)),
+  ];
+}
+
+/** The state, address, version and lag of each member. */
+export function memberTable(cluster: Cluster): HTMLElement {
+  const { node, health } = cluster;
+  const leader = leaderOf(cluster);
+  const total = health.members.reduce((sum, { votingWeight }) => sum + votingWeight, 0);
+  const rows = health.members.map((member) => {
+    const { id, state, address, versions, lag, votingWeight } = member;
+    return [
+      h('span', { class: state !== 'up' && 'bad' }, id, id === leader ? h('em', { class: 'tag' }, 'leader') : null),
+      stateCell(member),
+      address === '' ? '–' : address,
+      versions === null ? '–' : `${versions.runtime}, plugin ${versions.plugin}`,
+      lag === null ? '–' : figure(lag),
+      `${figure((100 * votingWeight) / Math.max(1, total))}%`,
+    ];
+  });
+  const heads = ['Member', 'State', 'Address', 'Version', '>Lag', '>Votes'];
+  return table(`Members as seen by node "${node}". Lag is counted in decisions.`, heads, rows);
+}
+
+/** Returns the last known leader, unless it is down or there is no quorum to lead. */
+export function leaderOf({ leader, mayStillFail, health }: Cluster): string | null {
+  return mayStillFail >= 0 && health.members.some(({ id, state }) => id === leader && state === 'up') ? leader : null;
+}
+
+function stateCell({ state, problem }: MemberHealth): Child {
+  if (state === 'up') return 'up';
+  return [h('strong', { class: 'bad' }, state), h('small', { class: 'why' }, problem)];
 }
 
 function outlook(mayStillFail: number): string {
@@ -22,11 +51,8 @@ function outlook(mayStillFail: number): string {
   return `The cluster tolerates the failure of any ${plural(mayStillFail, 'more member', 'more members')}.`;
 }
 
-function peerCells({ peer }: Member): readonly Child[] {
-  if (peer === null) return ['this node', '', '', '', ''];
-  const { connected, phi, roundTripMicros, queuedBytes, droppedMessages, problem } = peer;
+function peerCells({ connected, phi, roundTripMicros, queuedBytes, droppedMessages }: Peer): readonly Child[] {
   return [
-    connected ? 'connected' : h('strong', { class: 'bad' }, `unreachable${problem === null ? '' : `: ${problem}`}`),
     suspicion(phi),
     roundTripMicros === null || !connected ? '–' : duration(roundTripMicros / 1_000_000),
     bytes(queuedBytes),

@@ -3,7 +3,7 @@ import { h, type Child } from './dom.ts';
 import { eventList } from './events.ts';
 import { titleOf, type FeedState } from './feed.ts';
 import { plural, quoted, sentence } from './format.ts';
-import { command, quiet, section } from './components.ts';
+import { command, quiet, section, table } from './components.ts';
 
 const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
   ['preparing', 'Prepare', 'Every member loads the target mechanism and reports whether it is ready.'],
@@ -14,7 +14,7 @@ const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
 export function migration(known: FeedState, now: number): Child {
   const { cluster, migration: progress, events } = known;
   if (cluster === null) return quiet('The node has not reported its epoch yet.');
-  const { epoch, mechanism, migration: phase } = cluster;
+  const { epoch, mechanism, migration: phase, migrationTarget: target } = cluster;
   const behind = progress?.behind ?? [];
   const at = PHASES.findIndex(([id]) => id === phase);
   const epochs = events.filter(({ id }) => id.startsWith('epoch.') || id === 'members.changed');
@@ -22,7 +22,7 @@ export function migration(known: FeedState, now: number): Child {
     h(
       'p',
       { class: 'lead' },
-      `Epoch ${epoch} runs ${titleOf(known, mechanism.id)}. ${phase === 'idle' ? 'No migration is in progress.' : ''}`,
+      `Epoch ${epoch} runs ${titleOf(known, mechanism.id)}. ${describeProgress(cluster, known)}`,
     ),
     h(
       'ol',
@@ -39,6 +39,7 @@ export function migration(known: FeedState, now: number): Child {
         ),
       ),
     ),
+    target === null ? null : readiness(target, titleOf(known, target.mechanism)),
     behind.length === 0
       ? null
       : h('p', {}, `${sentence(plural(behind.length, 'member is', 'members are'))} catching up: ${quoted(behind)}.`),
@@ -53,4 +54,15 @@ export function migration(known: FeedState, now: number): Child {
       command('hypersync migrate start --to <mechanism>'),
     ),
   ];
+}
+
+function describeProgress({ migration: phase, migrationTarget: target }: Cluster, known: FeedState): string {
+  if (phase === 'idle') return 'No migration is in progress.';
+  if (phase === 'draining' || target === null) return '';
+  return `The cluster is migrating to ${titleOf(known, target.mechanism)}.`;
+}
+
+function readiness({ epoch, members }: NonNullable<Cluster['migrationTarget']>, title: string): HTMLElement {
+  const rows = members.map(({ id, ready }) => [id, ready ? 'ready' : h('strong', { class: 'bad' }, 'not ready')]);
+  return section('Readiness', table(`Members of epoch ${epoch}, with ${title}`, ['Member', 'State'], rows));
 }

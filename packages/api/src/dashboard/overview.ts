@@ -1,9 +1,10 @@
-import type { Second } from './api-types.ts';
+import type { MemberHealth, Second } from './api-types.ts';
 import { memberDots, sparkline } from './charts.ts';
 import { h, type Child } from './dom.ts';
 import { eventList } from './events.ts';
 import type { FeedState } from './feed.ts';
-import { ago, day, duration, figure, word } from './format.ts';
+import { ago, day, duration, figure, plural } from './format.ts';
+import { leaderOf, memberTable } from './members.ts';
 import { measure, quiet, section } from './components.ts';
 
 const WINDOW = 300;
@@ -12,7 +13,7 @@ const WINDOW = 300;
 export function overview(known: FeedState, now: number): Child {
   const { cluster, events } = known;
   return [
-    cluster === null ? null : figures(known),
+    cluster === null ? null : [figures(known), section('Members', memberTable(cluster))],
     section(
       'Latest events',
       events.length === 0 ? quiet('There are no events yet.') : eventList(events.slice(-6), now),
@@ -23,10 +24,11 @@ export function overview(known: FeedState, now: number): Child {
 }
 
 export function figures({ cluster, seconds }: FeedState): HTMLElement {
-  const { members, leader, mayStillFail } = cluster!;
-  const here = members.filter(({ peer }) => peer === null || peer.connected);
+  const { health, mayStillFail, fault } = cluster!;
+  const { members } = health;
+  const leader = leaderOf(cluster!);
+  const here = members.filter(({ state }) => state === 'up');
   const decisions = seconds.map((second) => second.decisions);
-  const needed = here.length - mayStillFail;
   const rate =
     decisions.slice(-10).reduce((sum, count) => sum + count, 0) / Math.max(1, Math.min(10, decisions.length));
   const [median, p99] = [latest(seconds, 'median'), latest(seconds, 'p99')];
@@ -42,21 +44,22 @@ export function figures({ cluster, seconds }: FeedState): HTMLElement {
       sparkline(inWindow(seconds.map((second) => second.median)), 'Median latency over the last five minutes'),
       quiet(p99 === null ? 'no proposals at this node in the last five minutes' : `99th percentile: ${duration(p99)}`),
     ]),
-    measure('Reachable members', `${here.length} of ${members.length}`, [
-      memberDots(
-        dots,
-        dots.map(({ id, here: isHere }) => `node "${id}" ${isHere ? 'is reachable' : 'is unreachable'}`).join(', '),
-      ),
+    measure('Members up', `${here.length} of ${members.length}`, [
+      memberDots(dots, dots.map(({ id, here: isHere }) => `node "${id}" ${isHere ? 'is up' : 'is down'}`).join(', ')),
       quiet(leader === null ? 'no leader' : `leader: ${leader}`),
     ]),
-    measure('Fault tolerance', mayStillFail < 0 ? '–' : String(mayStillFail), [
-      memberDots(
-        here.map(({ id }, i) => ({ id, here: i < needed, leads: false })),
-        `${needed} needed for a quorum`,
-      ),
-      quiet(mayStillFail < 0 ? 'quorum lost' : `${word(needed)} needed for a quorum`),
-    ]),
+    toleranceMeasure(fault === null ? mayStillFail : null, here),
   );
+}
+
+/** A node that is not running cannot tell the fault tolerance, which is then null. */
+function toleranceMeasure(mayStillFail: number | null, up: readonly MemberHealth[]): HTMLElement {
+  if (mayStillFail === null) return measure('Fault tolerance', '–', quiet('unknown to this node'));
+  if (mayStillFail < 0) return measure('Fault tolerance', '–', h('p', { class: 'bad' }, 'quorum lost'));
+  const needed = up.length - mayStillFail;
+  const dots = up.map(({ id }, i) => ({ id, here: true, spare: i >= needed, leads: false }));
+  const text = `${plural(mayStillFail, 'more member', 'more members')} may fail`;
+  return measure('Fault tolerance', String(mayStillFail), [memberDots(dots, text), quiet(text)]);
 }
 
 /** Pads a series to five minutes, with the newest value on the right. */
