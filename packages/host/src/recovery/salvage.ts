@@ -6,7 +6,7 @@ import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { NodeDriver } from '../driver/node-driver.ts';
 import type { Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
-import { hasQuorum } from '../migration/compatibility.ts';
+import { quorumOf } from '../epoch/quorum.ts';
 import { Node } from '../node/node.ts';
 import type { Host } from '../plugins/host.ts';
 import { realmSource, type RealmSource } from '../plugins/realms.ts';
@@ -132,7 +132,8 @@ async function commitWholeLog(host: Host, survivor: Survivor): Promise<Uint8Arra
 
 function missingForQuorum(descriptor: Descriptor, { members, config }: Epoch, self: NodeId): readonly NodeId[] {
   const here = members.filter(({ id }) => id === self);
-  for (const other of members) if (other.id !== self && !hasQuorum(descriptor, config, members, here)) here.push(other);
+  const { isMetBy } = quorumOf(descriptor, { members, config });
+  for (const other of members) if (other.id !== self && !isMetBy(here.map(({ id }) => id))) here.push(other);
   return here.slice(1).map(({ id }) => id);
 }
 
