@@ -152,3 +152,15 @@ describe('without an answer', () => {
     expect(await attemptsFor('register', [null, { kind: 'unknown' }], { what: 'read' })).toBe(3);
   });
 });
+
+it.each(['read', 'propose'] as const)(
+  'a %s succeeds although every answer takes longer than an attempt',
+  async (what) => {
+    const listeners: OutcomeListener[] = [];
+    const onPut = (listener: OutcomeListener): void => {
+      if (listeners.push(listener) === 3) listeners[0]!.resolve(answer);
+    };
+    const unanswered = Array.from({ length: 1000 }, () => null);
+    expect(await attemptsFor('total-order', unanswered, { what, onPut })).toBe(3);
+  },
+);

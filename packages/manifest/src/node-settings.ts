@@ -44,9 +44,13 @@ export class NodeSettings {
       const [error] = validate.errors ?? [];
       const path = (error?.instancePath ?? '').split('/').slice(1);
       const key = (error?.params as { additionalProperty?: string } | undefined)?.additionalProperty;
+      // The value is not repeated, because a URL may contain a password.
+      if (path.at(-1) === 'traces_endpoint') throw this.#invalidTracesEndpoint();
       throw this.errorAt(key === undefined ? path : [...path, key], explainProblem(error, document.root));
     }
     this.document = document.root as unknown as NodeConfigurationFile;
+    const { traces_endpoint: endpoint } = this.document.consensus;
+    if (endpoint !== undefined && !URL.canParse(endpoint)) throw this.#invalidTracesEndpoint();
   }
 
   /** Creates an error that starts with the setting's origin: its file, line and column, or its flag or variable. */
@@ -67,6 +71,13 @@ export class NodeSettings {
     const inFile = this.#labelOf(path) === undefined && file !== null;
     const folder = inFile ? file.path.slice(0, file.path.lastIndexOf('/')) : cwd;
     return `${folder}/${value.replace(/^\.\//, '')}`;
+  }
+
+  #invalidTracesEndpoint(): HyperSyncError {
+    return this.errorAt(['consensus', 'traces_endpoint'], {
+      message: 'is not an http or https URL.',
+      fix: 'Set traces_endpoint to a URL such as http://127.0.0.1:4318/v1/traces.',
+    });
   }
 
   #labelOf(path: SettingPath): string | undefined {

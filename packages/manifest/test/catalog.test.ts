@@ -189,9 +189,9 @@ describe('an edited copy', () => {
     [
       'more nodes at least than at most',
       'profiles/raft.yaml',
-      'maxNodes: 25',
-      'maxNodes: 2',
-      'profiles/raft.yaml: $.minNodes is 3, more than $.maxNodes, 2 (minNodes must not exceed maxNodes or the node limit of the lowest tier that includes the mechanism).',
+      'minNodes: 1',
+      'minNodes: 26',
+      'profiles/raft.yaml: $.minNodes is 26, more than $.maxNodes, 25 (minNodes must not exceed maxNodes or the node limit of the lowest tier that includes the mechanism).',
       'Correct $.minNodes in profiles/raft.yaml, or the rule "profile-range" in validation-rules.yaml.',
     ],
     [

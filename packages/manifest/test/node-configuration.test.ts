@@ -138,6 +138,41 @@ describe('a configuration', () => {
   });
 });
 
+describe('defaults', () => {
+  it.each([
+    ['0.0.0.0:7000', '127.0.0.1:7100', '127.0.0.1:8000'],
+    ['127.0.0.2:7000', '127.0.0.2:7100', '127.0.0.2:8000'],
+    ['[::1]:7000', '[::1]:7100', '[::1]:8000'],
+    ['10.0.0.1:65000', '127.0.0.1:65100', null],
+    ['127.0.0.1:0', null, null],
+  ])('beside %s, clients are served at %s and the API at %s', (bind, clientAddress, apiAddress) => {
+    expect(read(SEED, { flags: { 'bind-address': bind } })).toMatchObject({ clientAddress, apiAddress });
+  });
+
+  it('leave out a service that is off, or whose port a local peer has', () => {
+    const flags = { 'api-address': 'off', peers: 'b=127.0.0.1:7100' };
+    expect(read(SEED, { flags })).toMatchObject({ clientAddress: null, apiAddress: null });
+  });
+
+  it('choose a mechanism, unless there is an API through which to select one', () => {
+    const text = SEED.replace('type: "paxos"', '');
+    expect(read(text).protocol.type).toBe('raft');
+    expect(read(text, { flags: { 'api-address': '127.0.0.1:8000' } }).protocol.type).toBeNull();
+  });
+});
+
+it('takes a mechanism setting in snake_case, but not in both spellings', () => {
+  const withConfig = (config: string): string => SEED.replace('retries: 3', `config: { ${config} }`);
+  expect(read(withConfig('election_timeout_ms: 1000')).protocol.config).toEqual({ electionTimeoutMs: 1000 });
+  expect(refusal(withConfig('election_timeout_ms: 10')).hint).toContain('Correct election_timeout_ms');
+  expect(refusal(withConfig('election_timeout_ms: 900, electionTimeoutMs: 800')).message).toContain('same setting');
+});
+
+it.each(['grpc://user:secret@host', 'http://user:secret@host:port'])('does not repeat the invalid URL %s', (url) => {
+  const { message } = refusal(SEED, { flags: { 'traces-endpoint': url } });
+  expect(message).toBe('--traces-endpoint: $.consensus.traces_endpoint is not an http or https URL.');
+});
+
 const FLAGS = { 'node-id': 'a', 'protocol-type': 'raft', 'tls-enabled': 'false' };
 
 describe('errors give the position and a fix', () => {
@@ -172,8 +207,8 @@ describe('errors give the position and a fix', () => {
       /^Add "node_id"/,
     ],
     [
-      'a member without a name',
-      edit('node-3.cluster.local', '10.0.0.3'),
+      'a member without a name or a certificate',
+      edit('node-3.cluster.local', '10.0.0.3').replace('tls_enabled: true', 'tls_enabled: false'),
       '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] lacks the key "id", and 10.0.0.3:7000 has no host name to derive it from.',
       'Set "id" to the node_id of that member.',
     ],

@@ -53,6 +53,7 @@ describe.each(written.map((mechanism) => [mechanism.id, mechanism] as const))('%
       linearizable: descriptor.reads.includes('linearizable'),
       weights: capabilities.weights,
     });
-    expect(profile.minNodes).toBeGreaterThanOrEqual(faults.minNodes);
+    // A crash-tolerant mechanism may run below its smallest useful size, for development.
+    expect(profile.minNodes).toBeGreaterThanOrEqual(faults.model === 'crash' ? 1 : faults.minNodes);
   });
 });

@@ -13,9 +13,12 @@ export interface LauncherNode {
 /** Not named `node`, so that adding this directory to PATH does not shadow the user's Node.js. */
 export const OWN_NODE = 'nodejs';
 
+/** SIGHUP asks a node to reload, so it must not end one that is still starting. */
+const IGNORE_HANGUP = `[ "$1" != serve ] || trap '' HUP\n`;
+
 /** Returns the script that runs the active generation. `entry` is relative to the runtime's tree. */
 export function runtimeScript(node: LauncherNode, entry: string): string {
-  return `${prelude('hypersync', 'Runs the active generation.', node, `current/runtime/${entry}`)}
+  return `${prelude('hypersync', 'Runs the active generation.', node, `current/runtime/${entry}`, IGNORE_HANGUP)}
 [ -e "$program" ] || {
   printf 'hypersync: no generation is active in %s.\\nnext: hyper-install status --root "%s"\\n' "$root" "$root" >&2
   exit 78
@@ -51,10 +54,10 @@ export function nodeInScript(script: string, ownPath: string): LauncherNode | nu
  * Sets `root`, `program` and `node`. The script resolves its own location, so symlinks to it and moved installations
  * work, and it does not depend on PATH.
  */
-function prelude(name: string, purpose: string, { node, keepNode }: LauncherNode, program: string): string {
+function prelude(name: string, purpose: string, { node, keepNode }: LauncherNode, program: string, first = ''): string {
   return `#!/bin/sh
 # Made by hyper-install. ${purpose}
-self=$(command -p readlink -f -- "$0" 2>/dev/null || readlink -f -- "$0")
+${first}self=$(command -p readlink -f -- "$0" 2>/dev/null || readlink -f -- "$0")
 root=\${self%/*/*}
 program=$root/${quoted(program)}
 node=${keepNode ? `$root/bin/${OWN_NODE}` : quoted(node)}

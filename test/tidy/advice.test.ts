@@ -1,0 +1,134 @@
+/** @file Every setting, flag, command and variable that an error recommends must exist. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { parseSync } from 'rolldown/utils';
+import { beforeAll, expect, it } from 'vitest';
+import { ERRORS } from '../../packages/base/src/index.ts';
+import { loadCatalog } from '../../packages/manifest/src/index.ts';
+import { NODE_SETTINGS } from '../../packages/manifest/src/node-setting-names.ts';
+import { filesBelow, read, ROOT } from './source-files.ts';
+
+const PROGRAMS = {
+  hypersync: 'packages/cli/src/main.ts',
+  'hyper-install': 'installer/src/main.ts',
+  'hyper-publish': 'packages/publisher/src/main.ts',
+  'hyper-registry': 'registry/src/main.ts',
+};
+
+/** Names that belong to curl, Verdaccio and openssl. */
+const FOREIGN = new Set(['HTTP_PROXY', 'VERDACCIO_PUBLIC_URL', 'print_certs']);
+
+const SOURCES = ['packages', 'installer', 'registry'].flatMap((folder) =>
+  filesBelow(folder, (path) => /\/src\/(?!generated\/).*\.ts$/.test(path) && !/testkit|benchmark|examples/.test(path)),
+);
+
+/** The words that may follow each command, such as `hypersync members`: its flags, subcommands and argument values. */
+const commands = new Map<string, readonly string[]>();
+const known = new Set<string>();
+
+beforeAll(() => {
+  for (const [program, main] of Object.entries(PROGRAMS)) {
+    const script = execFileSync(process.execPath, [join(ROOT, main), 'completion', 'bash'], { encoding: 'utf8' });
+    for (const [, path = '', words = ''] of script.matchAll(/^ +(?:'(.*) ')?\*\) words='(.*)' ;;$/gm))
+      commands.set(`${program} ${path}`.trim(), [...words.split(' '), '--help']);
+  }
+  const schemas = filesBelow('schemas', (path) => path.endsWith('.json') && !path.includes('/output-'));
+  const code = SOURCES.map(read).join('\n');
+  const names = [
+    ...[...commands.values()].flat(),
+    ...schemas.flatMap((path) => propertiesOf(JSON.parse(read(path)))),
+    ...propertiesOf(JSON.parse(read('packages/api/openapi.json'))),
+    ...loadCatalog().mechanisms.flatMap(({ defaults }) => Object.keys(defaults)),
+    ...NODE_SETTINGS.flatMap(({ name, path }) => [
+      `CONSENSUS_${name.toUpperCase().replaceAll('-', '_')}`,
+      path.slice(1).join('.'),
+    ]),
+    'protocol.config',
+    // A variable exists if the code reads it by name.
+    ...code.matchAll(/['"]([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+)['"]/g).map(([, name]) => name!),
+  ];
+  for (const name of names) known.add(name);
+}, 60_000);
+
+function propertiesOf(schema: unknown): readonly string[] {
+  if (typeof schema !== 'object' || schema === null) return [];
+  const { properties = {} } = schema as { readonly properties?: object };
+  return [...Object.keys(properties), ...Object.values(schema).flatMap(propertiesOf)];
+}
+
+interface Syntax {
+  readonly type?: string;
+  readonly name?: string;
+  readonly value?: unknown;
+  readonly key?: Syntax;
+  readonly id?: Syntax;
+  readonly callee?: Syntax;
+  readonly arguments?: readonly Syntax[];
+  readonly quasis?: readonly { readonly value: { readonly cooked: string } }[];
+  readonly expressions?: readonly Syntax[];
+}
+
+/** Returns the text of everything named like a hint, and of usage errors. An interpolated value becomes `…`. */
+function adviceIn(syntax: unknown, isAdvice = false): readonly string[] {
+  if (typeof syntax !== 'object' || syntax === null) return [];
+  const node = syntax as Syntax;
+  if (node.type === 'Literal')
+    return isAdvice && typeof node.value === 'string' && node.value.includes(' ') ? [node.value] : [];
+  if (isAdvice && node.quasis !== undefined)
+    return [node.quasis.map(({ value }) => value.cooked).join('…'), ...adviceIn(node.expressions, true)];
+  const name = node.key?.name ?? node.id?.name ?? node.callee?.name ?? '';
+  const begins = /hint|advice|remedy|^fix$|^usageError$/i.test(name);
+  return Object.values(node).flatMap((child) => adviceIn(child, isAdvice || begins));
+}
+
+const NAMES = [
+  /(?<![\w-])--[a-z][a-z-]*[a-z](?![\w…-])/g,
+  /\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b/g,
+  /\b[a-z]+(?:_[a-z]+)+\b/g,
+  /\b[a-z]{2,}(?:[A-Z][a-z]+)+\b(?!\()/g,
+  /\b(?:protocol|security|fault_tolerance)\.[a-z_]+/g,
+];
+
+/** Returns the names in a text that no configuration or command table has. */
+function unknownIn(text: string): readonly string[] {
+  const names = NAMES.flatMap((pattern) => text.match(pattern) ?? []);
+  return [...names.filter((name) => !known.has(name) && !FOREIGN.has(name)), ...invalidCommandsIn(text)];
+}
+
+/** Checks each `run <program> <command>`, and that the flags directly after a command belong to it. */
+function invalidCommandsIn(text: string): readonly string[] {
+  const pattern =
+    /([Rr]un:? )?\b(hypersync|hyper-(?:install|publish|registry))((?: [a-z][a-z-]*)*)((?: --[a-z-]+(?: [A-Z…][^\s,.]*)?)*)/g;
+  return [...text.matchAll(pattern)].flatMap(([, run, program = '', rest = '', flags = '']) => {
+    const words = rest.split(' ').filter((word) => word !== '');
+    let command = program;
+    while (commands.has(`${command} ${words[0]}`)) command += ` ${words.shift()}`;
+    if (run !== undefined && command === 'hypersync' && words.length > 0) return [`hypersync ${words[0]}`];
+    // More than one further word is prose, and the flags may then belong to anything.
+    const given = words.length > (command === program ? 0 : 1) ? [] : (flags.match(/--[a-z-]+/g) ?? []);
+    const allowed = [...commands.get(program)!, ...commands.get(command)!];
+    return given.filter((flag) => !allowed.includes(flag)).map((flag) => `${command} ${flag}`);
+  });
+}
+
+it('finds invented settings, variables, flags and commands', () => {
+  const text = 'Raise stepTimeoutMs, step_timeout or CONSENSUS_STEP. Run hypersync repair, or hypersync status --to X.';
+  const found = ['CONSENSUS_STEP', 'step_timeout', 'stepTimeoutMs', 'hypersync repair', 'hypersync status --to'];
+  expect(unknownIn(text)).toEqual(found);
+  expect(unknownIn('Set protocol.timeout or data_dir, then run hypersync migrate start --to X.')).toEqual([]);
+});
+
+it('the error tables recommend only what exists', () => {
+  const unknown = Object.entries(ERRORS).flatMap(([code, { hint }]) =>
+    unknownIn(hint).map((name) => `${code}: ${name}`),
+  );
+  expect(unknown).toEqual([]);
+});
+
+it('the hints in the source recommend only what exists', () => {
+  const hints = SOURCES.filter((path) => !path.includes('base/src/errors/')).flatMap((path) =>
+    adviceIn(parseSync(path, read(path), { lang: 'ts' }).program).map((text) => ({ path, text })),
+  );
+  expect(hints.length).toBeGreaterThan(100);
+  expect(hints.flatMap(({ path, text }) => unknownIn(text).map((name) => `${path}: ${name}`))).toEqual([]);
+});
