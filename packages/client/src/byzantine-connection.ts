@@ -6,7 +6,7 @@ import {
   type ClientOptions,
   type CommittedAnswer,
   type NodeConnection,
-  type LogPosition,
+  type ResumePosition,
   type ProposeRequest,
   type ReadRequest,
   type ValuesAnswer,
@@ -42,7 +42,11 @@ export class ByzantineConnection implements ClientConnection {
   propose(request: ProposeRequest): Promise<CommittedAnswer> {
     const fingerprint = ({ position, result }: CommittedAnswer): string =>
       JSON.stringify([position, result === null ? null : toHex(result)]);
-    return this.#agreed((connection) => connection.propose(request), fingerprint).catch(markSent);
+    // `current` is dropped: correct nodes may differ in it, so it cannot be verified.
+    return this.#agreed((connection) => connection.propose(request), fingerprint).then(
+      ({ current: _current, ...agreed }) => agreed,
+      markSent,
+    );
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
@@ -59,7 +63,7 @@ export class ByzantineConnection implements ClientConnection {
   }
 
   /** Watches a single node, which may omit or forge events. Treat an event only as a cue to read the key. */
-  watch(from?: LogPosition): AsyncIterableIterator<ClientWatchEvent> {
+  watch(from?: ResumePosition): AsyncIterableIterator<ClientWatchEvent> {
     const open = this.#connections.find(({ address }) => address !== null) ?? this.#connections[0]!;
     return open.watch(from);
   }

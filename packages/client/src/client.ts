@@ -23,7 +23,7 @@ import {
   type ClientConnection,
   type ClientOptions,
   type CommittedAnswer,
-  type LogPosition,
+  type ResumePosition,
   type ProposeRequest,
 } from '@hypersync/network';
 import { FollowLeader, isNodeFailure } from './follow-leader.ts';
@@ -65,6 +65,11 @@ export interface Written<T> {
   /** False only if the `expected` comparison failed. Every other failure is thrown. */
   readonly success: boolean;
   readonly value: T;
+  /**
+   * After a failed comparison, what the key held when the node replied; null if it had no value. It is absent with
+   * `faulty`, which does not trust a single node, and from a node of version 0.1.
+   */
+  readonly current?: Value | null;
   readonly position: Position;
   /**
    * Transferable proof of the decision, verified with `isDecided` from the mechanism's package. Empty if the mechanism
@@ -142,11 +147,12 @@ export class Client {
   async propose<T extends Writable>(key: string, value: T, options: WriteOptions = {}): Promise<Written<T>> {
     const { expected } = comparisonOf(options);
     const request = expected === undefined ? {} : ({ kind: 'compare', ...(expected && { expected }) } as const);
-    const { result, position, certificate, node } = await this.#write(
+    const { result, position, certificate, node, current } = await this.#write(
       { key, value: bytesOf(value), ...request },
       options,
     );
-    return { success: expected === undefined || result?.[0] === 1, value, position, certificate, node };
+    const written = { success: expected === undefined || result?.[0] === 1, value, position, certificate, node };
+    return current === undefined ? written : { ...written, current: current && new Value(current) };
   }
 
   /**
@@ -164,10 +170,11 @@ export class Client {
       const { values, position } = await this.read(key, options);
       const value = merge(values);
       if (position.class === 'causal') {
-        const { result: _result, ...facts } = await this.#write(
-          { key, value: bytesOf(value), seen: position },
-          options,
-        );
+        const {
+          result: _result,
+          current: _current,
+          ...facts
+        } = await this.#write({ key, value: bytesOf(value), seen: position }, options);
         return { success: true, value, ...facts };
       }
       const current = values.at(-1)?.bytes ?? null;
@@ -225,7 +232,7 @@ export class Client {
    * lost, the watch resumes at another node and reports any missing decisions as a `gap`.
    * @throws HS-2213 if no node answers within the call timeout.
    */
-  watch(from?: LogPosition): AsyncIterableIterator<WatchEvent> {
+  watch(from?: ResumePosition): AsyncIterableIterator<WatchEvent> {
     return new ResumableWatch((next) => this.#connection.watch(next), this.#timeoutMs, from);
   }
 

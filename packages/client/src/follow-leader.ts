@@ -4,7 +4,7 @@ import {
   type ClientConnection,
   type ClientWatchEvent,
   type CommittedAnswer,
-  type LogPosition,
+  type ResumePosition,
   type ProposeRequest,
   type ReadRequest,
   type ValuesAnswer,
@@ -73,7 +73,7 @@ export class FollowLeader implements ClientConnection {
     return this.#ask((connection) => connection.read(request));
   }
 
-  watch(from?: LogPosition): AsyncIterableIterator<ClientWatchEvent> {
+  watch(from?: ResumePosition): AsyncIterableIterator<ClientWatchEvent> {
     this.#watches = true;
     return this.#current().watch(from);
   }

@@ -4,7 +4,7 @@ import { Client, type ConnectOptions } from './client.ts';
 export { Client, type ConnectOptions, type Found, type WriteOptions, type Written } from './client.ts';
 export type { WatchEvent } from './resumable-watch.ts';
 export { HyperSyncError, isHyperSyncError } from '@hypersync/base';
-export type { LogPosition } from '@hypersync/network';
+export type { LogPosition, ResumePosition } from '@hypersync/network';
 export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';
 export { asDecided, Value, type Writable } from './value.ts';
 export type { Place, WatchNews } from './deprecated.ts';

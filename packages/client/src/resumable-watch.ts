@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
-import type { ClientWatchEvent, LogPosition } from '@hypersync/network';
+import type { ClientWatchEvent, LogPosition, ResumePosition } from '@hypersync/network';
 
 /** Event of a watch: a decision, a node event, or a gap in the decisions. */
 export type WatchEvent =
@@ -7,7 +7,7 @@ export type WatchEvent =
   /**
    * Some decisions before `next` were not delivered and never will be. The state includes them, so read the keys you
    * need. Mechanisms without total order report a gap after every lost connection, and only the epoch of `next` is
-   * meaningful.
+   * meaningful. A watch that resumes from a position of another cluster also reports a gap.
    */
   | { readonly type: 'gap'; readonly next: LogPosition };
 
@@ -17,18 +17,18 @@ const PAUSE_MS = 50;
 
 /** Watch that survives connection loss by resuming at the next node, after the last decision it delivered. */
 export class ResumableWatch implements AsyncIterableIterator<WatchEvent> {
-  readonly #open: (from: LogPosition | undefined) => AsyncIterableIterator<ClientWatchEvent>;
+  readonly #open: (from: ResumePosition | undefined) => AsyncIterableIterator<ClientWatchEvent>;
   readonly #timeoutMs: number;
   #source: AsyncIterableIterator<ClientWatchEvent>;
   /** Position of the next decision; undefined until the first node has reported where the watch starts. */
-  #next: LogPosition | undefined;
+  #next: ResumePosition | undefined;
   #isClosed = false;
 
   /** @param timeoutMs How long reconnecting may take. */
   constructor(
-    open: (from: LogPosition | undefined) => AsyncIterableIterator<ClientWatchEvent>,
+    open: (from: ResumePosition | undefined) => AsyncIterableIterator<ClientWatchEvent>,
     timeoutMs: number,
-    from?: LogPosition,
+    from?: ResumePosition,
   ) {
     this.#open = open;
     this.#timeoutMs = timeoutMs;
@@ -70,11 +70,11 @@ export class ResumableWatch implements AsyncIterableIterator<WatchEvent> {
   /** Advances the cursor. Returns null for events that the consumer does not need. */
   #follow(event: ClientWatchEvent): WatchEvent | null {
     if (event.type === 'bearing') {
-      this.#next = event.next;
+      this.#next = { ...event.next, checksum: event.checksum };
       return event.missed ? { type: 'gap', next: event.next } : null;
     }
     if (event.type === 'decision' && event.position.class === 'total-order')
-      this.#next = { epoch: event.position.epoch, index: event.position.index + 1 };
+      this.#next = { epoch: event.position.epoch, index: event.position.index + 1, checksum: event.checksum };
     return event;
   }
 }

@@ -41,7 +41,8 @@ export { snapshotLines, SnapshotReader, type SavedState, type SnapshotHead } fro
 export type { StateMachine } from './state/state-machine.ts';
 export type { LogPosition } from '@hypersync/network';
 export type { WatchItem } from './telemetry/watch-buffer.ts';
-export { watchNode } from './service/client-handler.ts';
+export { watchNode } from './service/watch.ts';
+export { checksumOf } from './telemetry/watch-buffer.ts';
 export type { Lagged } from './primitives/event-stream.ts';
 export { DEFAULT_KEY, proposed, type KeyedValue, type Proposal } from './state/operations.ts';
 export { multiSignatureDriver, type MultiSignatureDriver } from './driver/multi-signatures.ts';

@@ -62,11 +62,16 @@ describe('the watch buffer', () => {
     expect(await read(buffer.read(at(2, 1), at(2, 2), true), 2)).toEqual(['-> 2.1', '2.1']);
   });
 
-  it('repeats no decision when the client is ahead of this node', async () => {
+  it('reports a gap for a position that this node has not reached', async () => {
     const buffer = bufferOf(begun(1), decided(1, 1));
     const reader = buffer.read(at(1, 4), at(1, 2), true);
-    for (const index of [2, 3, 4]) buffer.push(decided(1, index));
-    expect(await read(reader, 2)).toEqual(['-> 1.4', '1.4']);
+    buffer.push(decided(1, 2));
+    expect(await read(reader, 2)).toEqual(['->! 1.2', '1.2']);
+  });
+
+  it('reports a gap for a position beyond the end of an earlier epoch', async () => {
+    const buffer = bufferOf(begun(1), decided(1, 1), sealed(1, 1), begun(2), decided(2, 1));
+    expect(await read(buffer.read(at(1, 3), at(2, 2), true), 1)).toEqual(['->! 2.2']);
   });
 
   it('reports a gap when a snapshot replaced decisions', async () => {

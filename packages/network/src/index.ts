@@ -28,8 +28,10 @@ export type {
   ProposalKind,
   ProposeRequest,
   ReadRequest,
+  ResumePosition,
   ValuesAnswer,
 } from './rpc/messages.ts';
+export { CURSOR_PATTERN, formatCursor, parseCursor } from './rpc/cursor.ts';
 export type { ClientIdentity, Role } from './tls/identity.ts';
 export { SessionPool } from './rpc-client/session-pool.ts';
 export { decodeWrite, assertValidKey, encodeWrite, type KeyWrite } from './rpc/key-write.ts';

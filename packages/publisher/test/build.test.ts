@@ -178,6 +178,17 @@ describe('the runtime', () => {
     expect(worker).not.toContain('./chunk-');
   });
 
+  it('contains the files that its package.json lists, unchanged', async () => {
+    const checkout = makeCheckout(mkdtempSync(join(box, 'files-')));
+    const path = join(checkout, 'cli/package.json');
+    const files = '"files":{"proto/a.proto":"../a.proto"}';
+    writeFileSync(path, readFileSync(path, 'utf8').replace('"entries"', `${files},"entries"`));
+    writeFileSync(join(checkout, 'a.proto'), 'syntax = "proto3";\n');
+    const built = await runtime(checkout);
+    expect(untar(built.tarball).get('package/proto/a.proto')?.text).toBe('syntax = "proto3";\n');
+    expect(built.files.map((file) => file.path)).toContain('proto/a.proto');
+  });
+
   it('has the vendor’s anchor and offer compiled in, in place of the empty ones', async () => {
     const text = [...untar((await runtime(FIRST())).tarball).values()].map((file) => file.text).join('\n');
     expect(text).toMatch(/vendor"?: ?["`]Acme["`]/);

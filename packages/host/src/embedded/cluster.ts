@@ -77,7 +77,7 @@ export class Cluster {
   propose(proposal: Proposal, options: ClusterCallOptions = {}): Promise<Committed> {
     return this.#sessions.use((id, sequence) =>
       this.#callWithFailover(options, (node, timeoutMs) =>
-        node.propose(proposal, { timeoutMs, session: { id, sequence } }),
+        node.propose(proposal, { ...options, timeoutMs, session: { id, sequence } }),
       ),
     );
   }

@@ -12,6 +12,7 @@ import {
 } from '@hypersync/interface';
 import type { OutcomeListener } from '../driver/node-driver.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { UNCHANGED } from '../state/key-value.ts';
 import { readable, toLevel, toOp, type Proposal } from '../state/operations.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
 import type { RequestTarget, RetryableRequest, Success } from './retry.ts';
@@ -63,6 +64,11 @@ export interface Committed {
    * have it.
    */
   readonly certificate: Uint8Array;
+  /**
+   * After a failed comparison, what the key held when this node answered; null if it had no value. That includes any
+   * write that the node applied together with the comparison.
+   */
+  readonly current?: Uint8Array | null | undefined;
 }
 
 /** The result of a read. */
@@ -139,7 +145,11 @@ export class ProposeCall implements RetryableRequest {
     const answer = isOrdered ? member.state.answer(this.session.id, this.session.sequence) : null;
     const certificate = isOrdered ? member.certificateOf(position.index) : NO_CERTIFICATE;
     this.#context.record.committed(this.#began);
-    this.#caller.resolve({ position, node: member.self, attempts, answer, certificate });
+    const committed = { position, node: member.self, attempts, answer, certificate };
+    const key = answer?.[0] === UNCHANGED[0] ? comparedKey(this.#proposal) : null;
+    this.#caller.resolve(
+      key === null ? committed : { ...committed, current: member.state.machine.read(key)[0] ?? null },
+    );
   }
 
   failed(error: unknown): void {
@@ -186,6 +196,13 @@ export class ReadCall implements RetryableRequest {
   failed(error: unknown): void {
     this.#caller.reject(error);
   }
+}
+
+/** Returns the key of a conditional write, or null for any other proposal. */
+function comparedKey(proposal: Proposal): string | null {
+  return typeof proposal === 'object' && 'expected' in proposal && proposal.expected !== undefined
+    ? proposal.key
+    : null;
 }
 
 /**

@@ -1,6 +1,12 @@
 import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import type { NodeId, Op } from '@hypersync/interface';
-import type { ClientHandler, ClientWatchEvent, CommittedAnswer, LogPosition, ProposeRequest } from '@hypersync/network';
+import type {
+  ClientHandler,
+  ClientWatchEvent,
+  CommittedAnswer,
+  ResumePosition,
+  ProposeRequest,
+} from '@hypersync/network';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
 import { reportOf } from '../node/report.ts';
@@ -8,9 +14,10 @@ import type { PlainConfig } from '../plugins/config.ts';
 import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
 import { proposed, type Proposal } from '../state/operations.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
-import type { WatchItem, WatchReader } from '../telemetry/watch-buffer.ts';
+import { checksumOf, type WatchItem } from '../telemetry/watch-buffer.ts';
 import { migrateFor } from './migrate-for.ts';
 import { QuorumWatchdog } from './quorum-watchdog.ts';
+import { watchNode } from './watch.ts';
 
 /** Adapts a node to the handler interface of `openClientService`. Administrative actions are recorded in `audit`. */
 export function clientHandler(node: Node, audit: AuditLog | null = null): ClientHandler {
@@ -30,6 +37,7 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
     watch: (from) => watchEventsOf(node, from),
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
+    isReady: () => node.isReady,
   };
 }
 
@@ -41,8 +49,8 @@ function forwardsTo({ id, leader, descriptor }: Node): NodeId | null {
   return descriptor.faults.model === 'crash' && leader !== id ? leader : null;
 }
 
-function committedAnswer({ position, answer, certificate, node }: Committed): CommittedAnswer {
-  return { position, result: answer, certificate, node };
+function committedAnswer({ position, answer, certificate, node, current }: Committed): CommittedAnswer {
+  return { position, result: answer, certificate, node, current };
 }
 
 const identity = (answer: ReadAnswer): ReadAnswer => answer;
@@ -62,7 +70,7 @@ function proposalOf({ key, value, kind, expected, seen }: ProposeRequest): Propo
  * Maps watch events to the client protocol. It is not an async generator, because a generator cannot be ended while it
  * awaits.
  */
-function watchEventsOf(node: Node, from: LogPosition | null): AsyncIterableIterator<ClientWatchEvent> {
+function watchEventsOf(node: Node, from: ResumePosition | null): AsyncIterableIterator<ClientWatchEvent> {
   const watched = watchNode(node, from);
   const convert = ({ done, value }: IteratorResult<WatchItem>): IteratorResult<ClientWatchEvent> =>
     done === true ? { done, value: undefined } : { done: false, value: toClientEvent(node, value) };
@@ -80,7 +88,8 @@ function toClientEvent(node: Node, event: WatchItem): ClientWatchEvent {
   if (event.type !== 'decision') return { type: 'event', event: plain(describeEvent(event)) };
   const { position, proposer, certificate } = event.decision;
   const proposal = proposed(node.descriptor, event.decision);
-  return { type: 'decision', position, proposer, certificate, applied: event.applied, ...proposal };
+  const checksum = checksumOf(event.decision);
+  return { type: 'decision', position, proposer, certificate, applied: event.applied, checksum, ...proposal };
 }
 
 interface MigrationBody {
@@ -113,17 +122,4 @@ async function administer(
 /** Converts a value to plain JSON, which omits undefined properties and turns infinite numbers into null. */
 function plain(value: unknown): JsonValue {
   return JSON.parse(JSON.stringify(value)) as JsonValue;
-}
-
-/**
- * Watches a node's decisions and events until it stops. Under total order, decisions start at `from` if the node still
- * buffers them. Otherwise, and for other events, the watch starts now. The first item is a `bearing` (a watch cursor),
- * and another one marks each gap in the decisions.
- *
- * @throws HS-2020 if the node is not a member yet.
- */
-export function watchNode({ descriptor, epoch, member, record }: Node, from: LogPosition | null): WatchReader {
-  const ordered = descriptor.guarantee === 'total-order';
-  const present = { epoch: epoch.number, index: ordered ? member.state.applied + 1 : 1 };
-  return record.journal.read(from, present, ordered);
 }

@@ -136,9 +136,17 @@ function keyed(descriptor: Descriptor, proposal: KeyedValue): Op {
       return { kind: 'put', key, value: bytes, context: seen?.class === 'causal' ? seen.context : null };
     case 'convergent': {
       const kinds: readonly string[] = descriptor.operations;
-      return kinds.includes('put')
-        ? { kind: 'put', key, value: bytes }
-        : { kind: 'mutate', key, value: registerSet(bytes) };
+      if (kinds.includes('put')) return { kind: 'put', key, value: bytes };
+      if (kinds.includes('mutate')) return { kind: 'mutate', key, value: registerSet(bytes) };
+      if (key === '') return { kind: 'publish', value: bytes };
+      throw new HyperSyncError(
+        codes.unsupportedOperation,
+        `Mechanism "${descriptor.id}" broadcasts values and does not store them under keys. Omit the key, or give an empty one.`,
+        {
+          hint: 'Run hypersync propose "" VALUE, or migrate to a mechanism with keys, such as crdt or raft.',
+          details: { mechanism: descriptor.id, has: kinds },
+        },
+      );
     }
     case 'approximate':
       throw unsupported(descriptor, 'operations on keys', descriptor.operations);

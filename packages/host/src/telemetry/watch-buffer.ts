@@ -1,6 +1,7 @@
+import { crc32 } from 'node:zlib';
 import { LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, readDecision, writeDecision, type Decision, type Sealed } from '@hypersync/interface';
-import type { LogPosition } from '@hypersync/network';
+import type { LogPosition, ResumePosition } from '@hypersync/network';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
 /**
@@ -13,9 +14,11 @@ export interface WatchCursor {
   readonly next: LogPosition;
   /**
    * Whether decisions were skipped between the requested or last delivered position and `next`. The state includes
-   * their effects.
+   * their effects. It is also set if the requested position is not part of this cluster's history.
    */
   readonly missed: boolean;
+  /** The checksum of the decision before `next`, if it is buffered. */
+  readonly checksum?: string | undefined;
 }
 
 type NonDecision = Exclude<NodeEvent, { type: 'decision' }> | WatchCursor;
@@ -69,23 +72,28 @@ export class WatchBuffer {
   }
 
   /**
-   * Returns a reader of decisions from `from` on (or from now, if null), and of other events from now on.
+   * Returns a reader of decisions from `from` on (or from now, if null), and of other events from now on. A position
+   * that is not part of this node's history gives a gap, and the reader starts now.
    *
    * @param present The position of the node's next decision.
    * @param ordered Whether the mechanism provides total order. Without it, a watch cannot be resumed.
    */
-  read(from: LogPosition | null, present: LogPosition, ordered: boolean): WatchReader {
+  read(from: ResumePosition | null, present: LogPosition, ordered: boolean): WatchReader {
     // A snapshot replaced some decisions, and none has been delivered since.
     if (ordered && isBefore(this.#next, present)) {
       this.#expect(present);
       this.#wake();
     }
     const past = this.end;
-    if (from === null || !ordered)
-      return new WatchReader(this, { number: past, past, next: present, missed: from !== null });
+    if (!ordered) return new WatchReader(this, { number: past, past, next: present, missed: from !== null });
     const { number, next } = this.#contiguous;
-    if (isBefore(from, next)) return new WatchReader(this, { number, past, next, missed: true });
-    return new WatchReader(this, { number: this.#find(from, number), past, next: from, missed: false });
+    if (from !== null && isBefore(from, next)) return new WatchReader(this, { number, past, next, missed: true });
+    if (from === null || !this.#isInHistory(from, present)) {
+      const checksum = this.#checksumBefore(present);
+      return new WatchReader(this, { number: past, past, next: present, missed: from !== null, checksum });
+    }
+    const checksum = from.checksum ?? this.#checksumBefore(from);
+    return new WatchReader(this, { number: this.#find(from, number), past, next: from, missed: false, checksum });
   }
 
   /** The number of the oldest buffered entry, and the position of the next decision at that point. */
@@ -126,19 +134,40 @@ export class WatchBuffer {
     this.#waiting.delete(wake);
   }
 
+  /** Whether a position in the contiguous range follows a decision of this node, as far as the buffer can tell. */
+  #isInHistory(from: ResumePosition, present: LogPosition): boolean {
+    if (isBefore(present, from)) return false;
+    if (from.index <= 1 || !isBefore(this.#contiguous.next, from)) return true;
+    // There is no checksum if the position lies beyond the end of an earlier epoch.
+    const checksum = this.#checksumBefore(from);
+    return checksum !== undefined && checksum === (from.checksum ?? checksum);
+  }
+
+  /** Returns the checksum of the preceding decision of the same epoch, if it is in the contiguous range. */
+  #checksumBefore({ epoch, index }: LogPosition): string | undefined {
+    const decision = this.#decisionFrom(this.#find({ epoch, index: index - 1 }, this.#contiguous.number));
+    if (decision?.position.class !== 'total-order') return undefined;
+    const { position } = decision;
+    return position.epoch === epoch && position.index === index - 1 ? checksumOf(decision) : undefined;
+  }
+
+  /** Returns the first decision at or after an entry. */
+  #decisionFrom(number: number): Decision | undefined {
+    for (let at = number; at < this.end; at++) {
+      const entry = this.at(at);
+      if (entry?.type === 'decision') return entry.decision;
+    }
+    return undefined;
+  }
+
   /**
    * Finds by binary search the first entry after all decisions before `from`. Decisions are in order from entry `low`
    * on.
    */
   #find(from: LogPosition, low: number): number {
     const isEarly = (number: number): boolean => {
-      for (let at = number; at < this.end; at++) {
-        const entry = this.at(at);
-        if (entry?.type !== 'decision') continue;
-        const { position } = entry.decision;
-        return position.class === 'total-order' && isBefore(position, from);
-      }
-      return false;
+      const position = this.#decisionFrom(number)?.position;
+      return position?.class === 'total-order' && isBefore(position, from);
     };
     let [first, end] = [low, this.end];
     while (first < end) {
@@ -212,13 +241,13 @@ export class WatchReader implements AsyncIterableIterator<WatchItem> {
 
   constructor(
     buffer: WatchBuffer,
-    { number, past, next, missed }: { readonly number: number; readonly past: number } & Omit<WatchCursor, 'type'>,
+    { number, past, ...cursor }: { readonly number: number; readonly past: number } & Omit<WatchCursor, 'type'>,
   ) {
     this.#buffer = buffer;
     this.#number = number;
     this.#past = past;
-    this.#from = next;
-    this.#first = { type: 'bearing', next, missed };
+    this.#from = cursor.next;
+    this.#first = { type: 'bearing', ...cursor };
   }
 
   [Symbol.asyncIterator](): this {
@@ -264,6 +293,17 @@ export class WatchReader implements AsyncIterableIterator<WatchItem> {
   }
 }
 
-function isBefore(one: LogPosition, other: LogPosition): boolean {
+/**
+ * Returns a checksum that distinguishes a decision from what another cluster decided at the same position; undefined
+ * without total order. Sessions are random, so it differs even if both clusters decided the same value.
+ */
+export function checksumOf({ position, session, sequence, value }: Decision): string | undefined {
+  if (position.class !== 'total-order') return undefined;
+  return crc32(value, crc32(`${session} ${sequence}`))
+    .toString(16)
+    .padStart(8, '0');
+}
+
+export function isBefore(one: LogPosition, other: LogPosition): boolean {
   return one.epoch < other.epoch || (one.epoch === other.epoch && one.index < other.index);
 }

@@ -1,7 +1,7 @@
 import type { ServerHttp2Stream } from 'node:http2';
 import { createServer, type AddressInfo, type Server as NetServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type SecureContextOptions, TLSSocket } from 'node:tls';
-import { Server, ServerCredentials, type ServerDuplexStream, type ServiceDefinition } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type ServerDuplexStream, type ServiceDefinition, type status } from '@grpc/grpc-js';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { formatAddress, listenAddress } from '../primitives/address.ts';
 import { WINDOW } from './dialer.ts';
@@ -10,6 +10,25 @@ import { peerOf, ConnectionLimiter } from './connection-limiter.ts';
 export type Call = ServerDuplexStream<Buffer, Buffer>;
 
 const KEEPALIVE = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 10_000 };
+
+/** Maximum size of everything that an unauthenticated client sends in one call, in bytes. */
+const ANONYMOUS_CALL_BYTES = 4096;
+
+/** A gRPC method. Each is served as a bidirectional stream, which the other kinds of method equal on the wire. */
+export interface Method {
+  readonly path: string;
+  /**
+   * Returns whether the call is accepted, or `anonymous` if it is accepted without authentication. An anonymous call
+   * does not protect its connection from eviction. Destroying `socket`, the call's connection, ends the call
+   * immediately.
+   */
+  readonly accept: (call: Call, socket: Socket) => boolean | 'anonymous';
+}
+
+/** Ends a call with an error status. */
+export function failCall(call: Call, code: status, details: string): void {
+  call.emit('error', { code, details });
+}
 
 export interface GrpcListener {
   /** The bound `host:port`, useful after listening on port 0. */
@@ -33,18 +52,15 @@ function streamMethod(path: string): ServiceDefinition[string] {
   };
 }
 
-/**
- * Serves gRPC behind our own socket server, which enforces TLS 1.3, limits the number of connections and the time to
- * authenticate, and can reload certificates.
- * @throws HS-2201 if it cannot listen, HS-2203 for plaintext on a non-loopback address.
- */
-export async function listen(options: {
+/** A listener's main method and settings. */
+interface ListenOptions extends Method {
   readonly address: string;
   /** Null for plaintext, which is allowed on loopback only. */
   readonly tls: SecureContextOptions | null;
   /** Whether to reject connections without a client certificate from the CA. */
   readonly certificateNeeded: boolean;
-  readonly path: string;
+  /** Methods to serve besides the main one. */
+  readonly otherMethods?: readonly Method[];
   /** Maximum size of a gRPC message, in bytes. */
   readonly frameBytes: number;
   /** Maximum number of open connections. */
@@ -55,11 +71,16 @@ export async function listen(options: {
    * Timeout in ms for the TLS handshake, and for a connection that has no accepted call. @default LIMITS.handshakeMs
    */
   readonly handshakeMs?: number;
-  /** Returns whether the call is accepted. Destroying `socket`, the call's connection, ends the call immediately. */
-  readonly accept: (call: Call, socket: Socket) => boolean;
   /** Called when a connection ends before it could make a call. */
   readonly refused: (reason: string, from: string | undefined) => void;
-}): Promise<GrpcListener> {
+}
+
+/**
+ * Serves gRPC behind our own socket server, which enforces TLS 1.3, limits the number of connections and the time to
+ * authenticate, and can reload certificates.
+ * @throws HS-2201 if it cannot listen, HS-2203 for plaintext on a non-loopback address.
+ */
+export async function listen(options: ListenOptions): Promise<GrpcListener> {
   const { tls, refused, handshakeMs = LIMITS.handshakeMs } = options;
   const wanted = listenAddress(options.address, tls !== null);
   const grpc = new Server({
@@ -69,15 +90,19 @@ export async function listen(options: {
     ...(options.keepalive === true ? KEEPALIVE : {}),
   });
   const connections = new Map<string, IdleGuard>();
-  const accept = (call: Call): void => {
-    const connection = connections.get(call.getPeer());
-    if (connection === undefined) return;
-    enlargeWindow(call);
-    if (!options.accept(call, connection.socket)) return;
-    limiter.admit(connection.socket);
-    connection.track(call);
-  };
-  grpc.addService({ stream: streamMethod(options.path) }, { stream: accept });
+  for (const { path, accept } of [options, ...(options.otherMethods ?? [])]) {
+    const serve = (call: Call): void => {
+      const connection = connections.get(call.getPeer());
+      if (connection === undefined) return;
+      const accepted = accept(call, connection.socket);
+      if (accepted === false) return;
+      connection.track(call);
+      if (accepted === 'anonymous') return limitInput(call, connection.socket);
+      enlargeWindow(call);
+      limiter.admit(connection.socket);
+    };
+    grpc.addService({ stream: streamMethod(path) }, { stream: serve });
+  }
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
   const open = (socket: Socket): void => {
     const peer = peerOf(socket);
@@ -144,10 +169,22 @@ class IdleGuard {
  * round trip limits throughput on high-latency links.
  */
 function enlargeWindow(call: Call): void {
-  const { call: inner } = call as unknown as { call: { stream: ServerHttp2Stream } };
-  const { session } = inner.stream;
+  const { session } = http2StreamOf(call);
   session?.settings({ initialWindowSize: WINDOW });
   session?.setLocalWindowSize(WINDOW);
+}
+
+/** Closes the connection if a call sends too much. grpc-js would otherwise buffer a message of the full frame size. */
+function limitInput(call: Call, socket: Socket): void {
+  let received = 0;
+  http2StreamOf(call).on('data', ({ length }: Buffer) => {
+    received += length;
+    if (received > ANONYMOUS_CALL_BYTES) socket.destroy();
+  });
+}
+
+function http2StreamOf(call: Call): ServerHttp2Stream {
+  return (call as unknown as { call: { stream: ServerHttp2Stream } }).call.stream;
 }
 
 /**

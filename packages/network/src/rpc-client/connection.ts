@@ -6,7 +6,7 @@ import { ClientLink } from './link.ts';
 import type {
   ClientWatchEvent,
   CommittedAnswer,
-  LogPosition,
+  ResumePosition,
   ProposeRequest,
   ReadRequest,
   ValuesAnswer,
@@ -41,7 +41,7 @@ export interface ClientConnection {
   propose(request: ProposeRequest): Promise<CommittedAnswer>;
   read(request: ReadRequest): Promise<ValuesAnswer>;
   /** Streams node events and decisions, starting now or at `from` as far as the node still retains them. */
-  watch(from?: LogPosition): AsyncIterableIterator<ClientWatchEvent>;
+  watch(from?: ResumePosition): AsyncIterableIterator<ClientWatchEvent>;
   status(): Promise<JsonValue>;
   admin(command: string, body: JsonValue): Promise<JsonValue>;
   /** Drops this node and moves on to the next address. Requests in flight fail with HS-2213. */
@@ -158,12 +158,15 @@ class Connection implements NodeConnection {
     );
   }
 
-  watch(from?: LogPosition): AsyncIterableIterator<ClientWatchEvent> {
+  watch(from?: ResumePosition): AsyncIterableIterator<ClientWatchEvent> {
     const watch = new ClientWatch(() => {
       this.#pending.take(id);
       if (!this.#unsent.delete(id)) this.#link.writer?.add(codec.encodeRequest(id, { case: 'unwatch', value: {} }));
     });
-    const value = from === undefined ? {} : { fromEpoch: BigInt(from.epoch), fromIndex: BigInt(from.index) };
+    const value =
+      from === undefined
+        ? {}
+        : { fromEpoch: BigInt(from.epoch), fromIndex: BigInt(from.index), checksum: from.checksum ?? '' };
     const id = this.#send(encoderOf({ case: 'watch', value }), (answer) => {
       const event = take(answer, codec.watchEvent);
       if (!(event instanceof HyperSyncError)) return watch.push(event);

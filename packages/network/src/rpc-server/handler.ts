@@ -3,7 +3,7 @@ import type { JsonValue } from '@hypersync/base';
 import type {
   ClientWatchEvent,
   CommittedAnswer,
-  LogPosition,
+  ResumePosition,
   ProposeRequest,
   ReadRequest,
   ValuesAnswer,
@@ -21,7 +21,9 @@ export interface ClientHandler {
    * Streams events from decision `from`, as far as it is retained, or from now if null. The iterator's `return` must
    * settle a pending `next`.
    */
-  watch(from: LogPosition | null, client: ClientIdentity): AsyncIterable<ClientWatchEvent>;
+  watch(from: ResumePosition | null, client: ClientIdentity): AsyncIterable<ClientWatchEvent>;
   status(client: ClientIdentity): Promise<JsonValue>;
   admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
+  /** Whether the node can serve requests, for the gRPC health service. If absent, it always can. */
+  isReady?(): boolean;
 }

@@ -1,11 +1,15 @@
+import type { Socket } from 'node:net';
 import { Metadata, status } from '@grpc/grpc-js';
 import { codes, errorFrom, HyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
 import { ClientAuthenticator, type ClientToken } from './auth.ts';
 import { Quota } from './quota.ts';
 import type { ClientHandler } from './handler.ts';
+import { HealthService } from './health.ts';
+import { REFLECTION_METHODS, serveReflection } from './reflection.ts';
 import { ClientSession, type ClientLimits, type SessionDeps } from './session.ts';
 import { tlsOptions, type Credentials } from '../tls/credentials.ts';
-import { listen } from '../grpc/listener.ts';
+import type { ClientIdentity } from '../tls/identity.ts';
+import { failCall, listen, type Call, type Method } from '../grpc/listener.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
@@ -83,8 +87,38 @@ class Accounts {
   }
 }
 
+/** The authenticated client of a call. */
+interface Caller {
+  readonly client: ClientIdentity;
+  readonly socket: Socket;
+  /** Whether the client's credentials still give it the same name and role. */
+  readonly isStillValid: () => boolean;
+}
+
+/** Serves the calls of clients that authenticate, and fails the others with UNAUTHENTICATED. */
+function authenticated(
+  access: ClientAuthenticator,
+  refusals: Refusals,
+  serve: (call: Call, caller: Caller) => void,
+): Method['accept'] {
+  return (call, socket) => {
+    try {
+      const authorization = String(call.metadata.get('authorization')[0] ?? '');
+      const client = access.identify(authorization, socket);
+      serve(call, { client, socket, isStillValid: () => access.isStillValid(client, authorization, socket) });
+      return true;
+    } catch (error) {
+      const { code, message } = errorFrom(error);
+      refusals.add(codes.clientUnauthenticated, message, socket.remoteAddress);
+      failCall(call, status.UNAUTHENTICATED, `${code}: ${message}`);
+      return false;
+    }
+  };
+}
+
 /**
- * Opens the gRPC client service on its own listener, with TLS 1.3 and token or certificate authentication.
+ * Opens the gRPC client service on its own listener, with TLS 1.3 and token or certificate authentication. The listener
+ * also serves the standard health and reflection services.
  * @throws HS-2201 if it cannot listen, HS-2202 for invalid credentials.
  * @throws HS-2203 for plaintext without `insecure` or on a non-loopback address.
  */
@@ -101,6 +135,7 @@ export async function openClientService(options: ClientServiceOptions): Promise<
   /** Maps each session to a check that disconnects it if its access has been revoked. */
   const sessions = new Map<ClientSession, () => void>();
   const refusals = new Refusals();
+  const health = new HealthService(() => handler.isReady?.() ?? true, time);
 
   const listener = await listen({
     address: options.listen,
@@ -111,24 +146,18 @@ export async function openClientService(options: ClientServiceOptions): Promise<
     connections: LIMITS.connections,
     keepalive: true,
     refused: (reason, from) => refusals.add(codes.handshakeFailed, reason, from),
-    accept(call, socket) {
-      try {
-        const authorization = String(call.metadata.get('authorization')[0] ?? '');
-        const client = access.identify(authorization, socket);
-        const hangUp = (): void => void socket.destroy();
-        const refused: SessionDeps['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
-        const session = new ClientSession(call, { handler, client, ...accounts.of(client.name), hangUp, refused });
-        sessions.set(session, () => access.isStillValid(client, authorization, socket) || hangUp());
-        call.once('close', () => sessions.delete(session));
-        call.sendMetadata(new Metadata());
-        return true;
-      } catch (error) {
-        const { code, message } = errorFrom(error);
-        refusals.add(codes.clientUnauthenticated, message, socket.remoteAddress);
-        call.emit('error', { code: status.UNAUTHENTICATED, details: `${code}: ${message}` });
-        return false;
-      }
-    },
+    accept: authenticated(access, refusals, (call, { client, socket, isStillValid }) => {
+      const hangUp = (): void => void socket.destroy();
+      const refused: SessionDeps['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
+      const session = new ClientSession(call, { handler, client, ...accounts.of(client.name), hangUp, refused });
+      sessions.set(session, () => isStillValid() || hangUp());
+      call.once('close', () => sessions.delete(session));
+      call.sendMetadata(new Metadata());
+    }),
+    otherMethods: [
+      ...health.methods,
+      ...REFLECTION_METHODS.map((path) => ({ path, accept: authenticated(access, refusals, serveReflection) })),
+    ],
   });
   return {
     address: listener.address,
@@ -144,7 +173,8 @@ export async function openClientService(options: ClientServiceOptions): Promise<
     async close({ drainMs = 1000 } = {}) {
       const over = new Promise<void>((resolve) => {
         const cancel = time.wake(time.monotonic() + drainMs * 1000, resolve);
-        void Promise.all([...sessions.keys()].map((session) => session.end())).then(() => (cancel(), resolve()));
+        const ending = [health.close(), ...[...sessions.keys()].map((session) => session.end())];
+        void Promise.all(ending).then(() => (cancel(), resolve()));
       });
       await over;
       await listener.close();

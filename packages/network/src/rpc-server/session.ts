@@ -55,6 +55,10 @@ export class ClientSession implements Reader {
   /** Requests in flight, each with a function that cancels it if it is a watch. */
   readonly #open = new Map<number, () => void>();
   #idle: (() => void) | null = null;
+  /** Whether the client has sent its last request. */
+  #isHalfClosed = false;
+  /** Whether part of a frame is waiting for the next turn of the event loop. */
+  #hasBacklog = false;
   /** Whether the stream is closed, so that replies are discarded. */
   #isClosed = false;
   readonly #closed: Promise<void>;
@@ -64,7 +68,10 @@ export class ClientSession implements Reader {
     this.#call = call;
     this.#writer = new BatchWriter(call);
     call.on('data', (frame: Buffer) => this.#read(frame));
-    call.once('end', () => this.#writer.end());
+    call.once('end', () => {
+      this.#isHalfClosed = true;
+      this.#endIfAnswered();
+    });
     this.#closed = new Promise((resolve) => call.once('close', resolve));
     void this.#closed.then(() => {
       this.#isClosed = true;
@@ -116,12 +123,20 @@ export class ClientSession implements Reader {
 
   #takeLater(requests: readonly Request[], bytes: number): void {
     this.#call.pause();
+    this.#hasBacklog = true;
     setImmediate(() => {
       this.#sinceYield = 0;
+      this.#hasBacklog = false;
       // New frames arrive only after this task, and not at all if `#take` pauses the stream again.
       this.#call.resume();
       this.#take(requests, bytes);
+      this.#endIfAnswered();
     });
+  }
+
+  /** Ends a half-closed stream once every request has had its last answer. */
+  #endIfAnswered(): void {
+    if (this.#isHalfClosed && !this.#hasBacklog && this.#open.size === 0) this.#writer.end();
   }
 
   /**
@@ -174,9 +189,15 @@ export class ClientSession implements Reader {
 
   #reply<T>(id: number, bytes: number, result: Promise<T>, encode: (id: number, result: T) => Uint8Array | null): void {
     result.then(
-      (value) => this.#close(id, bytes, orRejection(encode, id, value)),
-      (thrown: unknown) => this.#close(id, bytes, rejection(id, thrown)),
+      (value) => this.#finish(id, bytes, orRejection(encode, id, value)),
+      (thrown: unknown) => this.#finish(id, bytes, rejection(id, thrown)),
     );
+  }
+
+  /** Completes a request asynchronously. Only then can it be the last, because no frame is partly taken. */
+  #finish(id: number, bytes: number, answer: Uint8Array | null): void {
+    this.#close(id, bytes, answer);
+    this.#endIfAnswered();
   }
 
   /** Completes a request with its final reply. A watch cancelled by the client has none. */

@@ -16,10 +16,10 @@ import type { Position, SessionToken } from '@hypersync/interface';
 import type {
   ClientWatchEvent,
   CommittedAnswer,
-  LogPosition,
   ProposalKind,
   ProposeRequest,
   ReadRequest,
+  ResumePosition,
   ValuesAnswer,
 } from './messages.ts';
 import {
@@ -143,25 +143,28 @@ function parseClientJson(json: string): JsonValue {
  * Returns the start position of a watch; null means from now.
  * @throws HS-2207 for numbers above 2^53.
  */
-export function watchedFrom({ fromEpoch, fromIndex }: Watch): LogPosition | null {
+export function watchedFrom({ fromEpoch, fromIndex, checksum }: Watch): ResumePosition | null {
   if (fromIndex === undefined) return null;
   const [epoch, index] = [Number(fromEpoch), Number(fromIndex)];
-  if (Number.isSafeInteger(epoch) && Number.isSafeInteger(index)) return { epoch, index };
+  if (Number.isSafeInteger(epoch) && Number.isSafeInteger(index)) return { epoch, index, ...checksumIn(checksum) };
   throw new HyperSyncError(codes.protocolViolation, 'Invalid watch: `from_epoch` or `from_index` is out of range.');
 }
+
+/** Converts a `checksum` field, which is empty if absent. */
+const checksumIn = (checksum: string): { readonly checksum?: string } => (checksum === '' ? {} : { checksum });
 
 export function watchEventOutcome(event: ClientWatchEvent): Outcome {
   if (event.type === 'event') {
     return { case: 'news', value: { what: { case: 'event', value: JSON.stringify(event.event) } } };
   }
   if (event.type === 'bearing') {
-    const { next, missed } = event;
-    const value = { epoch: BigInt(next.epoch), index: BigInt(next.index), missed };
+    const { next, missed, checksum = '' } = event;
+    const value = { epoch: BigInt(next.epoch), index: BigInt(next.index), missed, checksum };
     return { case: 'news', value: { what: { case: 'bearing', value } } };
   }
-  const { type: _type, position, value: written, applied, ...decision } = event;
+  const { type: _type, position, value: written, applied, checksum = '', ...decision } = event;
   const changed = written === null ? {} : { value: written };
-  const value = { position: JSON.stringify(position), ...decision, ...changed, void: !applied };
+  const value = { position: JSON.stringify(position), ...decision, ...changed, void: !applied, checksum };
   return { case: 'news', value: { what: { case: 'decision', value } } };
 }
 
@@ -190,8 +193,9 @@ const positionOf = (json: string): Position => JSON.parse(json) as Position;
  */
 export function committedAnswer({ outcome }: Answer): CommittedAnswer | undefined {
   if (outcome.case !== 'committed') return undefined;
-  const { position, result = null, certificate, node } = outcome.value;
-  return { position: positionOf(position), result, certificate, node };
+  const { position, result = null, certificate, node, current } = outcome.value;
+  const answer = { position: positionOf(position), result, certificate, node };
+  return current === undefined ? answer : { ...answer, current: current.value ?? null };
 }
 
 export function valuesAnswer({ outcome }: Answer): ValuesAnswer | undefined {
@@ -209,10 +213,11 @@ export function watchEvent({ outcome }: Answer): ClientWatchEvent | undefined {
   const { what } = outcome.value;
   if (what.case === 'event') return { type: 'event', event: JSON.parse(what.value) as JsonValue };
   if (what.case === 'bearing') {
-    const { epoch, index, missed } = what.value;
-    return { type: 'bearing', next: { epoch: Number(epoch), index: Number(index) }, missed };
+    const { epoch, index, missed, checksum } = what.value;
+    return { type: 'bearing', next: { epoch: Number(epoch), index: Number(index) }, missed, ...checksumIn(checksum) };
   }
   if (what.case !== 'decision') return undefined;
-  const { position, proposer, key, value = null, certificate, void: isVoid } = what.value;
-  return { type: 'decision', position: positionOf(position), proposer, key, value, certificate, applied: !isVoid };
+  const { position, proposer, key, value = null, certificate, void: isVoid, checksum } = what.value;
+  const decision = { position: positionOf(position), proposer, key, value, certificate, applied: !isVoid };
+  return { type: 'decision', ...decision, ...checksumIn(checksum) };
 }

@@ -34,12 +34,20 @@ export function encodeProposal(id: number, request: ProposeRequest): Uint8Array 
 }
 
 /** Encodes a commit reply as a one-element `Answers`. */
-export function encodeCommitted(id: number, { position, result, certificate, node }: CommittedAnswer): Uint8Array {
+export function encodeCommitted(
+  id: number,
+  { position, result, certificate, node, current }: CommittedAnswer,
+): Uint8Array {
   fields.reset();
   text(fields, 1, JSON.stringify(position));
   if (result !== null) bytes(fields, 2, result);
   if (certificate.length > 0) bytes(fields, 3, certificate);
   text(fields, 4, node);
+  if (current !== undefined) {
+    item.reset();
+    if (current !== null) bytes(item, 1, current);
+    bytes(fields, 5, item.written());
+  }
   return listOfOne(id, PROPOSE);
 }
 

@@ -53,6 +53,8 @@ export interface CommittedAnswer {
   readonly certificate: Uint8Array;
   /** The node that replied. */
   readonly node: NodeId;
+  /** After a failed comparison, what the key held when the node replied; null if it had no value. */
+  readonly current?: Uint8Array | null | undefined;
 }
 
 /** Reply to a read. */
@@ -70,12 +72,27 @@ export interface LogPosition {
   readonly index: number;
 }
 
+/** Position of the first decision that a resumed watch delivers. */
+export interface ResumePosition extends LogPosition {
+  /**
+   * The `checksum` of the decision before it. With it, a node recognizes a position from another cluster even if its own
+   * cluster has reached that position too.
+   */
+  readonly checksum?: string | undefined;
+}
+
 /**
  * Event of a watch: a decision, a node event as JSON, or a `bearing`. A bearing is the watch cursor: it gives the
  * position of the next decision when the watch starts, and again, with `missed` set, after a gap.
  */
 export type ClientWatchEvent =
-  | { readonly type: 'bearing'; readonly next: LogPosition; readonly missed: boolean }
+  | {
+      readonly type: 'bearing';
+      readonly next: LogPosition;
+      readonly missed: boolean;
+      /** Checksum of the decision before `next`, if the node retains it. */
+      readonly checksum?: string | undefined;
+    }
   | {
       readonly type: 'decision';
       readonly position: Position;
@@ -86,5 +103,7 @@ export type ClientWatchEvent =
       readonly certificate: Uint8Array;
       /** False if the decision did not change the state: a failed comparison or a duplicate. */
       readonly applied: boolean;
+      /** Under total order, distinguishes this decision from another cluster's at the same position. */
+      readonly checksum?: string | undefined;
     }
   | { readonly type: 'event'; readonly event: JsonValue };

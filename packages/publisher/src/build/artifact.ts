@@ -109,7 +109,7 @@ export async function buildRuntime(
   const source = readSourcePackage(request.directory);
   const subject = { ...source, name: request.name, version: request.version ?? source.version };
   const { checkout, directory } = request;
-  const { entries, alone, together } = runtimeEntries(directory);
+  const { entries, alone, together, copied } = runtimeEntries(directory);
   const replace = new Map([
     [join(directory, 'src', 'anchor.ts'), anchorModule(request.anchor)],
     [join(directory, 'src', 'offer.ts'), offerModule(request.offer)],
@@ -126,6 +126,7 @@ export async function buildRuntime(
   const libraries = await buildLibraries({ ...request, packageName: request.name, kind: 'program', replace });
   const files = commonFiles(request, subject, [...modules], libraries);
   for (const [name, text] of code) files.set(name, toUtf8(text));
+  for (const [name, path] of Object.entries(copied)) files.set(name, readSourceFile(join(directory, path)));
   return finish({ kind: 'runtime', ...subject, mechanism: null, interface: request.interfaceRange }, files);
 }
 
@@ -148,12 +149,14 @@ function offerModule(json: string): string {
 
 /**
  * Reads the `hypersync` field of the runtime's package.json: the entry points by output name, those that must be single
- * files because they are evaluated from their text, and the chunk groups (see `BundleRequest.together`).
+ * files because they are evaluated from their text, the chunk groups (see `BundleRequest.together`), and the files to
+ * copy unchanged, by their path in the package.
  */
 function runtimeEntries(directory: string): {
   readonly entries: Readonly<Record<string, string>>;
   readonly alone: readonly string[];
   readonly together: readonly string[];
+  readonly copied: Readonly<Record<string, string>>;
 } {
   const { hypersync = {} } = readSourcePackage(directory) as {
     readonly hypersync?: {
@@ -161,6 +164,7 @@ function runtimeEntries(directory: string): {
       readonly entries?: Readonly<Record<string, string>>;
       readonly selfContained?: readonly string[];
       readonly together?: readonly string[];
+      readonly files?: Readonly<Record<string, string>>;
     };
   };
   if (hypersync.kind !== 'runtime' || hypersync.entries === undefined) {
@@ -170,10 +174,11 @@ function runtimeEntries(directory: string): {
     );
   }
   const entries = Object.entries(hypersync.entries).map(([name, path]) => [name, join(directory, path)] as const);
-  const { selfContained = [], together = [] } = hypersync;
+  const { selfContained = [], together = [], files = {} } = hypersync;
   return {
     entries: Object.fromEntries(entries),
     alone: selfContained,
+    copied: files,
     together: together.map((path) => join(directory, path)),
   };
 }
