@@ -1,21 +1,57 @@
-import { codes, fromUtf8, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { bytesToJson, codes, HyperSyncError, LIMITS, toUtf8, type JsonBytes, type JsonValue } from '@hypersync/base';
 
-/** JSON form of bytes: a string if they are valid UTF-8, otherwise base64. */
-export type JsonValueOfBytes = string | { readonly base64: string };
+/**
+ * Length up to which a string is returned however many escapes it needs. With this bound, a request has room for any
+ * returned value, both as the new and as the expected one.
+ */
+const ESCAPED_BYTES = LIMITS.requestBytes / 4;
 
-export function toJson(bytes: Uint8Array): JsonValueOfBytes {
-  try {
-    return fromUtf8(bytes);
-  } catch {
-    return { base64: Buffer.from(bytes).toString('base64') };
-  }
+/** The longest JSON escape, such as `\u0000`, in bytes. */
+const ESCAPE_BYTES = 6;
+
+/** Returns the JSON form of a value. Text that escaping would make too long to send back is returned as base64. */
+export function toJson(bytes: Uint8Array): JsonBytes {
+  const json = bytesToJson(bytes);
+  if (typeof json !== 'string' || ESCAPE_BYTES * bytes.length <= ESCAPED_BYTES) return json;
+  const base64 = Buffer.from(bytes).toString('base64');
+  return Buffer.byteLength(JSON.stringify(json)) <= Math.max(ESCAPED_BYTES, base64.length) ? json : { base64 };
 }
 
-/** @throws HS-2306 for a string that cannot be encoded as UTF-8. */
-export function fromJson(value: JsonValueOfBytes): Uint8Array {
-  if (typeof value !== 'string') return new Uint8Array(Buffer.from(value.base64, 'base64'));
-  if (value.isWellFormed()) return toUtf8(value);
-  throw new HyperSyncError(codes.invalidRequest, 'The value is not valid Unicode: it contains a lone surrogate.', {
-    hint: 'Send binary data as {"base64": "..."}.',
-  });
+/**
+ * Returns the bytes of a value in a request: a string as UTF-8, `{"base64": "..."}` decoded, and anything else as
+ * compact JSON text.
+ *
+ * @param path The value's place in the request body, for error messages.
+ * @throws HS-2306 if the bytes would not be exactly what the client sent.
+ */
+export function fromJson(value: NonNullable<JsonValue>, path: string): Uint8Array {
+  if (typeof value === 'string') {
+    if (value.isWellFormed()) return toUtf8(value);
+    throw invalid(path, 'is not valid Unicode: it contains a lone surrogate', 'Send binary data as {"base64": "..."}.');
+  }
+  if (typeof value === 'object' && 'base64' in value && Object.keys(value).length === 1)
+    return fromBase64(value['base64'], `${path}.base64`);
+  return toUtf8(JSON.stringify(value, (_name, inner: unknown) => exact(inner, path)));
+}
+
+/** Decodes base64, with or without padding. `Buffer` alone would skip whatever it does not understand. */
+function fromBase64(text: unknown, path: string): Uint8Array {
+  const bytes = Buffer.from(typeof text === 'string' ? text : '', 'base64');
+  const padded = bytes.toString('base64');
+  if (text === padded || text === padded.replace(/={1,2}$/, '')) return new Uint8Array(bytes);
+  throw invalid(path, 'is not valid base64', 'Use the standard alphabet of RFC 4648, without spaces or line breaks.');
+}
+
+/** Rejects a number whose digits parsing may have changed. */
+function exact(value: unknown, path: string): unknown {
+  if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
+  throw invalid(
+    path,
+    `contains a number beyond ±${Number.MAX_SAFE_INTEGER}, which cannot be stored exactly`,
+    'Send the number, or the whole JSON text, as a string.',
+  );
+}
+
+function invalid(path: string, problem: string, hint: string): HyperSyncError {
+  return new HyperSyncError(codes.invalidRequest, `The request body: ${path} ${problem}.`, { hint, details: { path } });
 }

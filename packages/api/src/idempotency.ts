@@ -20,10 +20,18 @@ export function sessionOf(
   return { id: FIRST + digest.readUIntBE(0, 6) + (digest[6]! & 0x07) * 2 ** 48, sequence: 1 };
 }
 
-/** Returns the canonical form of a body, without `timeoutMs`, which a retry may change. */
+/**
+ * Returns the canonical form of a body, without `timeoutMs`, which a retry may change.
+ * @throws HS-2306 if it has none.
+ */
 function textOf(body: unknown): string {
   const { timeoutMs: _, ...request } = body as Readonly<Record<string, JsonValue>>;
-  return canonicalJson(request);
+  try {
+    return canonicalJson(request);
+  } catch (cause) {
+    const message = 'The request body contains a lone surrogate or a number that is out of range.';
+    throw new HyperSyncError(codes.invalidRequest, message, { cause });
+  }
 }
 
 interface CacheEntry {

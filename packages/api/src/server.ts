@@ -5,7 +5,7 @@ import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest }
 import type { Call, Handler, ApiContext } from './call.ts';
 import { RawResponse } from './raw-response.ts';
 import { RequestValidator } from './contract/request-validator.ts';
-import type { Operation } from './contract/operation.ts';
+import { pathPatternOf, restParameterOf, type Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
 import type { Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
@@ -14,6 +14,7 @@ import { addPages } from './pages.ts';
 import { limitPipelining } from './pipelining.ts';
 import { errorOf, problemOf } from './problem.ts';
 import { HANDLERS } from './routes/index.ts';
+import { askToReconnect } from './streams.ts';
 
 /** TLS certificates and key, as PEM. */
 export interface TlsPem {
@@ -65,6 +66,8 @@ export function createServer(deps: ServerDeps): FastifyInstance {
     requestTimeout: 30_000,
     keepAliveTimeout: 30_000,
     forceCloseConnections: 'idle',
+    // Fastify's own 503 would make an EventSource give up on a node that is only restarting.
+    return503OnClosing: false,
     routerOptions: { maxParamLength: 4096 },
     frameworkErrors: (error: unknown, _request: unknown, reply: FastifyReply) => refuse(reply, error, logger),
   } as object);
@@ -87,9 +90,9 @@ export function createServer(deps: ServerDeps): FastifyInstance {
   for (const [id, operation] of Object.entries(OPERATIONS) as [OperationId, Operation][]) {
     app.route({
       method: operation.method,
-      url: operation.path.replaceAll(/\{(\w+)\}/g, ':$1'),
+      url: routeOf(operation),
       // Load balancers probe with HEAD. Streaming routes do not offer it, because the response would never end.
-      exposeHeadRoute: operation.method === 'GET' && !Object.values(operation.answers).some(({ stream }) => stream),
+      exposeHeadRoute: operation.method === 'GET' && !isStreaming(operation),
       // Authenticate before the body is read.
       onRequest: async (request) => {
         pipeline.admit(request, operation);
@@ -126,7 +129,7 @@ class Pipeline {
   async answer(request: FastifyRequest, id: OperationId, operation: Operation, handler: Handler): Promise<unknown> {
     const { headers, body } = request;
     const caller = this.#callers.get(request)!;
-    const parameters = { ...(request.query as object), ...(request.params as object) };
+    const parameters = parametersOf(request, operation);
     await this.#validator.parameters(id, operation, parameters);
     await this.#validator.body(operation, body);
     const idempotencyKey = operation.idempotent === undefined ? null : keyOf(headers['idempotency-key']);
@@ -142,9 +145,26 @@ class Pipeline {
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, id, body);
     guard(operation, call, this.#context);
     const perform = (): Promise<unknown> => handler(call, this.#context);
+    if (call.wantsStream && isStreaming(operation)) return perform().catch(askToReconnect);
     if (idempotencyKey === null || operation.idempotent === 'cluster') return perform();
     return this.#idempotency.answer(caller, idempotencyKey, perform);
   }
+}
+
+function isStreaming({ answers }: Operation): boolean {
+  return Object.values(answers).some(({ stream }) => stream !== undefined);
+}
+
+/** Converts the path template of an operation to Fastify's syntax. */
+function routeOf(operation: Operation): string {
+  const rest = restParameterOf(operation);
+  return operation.path.replaceAll(/\{(\w+)\}/g, (_, name: string) => (name === rest ? '*' : `:${name}`));
+}
+
+function parametersOf({ query, params }: FastifyRequest, operation: Operation): Record<string, string> {
+  const { '*': rest = '', ...named } = params as Record<string, string>;
+  const name = restParameterOf(operation);
+  return { ...(query as object), ...named, ...(name === undefined ? {} : { [name]: rest }) };
 }
 
 function keyOf(key: string | string[] | undefined): string | null {
@@ -156,9 +176,9 @@ function keyOf(key: string | string[] | undefined): string | null {
   );
 }
 
-const ROUTES = (Object.values(OPERATIONS) as Operation[]).map(({ method, path }) => ({
-  method,
-  pattern: new RegExp(`^${path.replaceAll('.', '\\.').replaceAll(/\{\w+\}/g, '[^/]+')}$`),
+const ROUTES = (Object.values(OPERATIONS) as Operation[]).map((operation) => ({
+  method: operation.method,
+  pattern: pathPatternOf(operation),
 }));
 
 /** Returns HS-2304 if the path exists with another method, and otherwise HS-2303. */

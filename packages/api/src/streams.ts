@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream';
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, ERRORS, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
 import type { Lagged } from '@hypersync/host';
 import { RawResponse } from './raw-response.ts';
 
@@ -19,6 +19,20 @@ type ToEvent<T> = (item: T) => StreamedEvent | null;
 
 /** Interval of keepalive comments, which keep connections open and show clients that the stream is alive. */
 const KEEPALIVE_MS = 5000;
+
+/** How long a client waits before it reconnects to a node that was unavailable. */
+const RECONNECT_MS = 1000;
+
+const MEDIA_TYPE = 'text/event-stream; charset=utf-8';
+
+/**
+ * Turns "service unavailable" into a stream that ends at once, and rethrows any other error. An EventSource reconnects
+ * when a stream ends, but gives up for good on any status other than 200.
+ */
+export function askToReconnect(error: unknown): RawResponse {
+  if (!isHyperSyncError(error) || ERRORS[error.code].http !== 503) throw error;
+  return new RawResponse(MEDIA_TYPE, `: ${error.code} ${ERRORS[error.code].title}\nretry: ${RECONNECT_MS}\n\n`);
+}
 
 /** Server-sent event streams (HTML standard, section 9.2) for a bounded number of clients. */
 export class Streams {
@@ -45,7 +59,7 @@ export class Streams {
     });
     out.write(`: hello\n\n${past.map((item) => lineOf(toEvent(item))).join('')}`);
     void pump(source, toEvent, out);
-    return new RawResponse('text/event-stream; charset=utf-8', out);
+    return new RawResponse(MEDIA_TYPE, out);
   }
 
   /** Ends all streams. */

@@ -57,7 +57,12 @@ function operationAt(document: Document, { method, path }: { method: string; pat
   const asked = path.split('?', 1)[0]!;
   for (const [template, methods] of Object.entries(document.paths)) {
     const operation = methods[method.toLowerCase()];
-    const pattern = new RegExp(`^${template.replaceAll('.', '\\.').replaceAll(/\{\w+\}/g, '[^/]+')}$`);
+    const pattern = new RegExp(
+      `^${template
+        .replaceAll('.', '\\.')
+        .replace('{key}', '.*')
+        .replaceAll(/\{\w+\}/g, '[^/]+')}$`,
+    );
     if (operation !== undefined && pattern.test(asked))
       return { pointer: `/paths/${escaped(template)}/${method.toLowerCase()}`, operation };
   }

@@ -14,6 +14,17 @@ export function fromUtf8(bytes: Uint8Array): string {
   return strictDecoder.decode(bytes);
 }
 
+/** JSON form of bytes: a string if they are valid UTF-8, otherwise base64. */
+export type JsonBytes = string | { readonly base64: string };
+
+export function bytesToJson(bytes: Uint8Array): JsonBytes {
+  try {
+    return fromUtf8(bytes);
+  } catch {
+    return { base64: Buffer.from(bytes).toString('base64') };
+  }
+}
+
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
 /** Encodes bytes as lower-case hex. */

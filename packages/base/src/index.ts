@@ -14,6 +14,6 @@ export { parseJson, type JsonLimits } from './parse-json.ts';
 export { sha256Hex, sha512Hex, sha512Integrity, hexFromIntegrity, isSha512Hex, type Sha512Hex } from './digest.ts';
 export { LIMITS, type Limits } from './limits.ts';
 export { systemClock, fixedClock, systemRandom, seededRandom, type Clock, type Random } from './clock-and-random.ts';
-export { bytesEqual, concatBytes, fromHex, fromUtf8, toHex, toUtf8 } from './bytes.ts';
+export { bytesEqual, bytesToJson, concatBytes, fromHex, fromUtf8, toHex, toUtf8, type JsonBytes } from './bytes.ts';
 export { containsJwt, redact } from './redact.ts';
 export { decodeUserText, readUserFile, readUserText, tokenIn } from './user-file.ts';

@@ -9,8 +9,8 @@ export type Result = Readonly<Record<string, unknown>> & { readonly schemaVersio
 
 export interface Reporter {
   readonly form: OutputForm;
-  /** Prints the command's result to stdout, as JSON or text. */
-  result(value: Result, text: string): void;
+  /** Prints the command's result to stdout, as JSON or text. Text in a buffer is written exactly as it is. */
+  result(value: Result, text: string | Buffer): void;
   /** Prints one item of a stream to stdout, as a line of JSON or text. */
   item(value: Result, text: string): void;
   /** Prints a progress or diagnostic message to stderr. */
@@ -21,6 +21,11 @@ export interface Reporter {
 
 export type Style = Readonly<Record<'bold' | 'dim' | 'red' | 'green' | 'yellow', (text: string) => string>>;
 
+/** Standard output, which also takes bytes. */
+interface BinaryOutput {
+  write(data: string | Buffer): unknown;
+}
+
 export function createReporter({ stdout, stderr, env }: Environment, form: OutputForm): Reporter {
   const style = styleFor(wantsColour(stdout, env));
   const errorStyle = styleFor(wantsColour(stderr, env));
@@ -28,7 +33,9 @@ export function createReporter({ stdout, stderr, env }: Environment, form: Outpu
     form,
     style,
     result: (value, text) => {
-      stdout.write(form === 'json' ? `${JSON.stringify(value, null, 2)}\n` : ended(text));
+      if (form === 'json') stdout.write(`${JSON.stringify(value, null, 2)}\n`);
+      else if (typeof text === 'string') stdout.write(ended(text));
+      else (stdout as BinaryOutput).write(text);
     },
     item: (value, text) => void stdout.write(form === 'json' ? `${JSON.stringify(value)}\n` : ended(text)),
     note: (text) => void stderr.write(ended(text)),

@@ -9,6 +9,8 @@ export interface Parameter {
   readonly description: string;
   readonly schema: Schema;
   readonly example: string | number;
+  /** Set on a parameter that ends the path and takes the rest of it, including slashes. */
+  readonly spansSegments?: true;
 }
 
 export interface Answer {
@@ -46,6 +48,18 @@ export interface Operation {
   readonly answers: Readonly<Record<number, Answer>>;
   /** Error codes in addition to those that `errorsOf` derives. */
   readonly errors?: readonly ErrorCode[];
+}
+
+/** Returns the name of the parameter that takes the rest of an operation's path, if there is one. */
+export function restParameterOf({ parameters = {} }: Operation): string | undefined {
+  return Object.keys(parameters).find((name) => parameters[name]?.spansSegments === true);
+}
+
+/** Returns a pattern for the paths of an operation. */
+export function pathPatternOf(operation: Operation): RegExp {
+  const rest = restParameterOf(operation);
+  const parameter = (_: string, name: string): string => (name === rest ? '.*' : '[^/]+');
+  return new RegExp(`^${operation.path.replaceAll('.', '\\.').replaceAll(/\{(\w+)\}/g, parameter)}$`);
 }
 
 /** Returns every error code that an operation can respond with. */

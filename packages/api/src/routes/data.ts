@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import {
+  checksumOf,
   DEFAULT_KEY,
   proposed,
   snapshotLines,
@@ -10,16 +11,16 @@ import {
   type WatchItem,
 } from '@hypersync/host';
 import type { ReadLevel } from '@hypersync/interface';
-import type { LogPosition } from '@hypersync/network';
-import { fromJson, toJson, type JsonValueOfBytes } from '../bytes-as-json.ts';
+import { formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
+import { fromJson, toJson } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
 import { RawResponse } from '../raw-response.ts';
 import { sessionOf } from '../idempotency.ts';
 
 interface ProposalBody {
-  readonly key?: string;
-  readonly value: JsonValueOfBytes | null;
-  readonly expected?: JsonValueOfBytes | null;
+  readonly key?: string | null;
+  readonly value: JsonValue;
+  readonly expected?: JsonValue;
   readonly mutates?: boolean;
   readonly timeoutMs?: number;
 }
@@ -35,10 +36,11 @@ export const propose: Handler = async ({ body, caller, idempotencyKey, tracepare
     ...(traceparent === null ? {} : { traceparent }),
   };
   const committed = await node().propose(proposalIn(body as ProposalBody), options);
-  const { answer, position, certificate, node: answered, attempts } = committed;
+  const { answer, position, certificate, node: answered, attempts, current } = committed;
   return {
     success: expected === undefined || answer?.[0] !== UNCHANGED,
     value,
+    ...(current === undefined ? {} : { current: current && toJson(current) }),
     answer: answer === null ? null : toJson(answer),
     position,
     certificate: certificate.length === 0 ? null : Buffer.from(certificate).toString('base64'),
@@ -47,16 +49,16 @@ export const propose: Handler = async ({ body, caller, idempotencyKey, tracepare
   };
 };
 
-function proposalIn({ key, value, expected, mutates = false }: ProposalBody): Proposal {
-  if (expected !== undefined && (key === undefined || mutates))
+function proposalIn({ key = null, value, expected, mutates = false }: ProposalBody): Proposal {
+  if (expected !== undefined && (key === null || mutates))
     throw new HyperSyncError(
       codes.invalidRequest,
       'The request body: $.expected requires $.key and cannot be combined with $.mutates.',
     );
-  const bytes = value === null ? null : fromJson(value);
+  const bytes = value === null ? null : fromJson(value, '$.value');
   if (bytes !== null && mutates) return { kind: 'mutate', key: key ?? DEFAULT_KEY, value: bytes };
-  if (bytes !== null && key === undefined) return bytes;
-  const held = expected === undefined ? {} : { expected: expected === null ? null : fromJson(expected) };
+  if (bytes !== null && key === null) return bytes;
+  const held = expected === undefined ? {} : { expected: expected === null ? null : fromJson(expected, '$.expected') };
   return { key: key ?? DEFAULT_KEY, value: bytes, ...held };
 }
 
@@ -84,12 +86,15 @@ export const getSnapshot: Handler = async ({ caller }, { node, clock, audit }) =
 export const watchDecisions: Handler = async ({ parameters, lastEventId }, { node, streams }) => {
   const asked = node();
   const from = positionAfter(lastEventId ?? String(parameters['after'] ?? ''));
+  const withChecksums = parameters['ids'] === 'checksum';
+  const idBefore = (next: ResumePosition, checksum: string | undefined): string =>
+    formatCursor(withChecksums ? { ...next, checksum } : next);
   return streams.answer<WatchItem>(
     () => watchNode(asked, from),
     (event) => {
       if (event.type === 'bearing') {
         const { next, missed } = event;
-        const id = `${next.epoch}-${next.index - 1}`;
+        const id = idBefore(next, event.checksum);
         return missed ? { id, event: 'gap', data: { next } } : { id };
       }
       if (event.type !== 'decision') return null;
@@ -97,7 +102,9 @@ export const watchDecisions: Handler = async ({ parameters, lastEventId }, { nod
       const { position, proposer } = event.decision;
       const { key, value } = proposed(asked.descriptor, event.decision);
       return {
-        ...(position.class === 'total-order' ? { id: `${position.epoch}-${position.index}` } : {}),
+        ...(position.class === 'total-order'
+          ? { id: idBefore({ epoch: position.epoch, index: position.index + 1 }, checksumOf(event.decision)) }
+          : {}),
         event: 'decision',
         data: {
           key: key === '' ? null : key,
@@ -111,8 +118,10 @@ export const watchDecisions: Handler = async ({ parameters, lastEventId }, { nod
   );
 };
 
-/** Returns the position after an event ID. An unrecognized ID gives null, which means from now. */
-function positionAfter(id: string): LogPosition | null {
-  const [, epoch, index] = /^(\d{1,15})-(\d{1,15})$/.exec(id) ?? [];
-  return index === undefined ? null : { epoch: Number(epoch), index: Number(index) + 1 };
+/** A position before every decision, from which a watch starts with a gap. */
+const UNKNOWN_POSITION = { epoch: 0, index: 1 };
+
+/** Returns the position after an event ID. Without an ID it is null, which means from now. */
+function positionAfter(id: string): ResumePosition | null {
+  return id === '' ? null : (parseCursor(id) ?? UNKNOWN_POSITION);
 }

@@ -1,6 +1,6 @@
 import type { ErrorTable } from './entry.ts';
 
-/** HS-23xx: the REST API. */
+/** HS-23xx: the REST API and reads of values. */
 export const API_ERRORS = {
   'HS-2301': {
     title: 'Authentication required',
@@ -111,6 +111,13 @@ export const API_ERRORS = {
     exit: 75,
     http: 409,
   },
+  'HS-2316': {
+    title: 'Key has no value',
+    cause: 'The key was never written or has been deleted, and the read was run with --fail-if-missing.',
+    hint: 'Check the spelling of the key, or write it with hypersync propose.',
+    exit: 66,
+    http: 404,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -130,4 +137,5 @@ export const API_CODES = {
   apiListenFailed: 'HS-2313',
   originNotAllowed: 'HS-2314',
   staleEpoch: 'HS-2315',
+  keyHasNoValue: 'HS-2316',
 } as const satisfies Record<string, keyof typeof API_ERRORS>;

@@ -5,6 +5,7 @@ export const EXIT_CODES = {
   2: 'changes pending (plan --detailed-exitcode)',
   64: 'invalid usage',
   65: 'invalid manifest or data',
+  66: 'key has no value (read --fail-if-missing)',
   69: 'registry or peer unreachable',
   70: 'internal error',
   73: 'disk full, or cannot create a file or socket',

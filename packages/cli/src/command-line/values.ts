@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 import type { ProposeFlags, ReadFlags } from '../commands/data.ts';
-import type { NodeFlags } from '../endpoints.ts';
+import type { WatchFlags } from '../commands/watch.ts';
 import type { Add } from './add.ts';
 import { withCredentials } from './credentials.ts';
 
@@ -18,20 +18,23 @@ export function addValues(add: Add): void {
       .option('--timeout <seconds>', 'timeout including retries', '10'),
   );
   viaClients(
-    add<ReadFlags>('read <key>', 'read the value of a key', async (context, flags, [key]) =>
-      (await online()).read(context, flags, key!),
+    add<ReadFlags>(
+      'read <key>',
+      'read the value of a key; a pipe or file gets its exact bytes',
+      async (context, flags, [key]) => (await online()).read(context, flags, key!),
     )
       .addOption(
         new Option('--level <level>', 'consistency level (default: the strongest that the mechanism supports)').choices(
           ['linearizable', 'lease', 'sequential', 'causal', 'eventual'],
         ),
       )
+      .option('--fail-if-missing', 'exit with status 66 if the key has no value')
       .option('--timeout <seconds>', 'timeout including retries', '10'),
   );
   viaClients(
-    add<NodeFlags>('watch', 'stream decisions and node events', async (context, flags) =>
+    add<WatchFlags>('watch', 'stream decisions and node events', async (context, flags) =>
       (await online()).watch(context, flags),
-    ),
+    ).option('--after <cursor>', 'resume after this decision: its cursor from --output json, or <epoch>-<index>'),
   );
 }
 

@@ -1,9 +1,12 @@
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { bytesToJson, codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import type { Value } from '@hypersync/client';
 import type { ReadLevel } from '@hypersync/interface';
 import { integerFlag, usageError, type Context } from '../context.ts';
-import { clientOf, withClient, type NodeFlags } from '../endpoints.ts';
+import { withClient, type NodeFlags } from '../endpoints.ts';
+import { forTerminal, keyInLine, quoted, valueInLine } from '../escape.ts';
 import { allOf } from '../read-stream.ts';
-import { plain } from '../report.ts';
+
+export { watch } from './watch.ts';
 
 export interface ProposeFlags extends NodeFlags {
   readonly expected?: string;
@@ -23,26 +26,46 @@ export async function propose(context: Context, flags: ProposeFlags, [key, value
     return client.propose(key, wanted, options);
   });
   const { success, position, node } = written;
-  if (!success)
-    throw new HyperSyncError(
-      codes.operationRejected,
-      `Key ${JSON.stringify(key)} does not hold the --expected value.`,
-      {
-        hint: 'Nothing was changed. Run hypersync read to see the current value.',
-      },
-    );
+  if (!success) throw comparisonFailed(key, written.current);
   const certificate = Buffer.from(written.certificate).toString('base64');
   const body = { schemaVersion: 1, kind: 'proposal', key, position, certificate, node } as const;
-  context.report.result(body, `decided: ${plain(key)} = ${value === '-' ? '(standard input)' : plain(value)}`);
+  const shown = value === '-' ? '(standard input)' : valueInLine(Buffer.from(value));
+  context.report.result(body, `decided: ${keyInLine(key)} = ${shown}`);
   return 0;
+}
+
+/** How much of a value an error message shows, in bytes. The error's details have all of it. */
+const SHOWN_BYTES = 200;
+
+function comparisonFailed(key: string, current: Value | null | undefined): HyperSyncError {
+  const message = `Key ${JSON.stringify(key)} does not hold the --expected value.`;
+  if (current === undefined) {
+    const hint = 'Nothing was changed. Run hypersync read to see the current value.';
+    return new HyperSyncError(codes.operationRejected, message, { hint });
+  }
+  return new HyperSyncError(codes.operationRejected, `${message} It ${describeValue(current)}.`, {
+    hint: 'Nothing was changed. If the write still applies, run it again with the current value as --expected.',
+    details: { current: current && bytesToJson(current.bytes) },
+  });
+}
+
+function describeValue(value: Value | null): string {
+  if (value === null) return 'has no value';
+  const { bytes } = value;
+  if (bytes.length <= SHOWN_BYTES) return `holds ${quoted(bytes)}`;
+  return `holds ${bytes.length} bytes that start with ${quoted(bytes.subarray(0, SHOWN_BYTES))}`;
 }
 
 export interface ReadFlags extends NodeFlags {
   readonly level?: ReadLevel;
+  readonly failIfMissing?: boolean;
   readonly timeout: string;
 }
 
-/** Prints the value of a key, or several values if concurrent writes left siblings. */
+/**
+ * Prints the value of a key: escaped on a terminal, and otherwise exactly as stored. If concurrent writes left siblings,
+ * line feeds separate them.
+ */
 export async function read(context: Context, flags: ReadFlags, key: string): Promise<number> {
   const { level } = flags;
   const options = {
@@ -50,50 +73,17 @@ export async function read(context: Context, flags: ReadFlags, key: string): Pro
     ...(level === undefined ? {} : { level }),
   };
   const found = await withClient(context, flags, (client) => client.read(key, options));
-  const values = found.values.map(({ bytes }) => asText(bytes));
+  const { report, environment } = context;
   const { position, node } = found;
-  context.report.result(
-    { schemaVersion: 1, kind: 'reading', key, values, position, node },
-    values.map(plain).join('\n'),
-  );
-  if (values.length === 0) context.report.note(`Key "${plain(key)}" has no value.`);
+  const values = found.values.map(({ bytes }) => bytes);
+  const missing = `Key ${quoted(Buffer.from(key))} has no value.`;
+  if (values.length === 0 && flags.failIfMissing === true)
+    throw new HyperSyncError(codes.keyHasNoValue, missing, { details: { key } });
+  const body = { schemaVersion: 1, kind: 'reading', key, values: values.map(bytesToJson), position, node } as const;
+  if (environment.stdout.isTTY === true) report.result(body, values.map(forTerminal).join('\n'));
+  else report.result(body, Buffer.concat(values.flatMap((value) => [Buffer.from('\n'), value]).slice(1)));
+  if (values.length === 0) report.note(missing);
+  if (values.length > 1 && report.form === 'text')
+    report.note(`Concurrent writes left ${values.length} values. Use --output json to tell them apart.`);
   return 0;
 }
-
-/** Streams decisions and events until the process is interrupted. */
-export async function watch(context: Context, flags: NodeFlags): Promise<number> {
-  const client = clientOf(context, flags);
-  const { interrupted } = context.environment;
-  const events = client.watch();
-  interrupted.addEventListener('abort', () => void events.return?.(), { once: true });
-  try {
-    for await (const item of events) {
-      const { report } = context;
-      if (item.type === 'decision') {
-        const { key, position, proposer, applied } = item;
-        const value = item.value === null ? null : asText(item.value);
-        const body = { schemaVersion: 1, kind: 'decision', key, value, position, proposer, applied } as const;
-        const what = value === null ? 'deleted' : plain(value);
-        const line = key === '' ? what : `${plain(key)} ${value === null ? 'was' : '='} ${what}`;
-        report.item(body, applied ? line : report.style.dim(`${line} (not applied)`));
-      } else if (item.type === 'gap') {
-        const { epoch, index } = item.next;
-        const text = `Some decisions were missed. The watch continues at epoch ${epoch}, decision ${index}.`;
-        const event = { id: 'watch.gap', level: 'warn', text, facts: { epoch, index } };
-        report.item({ schemaVersion: 1, kind: 'event', event }, report.style.yellow(text));
-      } else {
-        const { id = '', text = '' } = Object(item.event) as { readonly id?: string; readonly text?: string };
-        report.item(
-          { schemaVersion: 1, kind: 'event', event: item.event },
-          report.style.dim(`${plain(id)}: ${plain(text)}`),
-        );
-      }
-    }
-    return 0;
-  } finally {
-    client.close();
-  }
-}
-
-/** Decodes UTF-8, with U+FFFD for invalid bytes. */
-const asText = (bytes: Uint8Array): string => Buffer.from(bytes).toString();

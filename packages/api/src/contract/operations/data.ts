@@ -1,4 +1,5 @@
 import { codes, LIMITS } from '@hypersync/base';
+import { CURSOR_PATTERN } from '@hypersync/network';
 import type { Operation } from '../operation.ts';
 
 const CALL_ERRORS = [
@@ -36,7 +37,8 @@ export const DATA = {
     parameters: {
       key: {
         in: 'path',
-        description: 'The key to read.',
+        description: 'The key to read. Slashes in it need not be percent-encoded.',
+        spansSegments: true,
         schema: { type: 'string', maxLength: LIMITS.keyBytes },
         example: 'color',
       },
@@ -79,14 +81,22 @@ export const DATA = {
     tag: 'data',
     summary: 'Stream decisions, starting now or after a given one',
     description:
-      'Under total order each decision has an ID, and any node resumes the stream after the `Last-Event-ID` header, which browsers send automatically. If decisions are missing, because the node no longer retains them or the mechanism has no total order, an `event: gap` gives the position at which the stream continues (`next`). The state includes the missed decisions, so read the keys you need.',
+      'Under total order each decision has an ID, and any node resumes the stream after the `Last-Event-ID` header, which browsers send automatically. If decisions are missing, because the node no longer retains them, the ID is from another cluster or the mechanism has no total order, an `event: gap` gives the position at which the stream continues (`next`). The state includes the missed decisions, so read the keys you need.',
     role: 'read',
     parameters: {
       after: {
         in: 'query',
-        description: 'Resume after this decision ID, `<epoch>-<index>`. The `Last-Event-ID` header takes precedence.',
-        schema: { type: 'string', pattern: '^\\d{1,15}-\\d{1,15}$' },
+        description:
+          'Resume after this event ID, such as `<epoch>-<index>`. The `Last-Event-ID` header takes precedence.',
+        schema: { type: 'string', pattern: CURSOR_PATTERN.source },
         example: '1-1',
+      },
+      ids: {
+        in: 'query',
+        description:
+          'Form of the event IDs. With `checksum` they are `<epoch>-<index>-<checksum>`, so that an ID from another cluster gives a gap even if this cluster has reached its position. Defaults to `position`.',
+        schema: { type: 'string', enum: ['position', 'checksum'] },
+        example: 'checksum',
       },
     },
     answers: {

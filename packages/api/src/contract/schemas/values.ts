@@ -43,11 +43,16 @@ const POSITION: Schema = {
 /** A single schema rather than `oneOf`, so that a validation error can name the exact field. */
 const VALUE: Schema = {
   type: ['string', 'object'],
-  description: 'Bytes: a string if they are valid UTF-8, otherwise {"base64": "..."}.',
+  description:
+    'Bytes: a string if they are valid UTF-8, otherwise {"base64": "..."}. Long text that needs many escapes is also returned as base64.',
   properties: { base64: { type: 'string', pattern: '^[A-Za-z0-9+/]*={0,2}$' } },
   required: ['base64'],
   additionalProperties: false,
 };
+
+const proposedValue = (description: string): Schema => ({
+  description: `${description} A string is stored as UTF-8, {"base64": "..."} as the bytes that it encodes, and any other JSON value as its compact JSON text.`,
+});
 
 const TIMEOUT: Schema = {
   type: 'integer',
@@ -64,21 +69,14 @@ export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
     'A value for the cluster to decide.',
     {
       key: {
-        type: 'string',
+        type: ['string', 'null'],
         maxLength: LIMITS.keyBytes,
-        description: 'Key to write. If absent, the value is proposed without a key.',
+        description: 'Key to write. If absent or null, the value is proposed without a key.',
       },
-      value: {
-        ...VALUE,
-        type: ['string', 'object', 'null'],
-        description: 'The value to write, in the form of Value. Null deletes the key.',
-      },
-      expected: {
-        ...VALUE,
-        type: ['string', 'object', 'null'],
-        description:
-          'Compare-and-set: write only if the key holds this value, or, for null, only if it has no value. Requires total order.',
-      },
+      value: proposedValue('The value to write. Null deletes the key.'),
+      expected: proposedValue(
+        'Compare-and-set: write only if the key holds this value, or, for null, only if it has no value. Requires total order.',
+      ),
       mutates: flag(
         'For the crdt mechanism: the value is an encoded mutation of the object under the key, such as a counter increment.',
       ),
@@ -86,15 +84,23 @@ export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
     },
     ['key', 'expected', 'mutates', 'timeoutMs'],
   ),
-  Committed: object('A proposal that has been committed under the guarantee of the mechanism.', {
-    success: flag('False only if the `expected` comparison failed.'),
-    value: refOrNull('Value', 'The proposed value.'),
-    answer: refOrNull('Value', "Result from the application's state machine."),
-    position: ref('Position'),
-    certificate: orNull(text('Transferable proof of the decision, in base64; null if the mechanism has none.')),
-    node: text('ID of the responding node.'),
-    attempts: count('Number of attempts that the node made. The proposal was decided once.'),
-  }),
+  Committed: object(
+    'A proposal that has been committed under the guarantee of the mechanism.',
+    {
+      success: flag('False only if the `expected` comparison failed.'),
+      value: { description: 'The proposed value, as it was sent.' },
+      current: refOrNull(
+        'Value',
+        'Present only if the comparison failed: what the key held when the node answered, or null if it had no value.',
+      ),
+      answer: refOrNull('Value', "Result from the application's state machine."),
+      position: ref('Position'),
+      certificate: orNull(text('Transferable proof of the decision, in base64; null if the mechanism has none.')),
+      node: text('ID of the responding node.'),
+      attempts: count('Number of attempts that the node made. The proposal was decided once.'),
+    },
+    ['current'],
+  ),
   Reading: object('Result of a read.', {
     key: text('The requested key.'),
     values: list(ref('Value'), 'Empty if the key has no value. There are several if the mechanism keeps siblings.'),
