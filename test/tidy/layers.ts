@@ -68,7 +68,12 @@ export const PACKAGES: readonly PackageRules[] = [
     'fastify commander lru-cache pino tar @prometheus-io/client',
   ),
   rules(4, 'installer', 'base manifest trust entitlement registry-client store', 'commander tar'),
-  rules(2, 'packages/network', 'interface base', '@grpc/grpc-js @bufbuild/protobuf'),
+  rules(
+    2,
+    'packages/network',
+    'interface base',
+    '@grpc/grpc-js @bufbuild/protobuf @peculiar/x509 @peculiar/asn1-schema @peculiar/asn1-x509 reflect-metadata',
+  ),
   rules(
     4,
     'packages/host',

@@ -21,7 +21,7 @@ export async function compare(
     throw usageError('At least two different mechanisms are required, for example: hypersync compare raft pbft');
   const catalog = environment.catalog();
   const mechanisms = ids.map((id) => mechanismOf(catalog, id));
-  const smallest = Math.max(...mechanisms.map(({ profile }) => profile.minNodes));
+  const smallest = Math.max(3, ...mechanisms.map(({ profile }) => profile.minNodes));
   const nodes = flags.nodes === undefined ? smallest : integerFlag(flags.nodes, '--nodes');
   const aspects = compareMechanisms(mechanisms, nodes);
   const body = { schemaVersion: 1, kind: 'comparison', nodes, mechanisms: ids, aspects } as const;

@@ -133,6 +133,8 @@ export class AuditLog {
     }
     // Connects and disconnects are not actions or decisions, so they are not audited.
     if (event.type === 'peer') return;
+    // `migrateFor` records a failed migration itself, with the administrator's name.
+    if (event.type === 'migration-failed') return;
     const { id, facts } = describeEvent(event);
     this.#append({ by: 'node', event: id, facts });
   };

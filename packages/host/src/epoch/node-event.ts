@@ -33,5 +33,7 @@ export type NodeEvent =
   | { readonly type: 'lookup-failed'; readonly node: NodeId; readonly error: HyperSyncError }
   /** A write torn by a crash was truncated from the log. It had never been acknowledged. */
   | { readonly type: 'log-cut'; readonly node: NodeId; readonly file: string; readonly offset: number }
+  /** A migration or membership change that an administrator requested from this node failed or timed out. */
+  | { readonly type: 'migration-failed'; readonly node: NodeId; readonly to: string; readonly error: HyperSyncError }
   | { readonly type: 'node-failed'; readonly node: NodeId; readonly error: HyperSyncError }
   | { readonly type: 'node-restarted'; readonly node: NodeId };

@@ -1,6 +1,5 @@
 import type { Descriptor, Guarantee, Member } from '@hypersync/interface';
 import { faultyStores, sealsSameState } from '../epoch/fault-model.ts';
-import { quorumOf } from '../epoch/quorum.ts';
 import type { PlainConfig } from '../plugins/config.ts';
 
 /**
@@ -49,16 +48,6 @@ export function requiredAuthorizers(
   let count = 0;
   for (let asked = 0; 3 * asked <= total; asked += weights[count++]!);
   return count;
-}
-
-/** Whether the mechanism can make progress with only the `available` members. */
-export function hasQuorum(
-  descriptor: Descriptor,
-  config: PlainConfig,
-  members: readonly Member[],
-  available: readonly Member[],
-): boolean {
-  return quorumOf(descriptor, { config, members }).isMetBy(available.map(({ id }) => id));
 }
 
 /**

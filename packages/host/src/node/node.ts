@@ -319,10 +319,10 @@ export class Node {
 
   #traced<T extends Committed | ReadAnswer>(
     name: string,
-    { traceparent }: CallOptions,
+    { traceparent, tracestate }: CallOptions & { readonly tracestate?: string | undefined },
     request: () => Promise<T>,
   ): Promise<T> {
-    return this.#traces === undefined ? request() : this.#traces.span(name, traceparent, request);
+    return this.#traces === undefined ? request() : this.#traces.span(name, traceparent, request, tracestate);
   }
 
   #runningMember(): EpochMember {

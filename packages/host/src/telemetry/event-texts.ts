@@ -77,6 +77,8 @@ export function describeEvent(event: DescribableEvent): EventDescription {
       const { code, message } = event.error;
       return { id: 'node.failed', level: 'error', text: `${code}: ${message}`, facts: { code } };
     }
+    case 'migration-failed':
+      return describeFailedMigration(event);
     case 'log-cut':
       return describeTruncation(event);
     case 'node-restarted':
@@ -98,6 +100,11 @@ function describeEpoch({
   if (convictions.length === 0) return description;
   const text = `${description.text}; earlier convictions: ${convictions.map(describeConviction).join('; ')}`;
   return { ...description, text, facts: { ...description.facts, convictions: convictions.map((one) => ({ ...one })) } };
+}
+
+function describeFailedMigration({ to, error }: Extract<NodeEvent, { type: 'migration-failed' }>): EventDescription {
+  const text = `The migration to ${to} did not complete. ${error.code}: ${error.message}`;
+  return { id: 'migration.failed', level: 'warn', text, facts: { code: error.code, to } };
 }
 
 function describeTruncation({ file, offset }: Extract<NodeEvent, { type: 'log-cut' }>): EventDescription {
