@@ -2,7 +2,14 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
-import { certifiedClient, Refusals, type ClientIdentity, type ClientToken, type Role } from '@hypersync/network';
+import {
+  certifiedClient,
+  Refusals,
+  type ClientIdentity,
+  type ClientToken,
+  type Role,
+  type Roster,
+} from '@hypersync/network';
 import { namesLoopback } from './listen.ts';
 import { RateLimit } from './rate-limit.ts';
 import { requireRole, identify, LOCAL_CALLER } from './tokens.ts';
@@ -24,9 +31,11 @@ interface RequestHead {
 export class Authenticator {
   #tokens: readonly ClientToken[] | null;
   readonly #rate: RateLimit;
+  readonly #roster: (() => Roster) | undefined;
   readonly refusals = new Refusals();
 
-  constructor(tokens: readonly ClientToken[] | null, clock: Clock) {
+  constructor(tokens: readonly ClientToken[] | null, clock: Clock, roster?: () => Roster) {
+    this.#roster = roster;
     this.#tokens = tokens;
     this.#rate = new RateLimit(clock);
   }
@@ -80,7 +89,9 @@ export class Authenticator {
   ): ClientIdentity {
     try {
       const isCertified = authorization === undefined && socket instanceof TLSSocket;
-      const certified = isCertified ? certifiedClient(socket, tokens) : null;
+      const certified = isCertified ? certifiedClient(socket, tokens, this.#roster) : null;
+      if (certified === null && isCertified && socket.authorized)
+        throw new HyperSyncError(codes.apiUnauthenticated, 'The client certificate has no role or was revoked.');
       return certified ?? identify(tokens, authorization);
     } catch (error) {
       this.#rate.take(`guesses ${address}`, FAILED_AUTH_COST);

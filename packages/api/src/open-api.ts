@@ -3,7 +3,7 @@ import type { Server } from 'node:tls';
 import { codes, HyperSyncError, systemClock, type Clock, type ErrorCode } from '@hypersync/base';
 import { Metrics, type AuditLog, type Host, type MetricsOptions, type Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
-import type { ClientToken, Refusal } from '@hypersync/network';
+import type { ClientToken, Refusal, Roster } from '@hypersync/network';
 import type { FastifyInstance } from 'fastify';
 import type { Selection, ApiContext } from './call.ts';
 import { Authenticator } from './auth.ts';
@@ -21,6 +21,8 @@ export interface ApiOptions {
   readonly listen: string;
   /** Access list. Null makes every caller an admin and is allowed on loopback only. */
   readonly tokens: readonly ClientToken[] | null;
+  /** Returns the current members, so that a certificate that names one by a DNS name has the admin role. */
+  readonly roster?: () => Roster;
   /** Required on non-loopback addresses. */
   readonly tls?: TlsPem;
   /** Stores the mechanism selected for a cluster that has not formed yet, or throws to reject it. */
@@ -78,7 +80,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     metrics: metricsOf(options, () => certificate),
     streams,
   };
-  const authenticator = new Authenticator(tokens, clock);
+  const authenticator = new Authenticator(tokens, clock, options.roster);
   const app = createServer({ context, authenticator, tls, logger });
   try {
     await app.listen({ host, port });

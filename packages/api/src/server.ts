@@ -1,6 +1,6 @@
 import type { SecureContextOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
-import { ConnectionLimiter } from '@hypersync/network';
+import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { Call, Handler, ApiContext } from './call.ts';
 import { RawResponse } from './raw-response.ts';
@@ -50,7 +50,7 @@ const HEADERS = {
 } as const;
 
 export function secureContext({ ca, certificate: cert, key }: TlsPem): SecureContextOptions {
-  return { cert, key, minVersion: 'TLSv1.3', ...(ca === undefined ? {} : { ca }) };
+  return { cert, key, minVersion: 'TLSv1.3', ...(ca === undefined ? {} : { ca: trustAnchors(ca) }) };
 }
 
 /** Creates the HTTP server, with a route for each operation of the contract and a problem document for each error. */

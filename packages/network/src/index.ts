@@ -3,10 +3,23 @@ export type { HandshakeMessage, PeerAddress, PeerState, Transport, TransportHand
 export { MemoryNetwork } from './peer/memory-network.ts';
 export { openTransport, type GrpcTransport, type TransportOptions } from './peer/open-transport.ts';
 export { freePort } from './primitives/free-port.ts';
-export { issueCertificates, type IssuedCertificates, type KeyPair } from './tls/certificates.ts';
+export { isGeneratedAuthority, issueCertificates, type IssuedCertificates, type KeyPair } from './tls/certificates.ts';
 export { Refusals, type Refusal } from './primitives/refusals.ts';
-export { listenAddress } from './primitives/address.ts';
-export { memberTlsOptions, type ClientCredentials, type Credentials } from './tls/credentials.ts';
+export {
+  bindableHost,
+  formatAddress,
+  isLoopback,
+  listenAddress,
+  loopbackHost,
+  parseAddress,
+  splitAddress,
+} from './primitives/address.ts';
+export { memberTlsOptions, tlsOptions, type ClientCredentials, type Credentials } from './tls/credentials.ts';
+export { trustAnchors } from './tls/chain.ts';
+export { checkCredentials, firstToExpire } from './tls/check-credentials.ts';
+export { describeCertificate } from './tls/credential-file.ts';
+export { checkNodeIdentity, nodeNamedBy, type Roster } from './tls/member-identity.ts';
+export { tryHandshake } from './tls/trial-handshake.ts';
 export type { TransportTime } from './primitives/time.ts';
 export type { DiscoverySource } from './discovery/discovery.ts';
 export { podApi, type KubernetesApi } from './discovery/kubernetes.ts';

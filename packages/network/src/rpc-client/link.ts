@@ -1,4 +1,4 @@
-import { checkServerIdentity, type SecureContextOptions } from 'node:tls';
+import type { SecureContextOptions } from 'node:tls';
 import { codes, describeError, errorFrom, HyperSyncError, LIMITS, systemRandom } from '@hypersync/base';
 import type { ErrorCode, Random } from '@hypersync/base';
 import { parseAddress } from '../primitives/address.ts';
@@ -7,7 +7,7 @@ import { BatchWriter } from '../rpc/batch-writer.ts';
 import { MAX_REPLY_BYTES, CLIENT_METHOD } from '../rpc/messages.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import { dial, plainReason, type Dialled } from '../grpc/dialer.ts';
-import { nodeOf } from '../tls/identity.ts';
+import { checkNodeIdentity, serverIdOf } from '../tls/member-identity.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 
 export interface LinkOptions {
@@ -39,7 +39,7 @@ export class ClientLink {
   readonly #time: TransportTime;
   writer: BatchWriter | null = null;
   address: string | null = null;
-  /** Node ID in the certificate of the latest connection. */
+  /** Identifies the node of the latest connection; see `serverIdOf`. */
   node: string | null = null;
   #next = 0;
   /** Number of consecutive failed dials. */
@@ -82,10 +82,9 @@ export class ClientLink {
     return dial({
       address,
       tls: this.#tls,
-      // A node certificate from the cluster's CA is valid for any host name.
       mismatch: (shown) => {
-        this.node = nodeOf(shown.subjectaltname);
-        return this.node === null ? checkServerIdentity(host, shown) : undefined;
+        this.node = serverIdOf(shown);
+        return checkNodeIdentity(host, shown, this.#tls?.cert as string | undefined);
       },
       path: CLIENT_METHOD,
       metadata: token === undefined ? {} : { authorization: `Bearer ${token}` },

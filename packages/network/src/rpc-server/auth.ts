@@ -1,8 +1,9 @@
 import { createHash, timingSafeEqual, X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
+import { TLSSocket, type PeerCertificate } from 'node:tls';
 import { codes, HyperSyncError, sha256Hex } from '@hypersync/base';
 import { ROLES, clientOf, nodeOf, type ClientIdentity, type Role } from '../tls/identity.ts';
+import { identifyMember, type CertificateNames, type Roster } from '../tls/member-identity.ts';
 
 /**
  * Access list entry: grants a role to a bearer token, or overrides the role in a certificate. Only the digest of a
@@ -27,9 +28,11 @@ export interface ClientToken {
 export class ClientAuthenticator {
   /** May be replaced at any time. An empty list, unlike null, means that every token has been revoked. */
   tokens: readonly ClientToken[] | null;
+  readonly #roster: (() => Roster) | undefined;
 
-  constructor(tokens: readonly ClientToken[] | null) {
+  constructor(tokens: readonly ClientToken[] | null, roster?: () => Roster) {
     this.tokens = tokens;
+    this.#roster = roster;
   }
 
   /**
@@ -46,9 +49,14 @@ export class ClientAuthenticator {
       if (this.tokens === null) return { name: 'this machine', role: 'admin' };
       throw new HyperSyncError(codes.clientUnauthenticated, 'A token is required.');
     }
-    const identity = certifiedClient(socket, this.tokens ?? []);
+    const identity = certifiedClient(socket, this.tokens ?? [], this.#roster);
     if (identity === null)
-      throw new HyperSyncError(codes.clientUnauthenticated, 'A token or a client certificate is required.');
+      throw new HyperSyncError(
+        codes.clientUnauthenticated,
+        socket.authorized
+          ? 'The client certificate has no role or was revoked.'
+          : 'A token or a client certificate is required.',
+      );
     return identity;
   }
 
@@ -73,20 +81,30 @@ export function holderOf(token: string, tokens: readonly ClientToken[]): ClientI
 
 /**
  * Returns the client that a connection's certificate identifies, or null. A client certificate has the role it names,
- * and a member certificate is an admin. An entry in `tokens` overrides either.
+ * and a member certificate is an admin. An entry in `tokens` overrides either. Any other certificate has no role,
+ * because a company's CA signs for many parties.
+ * @param roster Returns the current members. Without it, only a URI identifies a member.
  */
-export function certifiedClient(socket: TLSSocket, tokens: readonly ClientToken[]): ClientIdentity | null {
+export function certifiedClient(
+  socket: TLSSocket,
+  tokens: readonly ClientToken[],
+  roster?: () => Roster,
+): ClientIdentity | null {
   if (!socket.authorized) return null;
   const { digests, names } = certificateOf(socket);
   const listed = tokens.findLast(({ sha256 }) => digests.includes(sha256));
   if (listed !== undefined) return identityOf(listed);
-  const node = nodeOf(names);
-  return node === null ? clientOf(names) : { name: node, role: 'admin' };
+  const node = nodeOf(names.subjectaltname);
+  if (node !== null) return { name: node, role: 'admin' };
+  const client = clientOf(names.subjectaltname);
+  if (client !== null || roster === undefined) return client;
+  const { id } = identifyMember(names, roster(), socket.getCertificate() as PeerCertificate);
+  return id === null ? null : { name: id, role: 'admin' };
 }
 
 interface PeerCertificateInfo {
   readonly digests: readonly string[];
-  readonly names: string | undefined;
+  readonly names: CertificateNames;
 }
 
 /** Cached per socket: a TLS 1.3 connection keeps its certificate, and parsing it costs more than a request. */
@@ -99,7 +117,8 @@ const certificateCache = new WeakMap<TLSSocket, PeerCertificateInfo>();
  */
 function certificateOf(socket: TLSSocket): PeerCertificateInfo {
   if (!certificateCache.has(socket)) {
-    const { raw, subjectaltname: names } = socket.getPeerCertificate();
+    const names = socket.getPeerCertificate();
+    const { raw } = names;
     const key = new X509Certificate(raw).publicKey.export({ type: 'spki', format: 'der' });
     certificateCache.set(socket, { digests: [sha256Hex(key), sha256Hex(raw)], names });
   }

@@ -10,6 +10,7 @@ import { ClientSession, type ClientLimits, type SessionDeps } from './session.ts
 import { tlsOptions, type Credentials } from '../tls/credentials.ts';
 import type { ClientIdentity } from '../tls/identity.ts';
 import { failCall, listen, type Call, type Method } from '../grpc/listener.ts';
+import type { Roster } from '../tls/member-identity.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
@@ -26,6 +27,8 @@ export interface ClientServiceOptions {
    * Access list. On a plaintext listener, null makes every local caller an admin, and an empty list admits no caller.
    */
   readonly tokens: readonly ClientToken[] | null;
+  /** Returns the current members, so that a certificate that names one by a DNS name has the admin role. */
+  readonly roster?: () => Roster;
   readonly handler: ClientHandler;
   /** Overrides for the defaults in `LIMITS`. */
   readonly limits?: Partial<ClientLimits>;
@@ -130,7 +133,7 @@ export async function openClientService(options: ClientServiceOptions): Promise<
       'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
     );
   }
-  const access = new ClientAuthenticator(tokens);
+  const access = new ClientAuthenticator(tokens, options.roster);
   const accounts = new Accounts({ ...DEFAULT_LIMITS, ...options.limits }, time);
   /** Maps each session to a check that disconnects it if its access has been revoked. */
   const sessions = new Map<ClientSession, () => void>();
