@@ -39,8 +39,8 @@ export interface Call {
   readonly idempotencyKey: string | null;
   /** The Last-Event-ID header, with which a client resumes a stream; null for a new stream. */
   readonly lastEventId: string | null;
-  /** The W3C Trace Context header; null if absent. */
-  readonly traceparent: string | null;
+  /** The W3C Trace Context headers that the request has. */
+  readonly trace: { readonly traceparent?: string; readonly tracestate?: string };
   /** Whether the caller accepts `text/event-stream`. */
   readonly wantsStream: boolean;
 }

@@ -139,7 +139,7 @@ class Pipeline {
       body,
       idempotencyKey,
       lastEventId: headers['last-event-id']?.toString() ?? null,
-      traceparent: headers['traceparent']?.toString() ?? null,
+      trace: traceOf(request),
       wantsStream: headers.accept?.includes('text/event-stream') === true,
     };
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, id, body);
@@ -165,6 +165,13 @@ function parametersOf({ query, params }: FastifyRequest, operation: Operation): 
   const { '*': rest = '', ...named } = params as Record<string, string>;
   const name = restParameterOf(operation);
   return { ...(query as object), ...named, ...(name === undefined ? {} : { [name]: rest }) };
+}
+
+function traceOf({ headers: { traceparent, tracestate } }: FastifyRequest): Call['trace'] {
+  return {
+    ...(traceparent === undefined ? {} : { traceparent: String(traceparent) }),
+    ...(tracestate === undefined ? {} : { tracestate: String(tracestate) }),
+  };
 }
 
 function keyOf(key: string | string[] | undefined): string | null {

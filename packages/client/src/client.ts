@@ -32,7 +32,7 @@ import { ResumableWatch, type WatchEvent } from './resumable-watch.ts';
 import { bytesOf, comparisonOf, Value, type Writable } from './value.ts';
 
 export type ConnectOptions = ClientOptions & {
-  /** Timeout for a call, including retries, in ms. @default 10000 */
+  /** Timeout for a call, including retries, in ms. @default 30000 */
   readonly timeoutMs?: number;
   /**
    * Number of Byzantine nodes to tolerate (f); requires a mechanism that tolerates them and at least 2f + 1 addresses.
@@ -89,7 +89,8 @@ export interface Found {
   readonly node: NodeId;
 }
 
-const DEFAULT_TIMEOUT_MS = 10_000;
+/** Long enough for proof-of-stake, which takes more than 10 s to finalize some writes. */
+const DEFAULT_TIMEOUT_MS = 30_000;
 /** Delay before retrying after a transient error. */
 const RETRY_MS = 50;
 /**

@@ -2,6 +2,7 @@ import { availableParallelism, totalmem } from 'node:os';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { validateMechanismConfig, type Host } from '@hypersync/host';
 import {
+  canonicalSettings,
   compareMechanisms as compare,
   configurationProblems,
   effectiveConfig,
@@ -37,10 +38,11 @@ export const getMechanism: Handler = async ({ parameters }, { catalog, host }) =
 
 export const validateConfiguration: Handler = async ({ parameters, body }, { catalog, host }) => {
   const mechanism = mechanismOf(catalog, String(parameters['mechanism']));
-  const { config: wanted = {}, nodes = mechanism.profile.minNodes } = body as {
+  const { config: given = {}, nodes = usualSize(mechanism) } = body as {
     readonly config?: Readonly<Record<string, string | number | boolean>>;
     readonly nodes?: number;
   };
+  const wanted = canonicalSettings(given);
   const { id, profile } = mechanism;
   const config = { ...effectiveConfig(catalog, host.tier, id), ...wanted };
   const installed = host.mechanisms.some((one) => one.id === id);
@@ -67,7 +69,7 @@ export const compareMechanisms: Handler = async ({ parameters }, { catalog }) =>
         hint: 'Give two or more IDs separated by commas, such as ?mechanisms=raft,pbft',
       },
     );
-  const smallest = Math.max(...mechanisms.map(({ profile }) => profile.minNodes));
+  const smallest = Math.max(...mechanisms.map(usualSize));
   const nodes = Number(parameters['nodes'] ?? smallest);
   return { nodes, mechanisms: mechanisms.map(({ id }) => id), aspects: compare(mechanisms, nodes) };
 };
@@ -87,6 +89,11 @@ export const recommendMechanism: Handler = async ({ parameters }, { catalog }) =
   });
   return { mechanisms };
 };
+
+/** Returns the smallest cluster size at which a mechanism tolerates a failure. */
+function usualSize({ profile }: MechanismSource): number {
+  return Math.max(3, profile.minNodes);
+}
 
 function tierOf({ catalog }: ApiContext, name: string): TierSource {
   const id = parseTier(name);

@@ -28,12 +28,12 @@ interface ProposalBody {
 /** Result byte of the built-in state for a failed comparison. */
 const UNCHANGED = 0;
 
-export const propose: Handler = async ({ body, caller, idempotencyKey, traceparent }, { node }) => {
+export const propose: Handler = async ({ body, caller, idempotencyKey, trace }, { node }) => {
   const { value, expected, timeoutMs } = body as ProposalBody;
   const options: ProposeOptions = {
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     ...(idempotencyKey === null ? {} : { session: sessionOf(caller, idempotencyKey, body) }),
-    ...(traceparent === null ? {} : { traceparent }),
+    ...trace,
   };
   const committed = await node().propose(proposalIn(body as ProposalBody), options);
   const { answer, position, certificate, node: answered, attempts, current } = committed;
@@ -62,12 +62,12 @@ function proposalIn({ key = null, value, expected, mutates = false }: ProposalBo
   return { key: key ?? DEFAULT_KEY, value: bytes, ...held };
 }
 
-export const read: Handler = async ({ parameters, traceparent }, { node }) => {
+export const read: Handler = async ({ parameters, trace }, { node }) => {
   const { key, level, timeoutMs } = parameters;
   const reading = await node().read(String(key), {
     ...(level === undefined ? {} : { level: level as ReadLevel }),
     ...(timeoutMs === undefined ? {} : { timeoutMs: Number(timeoutMs) }),
-    ...(traceparent === null ? {} : { traceparent }),
+    ...trace,
   });
   return { key, values: reading.values.map(toJson), position: reading.position, node: reading.node };
 };

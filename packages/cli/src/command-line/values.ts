@@ -15,7 +15,7 @@ export function addValues(add: Add): void {
       async (context, flags, args) => (await online()).propose(context, flags, args),
     )
       .option('--expected <value>', 'write only if the key holds this value; if empty, only if it has no value')
-      .option('--timeout <seconds>', 'timeout including retries', '10'),
+      .option('--timeout <seconds>', 'timeout including retries', '30'),
   );
   viaClients(
     add<ReadFlags>(
@@ -29,7 +29,7 @@ export function addValues(add: Add): void {
         ),
       )
       .option('--fail-if-missing', 'exit with status 66 if the key has no value')
-      .option('--timeout <seconds>', 'timeout including retries', '10'),
+      .option('--timeout <seconds>', 'timeout including retries', '30'),
   );
   viaClients(
     add<WatchFlags>('watch', 'stream decisions and node events', async (context, flags) =>

@@ -30,6 +30,8 @@ export interface CallOptions {
   readonly after?: SessionToken;
   /** The client's W3C Trace Context header, if any. */
   readonly traceparent?: string;
+  /** The client's W3C `tracestate` header, if any. */
+  readonly tracestate?: string;
 }
 
 export interface ProposeOptions extends CallOptions {

@@ -37,7 +37,7 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
     watch: (from) => watchEventsOf(node, from),
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
-    isReady: () => node.isReady,
+    isReady: () => node.isMember && node.health.ready,
   };
 }
 
