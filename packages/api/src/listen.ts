@@ -1,5 +1,5 @@
-import { BlockList, isIP } from 'node:net';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { bindableHost, isLoopback, splitAddress } from '@hypersync/network';
 
 export interface ListenAddress {
   readonly host: string;
@@ -11,24 +11,12 @@ export interface ListenAddress {
  * @throws HS-1007 for any other form.
  */
 function parseListen(text: string): ListenAddress {
-  const [, v6, name, digits] = /^(?:\[([0-9a-f:.]+)\]|([^\s:/[\]]+)):(\d{1,5})$/i.exec(text) ?? [];
-  const host = v6 ?? name;
-  if (host === undefined || Number(digits) > 65_535)
-    throw new HyperSyncError(
-      codes.invalidConfiguration,
-      `The API address ${JSON.stringify(text.slice(0, 300))} is not of the form host:port.`,
-    );
-  return { host, port: Number(digits) };
-}
-
-const loopback = new BlockList();
-loopback.addSubnet('127.0.0.0', 8, 'ipv4');
-loopback.addAddress('::1', 'ipv6');
-
-/** Whether the host is a loopback address or `localhost`. */
-export function isLoopback(host: string): boolean {
-  const family = isIP(host);
-  return family === 0 ? host === 'localhost' : loopback.check(host, family === 6 ? 'ipv6' : 'ipv4');
+  const address = splitAddress(text);
+  if (address !== null) return { ...address, host: bindableHost(address.host) };
+  throw new HyperSyncError(
+    codes.invalidConfiguration,
+    `The API address ${JSON.stringify(text.slice(0, 300))} is not of the form host:port.`,
+  );
 }
 
 /**
