@@ -1,19 +1,26 @@
 import { createPrivateKey } from 'node:crypto';
-import { codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, readUserText, systemClock } from '@hypersync/base';
 import { isBeyondLoopback, parseTokens, safeListenAddress } from '@hypersync/api';
 import type { NodeConfiguration } from '@hypersync/manifest';
-import { listenAddress, memberTlsOptions, type ClientToken } from '@hypersync/network';
-import { publicKeyOf } from './cluster-files.ts';
+import {
+  checkCredentials,
+  listenAddress,
+  tryHandshake,
+  type ClientToken,
+  type Credentials,
+  type Roster,
+} from '@hypersync/network';
 import { readCredentials, readSigningKey } from './configuration.ts';
+import { publicKeyOf } from './signing-key.ts';
 
 /**
  * Checks the configuration and the files it names for anything that would prevent startup. `serve` runs it before doing
  * anything else, and `validate` runs it too.
  */
 export function checkStart(configuration: NodeConfiguration): void {
-  const { nodeId, bindAddress, clientAddress, apiAddress } = configuration;
+  const { bindAddress, clientAddress, apiAddress } = configuration;
   const credentials = readCredentials(configuration);
-  if (credentials !== null) memberTlsOptions(nodeId, credentials);
+  checkTls(configuration, credentials, systemClock.now());
   checkSigningKey(configuration);
   readTokens(configuration);
   const hasTls = credentials !== null;
@@ -24,6 +31,30 @@ export function checkStart(configuration: NodeConfiguration): void {
       ? []
       : [{ key: 'api_address', ...safeListenAddress(apiAddress, { hasTokens: isApiGuarded(configuration), hasTls }) }]),
   ]);
+}
+
+/** @throws HS-2202 with the file and the cause, if the configured members would not accept these credentials. */
+export function checkTls(configuration: NodeConfiguration, credentials: Credentials | null, now: number): void {
+  const { tls: sources, peers } = configuration;
+  if (sources === null || credentials === null) return;
+  checkCredentials(credentials, { sources, roster: rosterOf(configuration, peers), now });
+}
+
+/** @throws HS-2202 if credentials that passed `checkTls` still fail a TLS handshake. */
+export async function checkHandshake(
+  configuration: NodeConfiguration,
+  credentials = readCredentials(configuration),
+): Promise<void> {
+  if (configuration.tls !== null && credentials !== null) await tryHandshake(credentials, configuration.tls);
+}
+
+/** Returns this node and its peers, as the members that a certificate can identify. */
+export function rosterOf(
+  { nodeId: self, advertisedAddress, bindAddress }: NodeConfiguration,
+  peers: readonly { readonly id: string; readonly address: string | null }[],
+): Roster {
+  const others = peers.map(({ id, address }) => ({ id, address: address ?? '' }));
+  return { self, members: [{ id: self, address: advertisedAddress ?? bindAddress }, ...others] };
 }
 
 /**

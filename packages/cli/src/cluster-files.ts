@@ -1,7 +1,7 @@
-import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Clock, Random } from '@hypersync/base';
-import { issueCertificates, type ClientIdentity, type KeyPair } from '@hypersync/network';
+import { formatAddress, issueCertificates, parseAddress, type ClientIdentity, type KeyPair } from '@hypersync/network';
+import { newSigningKey, publicKeyOf } from './signing-key.ts';
 
 export interface NewMember {
   readonly id: string;
@@ -22,7 +22,7 @@ export interface ClusterFile {
 }
 
 /**
- * Generates the files of a cluster, keyed by relative path: the CA's key and certificate, a self-contained directory
+ * Generates the files of a cluster, keyed by relative path: a new CA's key and certificate, a self-contained directory
  * per member to copy to its host, and `clients/<name>` per client.
  */
 export function clusterFiles(options: {
@@ -31,12 +31,14 @@ export function clusterFiles(options: {
   readonly mechanism: string;
   /** Existing CA; null to generate one. */
   readonly authority: KeyPair | null;
+  /** The files that `authority` was read from, for error messages. */
+  readonly authoritySources?: KeyPair;
   readonly clock: Clock;
   readonly random: Random;
 }): ReadonlyMap<string, ClusterFile> {
-  const { members, clients = [], mechanism, authority: known, clock, random } = options;
+  const { members, clients = [], mechanism, authority: known, ...issuing } = options;
   const nodes = members.map(({ id, address }) => ({ id, hosts: hostsOf(address) }));
-  const issued = issueCertificates({ nodes, clients, clock, random, ...(known === null ? {} : { authority: known }) });
+  const issued = issueCertificates({ nodes, clients, ...issuing, ...(known === null ? {} : { authority: known }) });
   const { authority } = issued;
   const signing = members.map((member) => {
     const key = member.signingKey ?? newSigningKey();
@@ -45,10 +47,11 @@ export function clusterFiles(options: {
   const peers = signing.map(
     ({ id, address, publicKey }) => `    - { id: ${id}, address: "${address}", public_key: ${publicKey} }`,
   );
-  const files = new Map<string, ClusterFile>([
-    ['ca.crt', { text: authority.certificate, secret: false }],
-    ['ca.key', { text: authority.key, secret: true }],
-  ]);
+  const files = new Map<string, ClusterFile>();
+  if (known === null) {
+    files.set('ca.crt', { text: authority.certificate, secret: false });
+    files.set('ca.key', { text: authority.key, secret: true });
+  }
   for (const member of signing) {
     const { id, key } = member;
     const { certificate, key: tlsKey } = issued.nodes.get(id)!;
@@ -92,32 +95,15 @@ function configurationText(member: NewMember, mechanism: string, peers: readonly
   ].join('\n');
 }
 
-function partsOf(address: string): { readonly host: string; readonly port: number } {
-  const cut = address.lastIndexOf(':');
-  return { host: address.slice(0, cut), port: Number(address.slice(cut + 1)) };
-}
-
 /**
  * Returns the listen address for an advertised address, with `above` added to the port. A host name may resolve to any
- * interface, so it becomes 0.0.0.0.
+ * interface, and to IPv4 or IPv6, so it becomes `[::]`, which listens on all of them.
  */
 export function listeningAt(address: string, above = 0): string {
-  const { host, port } = partsOf(address);
-  const bare = host.replace(/^\[(.*)\]$/, '$1');
-  const isExact = bare === 'localhost' || isIP(bare) !== 0;
-  return `${isExact ? host : '0.0.0.0'}:${port + above}`;
+  const { host, port } = parseAddress(address);
+  return formatAddress({ host: host === 'localhost' || isIP(host) !== 0 ? host : '::', port: port + above });
 }
 
 function hostsOf(address: string): readonly string[] {
-  const host = partsOf(address).host.replace(/^\[(.*)\]$/, '$1');
-  return [...new Set([host, 'localhost', '127.0.0.1'])];
-}
-
-const newSigningKey = (): string =>
-  generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
-
-/** Returns the public key as 64 hex digits, the format of the peers list. */
-export function publicKeyOf(signingKey: string): string {
-  const { x = '' } = createPublicKey(signingKey).export({ format: 'jwk' });
-  return Buffer.from(x, 'base64url').toString('hex');
+  return [...new Set([parseAddress(address).host, 'localhost', '127.0.0.1', '::1'])];
 }

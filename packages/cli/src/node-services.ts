@@ -11,7 +11,7 @@ import {
 } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { openClientService, type ClientService, type Credentials, type Refusal } from '@hypersync/network';
-import { isApiGuarded, readTokens } from './check-start.ts';
+import { isApiGuarded, readTokens, rosterOf } from './check-start.ts';
 import { readCredentials } from './configuration.ts';
 import type { Context } from './context.ts';
 
@@ -43,12 +43,14 @@ export async function startApi(
   if (apiAddress === null) return null;
   const { credentials } = current;
   const tokens = isApiGuarded(configuration) ? (readTokens(configuration) ?? []) : null;
-  return openApi({
+  let node: Node | null = null;
+  const api = await openApi({
     host,
     catalog: environment.catalog(),
     node: null,
     listen: apiAddress,
     tokens,
+    roster: () => rosterOf(configuration, node?.peers ?? configuration.peers),
     ...(tokens === null || credentials === null ? {} : { tls: credentials }),
     ...(select === undefined ? {} : { select }),
     audit,
@@ -56,11 +58,18 @@ export async function startApi(
       current.credentials === null ? {} : { peers: current.credentials.certificate },
     logger: log,
   });
+  return {
+    ...api,
+    attach(started) {
+      node = started;
+      api.attach(started);
+    },
+  };
 }
 
 /**
- * Opens the client service; null if none is configured. It accepts the same tokens as the REST API, and any certificate
- * from the cluster's CA with the role it names.
+ * Opens the client service; null if none is configured. It accepts the same tokens as the REST API, and the
+ * certificates of members and of clients with a role.
  */
 export async function serveClients(
   node: Node,
@@ -73,6 +82,7 @@ export async function serveClients(
   return openClientService({
     listen,
     tokens: readTokens(configuration),
+    roster: () => rosterOf(configuration, node.peers),
     handler: clientHandler(node, audit),
     ...(credentials === null ? { insecure: true } : { credentials }),
   });

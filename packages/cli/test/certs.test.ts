@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { loadCatalog, readNodeConfiguration, type NodeConfiguration } from '@hypersync/manifest';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { publicKeyOf } from '../src/cluster-files.ts';
+import { publicKeyOf } from '../src/signing-key.ts';
 import { program } from './program.ts';
 
 const THREE = 'a=10.0.0.1:7000,b=b.cluster.local:7000,c=127.0.0.1:7003';
@@ -31,7 +31,7 @@ it('writes a folder for every node that can be copied to its host as it is', asy
   expect(JSON.parse(out)).toMatchObject({ kind: 'certificates', mechanism: 'raft', kept: [] });
   expect(() => checkOutput(JSON.parse(out))).not.toThrow();
   const all = ['a', 'b', 'c'].map(configuration);
-  expect(all.map(({ bindAddress }) => bindAddress)).toEqual(['10.0.0.1:7000', '0.0.0.0:7000', '127.0.0.1:7003']);
+  expect(all.map(({ bindAddress }) => bindAddress)).toEqual(['10.0.0.1:7000', '[::]:7000', '127.0.0.1:7003']);
   expect(all[0]?.peers.map(({ id, address }) => [id, address])).toEqual([
     ['b', 'b.cluster.local:7000'],
     ['c', '127.0.0.1:7003'],

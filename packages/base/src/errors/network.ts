@@ -13,7 +13,7 @@ export const NETWORK_ERRORS = {
   'HS-2202': {
     title: 'Invalid TLS credentials',
     cause:
-      'The certificate, private key or CA is not valid PEM, they do not match each other, or the certificate was issued to a different node.',
+      'The certificate, private key or CA is not valid PEM, they do not match each other, a certificate in the chain is missing or outside its validity period, or the certificate does not identify exactly this node.',
     hint: 'Correct the file paths, or issue certificates for this cluster with hypersync certs.',
     exit: 78,
     http: 500,
@@ -43,8 +43,8 @@ export const NETWORK_ERRORS = {
   'HS-2206': {
     title: 'Peer identity mismatch',
     cause:
-      "The peer's certificate names no node, or a different node than the one expected at that address or claimed in the message.",
-    hint: "Correct the peer's address, or issue it a certificate with hypersync certs. If both are correct, someone is impersonating the peer.",
+      "The peer's certificate identifies no member, several members, or a different one than the one expected at that address or claimed in the message.",
+    hint: "Correct the peer's address, or run hypersync validate on the peer to check the names in its certificate. If both are correct, someone is impersonating the peer.",
     exit: 80,
     http: 403,
   },
@@ -59,8 +59,8 @@ export const NETWORK_ERRORS = {
   'HS-2208': {
     title: 'Handshake failed',
     cause:
-      "The other side has no certificate from this cluster's CA or does not support TLS 1.3, or the connection limit was reached.",
-    hint: 'Issue it a certificate with hypersync certs. The log and the audit log show how often this happens and the most recent source address.',
+      "The other side has no valid certificate from this cluster's CA or does not support TLS 1.3, or the connection limit was reached.",
+    hint: 'If it is a member, run hypersync validate there to check its certificate. The log and the audit log show how often this happens and the most recent source address.',
     exit: 80,
     http: 403,
   },
@@ -75,8 +75,8 @@ export const NETWORK_ERRORS = {
   'HS-2210': {
     title: 'Client is not authenticated',
     cause:
-      "The client presented neither a certificate from the cluster's CA nor a token that this node accepts, or its credentials were revoked.",
-    hint: 'Pass --token-file, or --cert and --key. An administrator adds tokens to api_tokens_file and issues certificates with hypersync certs --clients name=role.',
+      'The client presented neither a certificate with a role nor a token that this node accepts, or its credentials were revoked.',
+    hint: 'Pass --token-file, or --cert and --key. An administrator lists tokens and certificate keys in api_tokens_file, or issues certificates with hypersync certs --clients name=role.',
     exit: 77,
     http: 401,
   },

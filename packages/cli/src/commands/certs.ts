@@ -1,9 +1,17 @@
-import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { cannotWrite, LIMITS, readUserText } from '@hypersync/base';
 import { mechanismOf } from '@hypersync/manifest';
-import { ROLES, type ClientIdentity } from '@hypersync/network';
-import { clusterFiles, listeningAt, publicKeyOf, type ClusterFile, type NewMember } from '../cluster-files.ts';
+import {
+  formatAddress,
+  isGeneratedAuthority,
+  loopbackHost,
+  ROLES,
+  splitAddress,
+  type ClientIdentity,
+} from '@hypersync/network';
+import { clusterFiles, listeningAt, type ClusterFile, type NewMember } from '../cluster-files.ts';
+import { publicKeyOf } from '../signing-key.ts';
 import { membersIn } from '../stored-members.ts';
 import { defaultMechanism } from '../default-mechanism.ts';
 import { offerOfVendor } from '../configuration.ts';
@@ -26,15 +34,16 @@ export async function certs(context: Context, flags: CertsFlags): Promise<number
   const { folder, members } = wanted;
   const { mechanism, ...made } = make(context, wanted);
   const newcomers = members.filter(({ id, joins }) => joins && !made.kept.includes(`${id}/node.yaml`));
+  const addCommands = newcomers.map((one) => addMemberCommand(folder, one));
+  const isSmall = members.length > 0 && members.length < 3 && members.every(({ joins }) => !joins);
   context.report.result(
     { schemaVersion: 1, kind: 'certificates', mechanism: members.length === 0 ? null : mechanism, ...made },
-    textOf(
-      made,
-      newcomers.map((one) => addMemberCommand(folder, one)),
-    ),
+    [textOf(made, addCommands), ...(isSmall ? [SMALL_CLUSTER] : [])].join('\n'),
   );
   return 0;
 }
+
+const SMALL_CLUSTER = 'A cluster of fewer than three nodes tolerates no failure. Use it for development only.';
 
 /** The nodes and clients to generate files for. */
 interface CertsRequest {
@@ -55,6 +64,11 @@ function parseRequest({ environment }: Context, { out, nodes, clients: names, me
   const folder = absolute(environment, out);
   const clients = clientsOf(names);
   const hasAuthority = existsSync(join(folder, 'ca.key'));
+  if (!hasAuthority && existsSync(join(folder, 'ca.crt')))
+    throw usageError(
+      `${folder} contains ca.crt but not ca.key, so that CA cannot sign.`,
+      "Copy the CA's key there as ca.key, or choose an empty --out directory to create a new CA.",
+    );
   if (nodes === undefined && (clients.length === 0 || !hasAuthority))
     throw usageError(`--nodes is required, unless you only add --clients to a cluster whose ca.key is in ${folder}.`);
   return {
@@ -82,10 +96,12 @@ function make(context: Context, wanted: CertsRequest): Made & { readonly mechani
       ? membersIn(folder, new Set(members.map(({ id }) => id)), offerOfVendor(context))
       : { members: [], mechanism: null };
   const mechanism = wanted.mechanism ?? others.mechanism ?? defaultMechanism(catalog(), members.length);
+  const authoritySources = { certificate: join(folder, 'ca.crt'), key: join(folder, 'ca.key') };
   const authority = hasAuthority
-    ? { certificate: read(join(folder, 'ca.crt')), key: read(join(folder, 'ca.key')) }
+    ? { certificate: read(authoritySources.certificate), key: read(authoritySources.key) }
     : null;
-  const all = clusterFiles({ members: [...others.members, ...members], clients, mechanism, authority, clock, random });
+  const issuing = { authority, authoritySources, clock, random };
+  const all = clusterFiles({ members: [...others.members, ...members], clients, mechanism, ...issuing });
   const isTheirs = (path: string): boolean => others.members.some(({ id }) => path.startsWith(`${id}/`));
   return {
     mechanism,
@@ -148,17 +164,18 @@ function clientsOf(text: string | undefined): readonly ClientIdentity[] {
  * @throws HS-1002 if it is malformed.
  */
 function membersOf(text: string, folder: string): readonly NewMember[] {
+  const joins = hasCluster(folder);
   const members = text.split(',').map((part): NewMember => {
     const [, id = '', address = ''] =
       /^([a-z0-9._-]{1,64})=((?:\[[0-9A-Fa-f:.]+\]|[^\s:[\]]+):\d{1,5})$/.exec(part.trim()) ?? [];
-    if (id === '' || /^\.+$/.test(id))
+    if (splitAddress(address) === null || /^\.+$/.test(id))
       throw usageError(
         `--nodes: ${JSON.stringify(part.slice(0, 80))} is not of the form name=host:port.`,
         'For example: --nodes a=127.0.0.1:7001,b=127.0.0.1:7002,c=127.0.0.1:7003. Names may contain a-z 0-9 . _ -',
       );
     const key = join(folder, id, 'signing.key');
     const signingKey = existsSync(key) ? read(key) : null;
-    return { id, address, ...servicesBeside(address), signingKey, joins: existsSync(join(folder, 'ca.key')) };
+    return { id, address, ...servicesBeside(address), signingKey, joins };
   });
   if (new Set(members.map(({ id }) => id)).size < members.length)
     throw usageError('--nodes contains a duplicate name.');
@@ -167,18 +184,31 @@ function membersOf(text: string, folder: string): readonly NewMember[] {
   return members;
 }
 
+/**
+ * Whether the files of a cluster were generated here before. The members' directories may have been moved to their
+ * hosts since, so a generated CA is proof enough. An operator's own CA is not.
+ */
+function hasCluster(folder: string): boolean {
+  if (!existsSync(join(folder, 'ca.key'))) return false;
+  const hasMembers = readdirSync(folder).some((name) => existsSync(join(folder, name, 'node.yaml')));
+  return hasMembers || isGeneratedAuthority(read(join(folder, 'ca.crt')));
+}
+
 /** Derives the service addresses: clients on the peer port + 100, and the API on loopback at the peer port + 1000. */
 function servicesBeside(address: string): Pick<NewMember, 'clientAddress' | 'apiAddress'> {
   const port = Number(address.slice(address.lastIndexOf(':') + 1));
   if (port > 64_000) return { clientAddress: null, apiAddress: null };
-  return { clientAddress: listeningAt(address, 100), apiAddress: `127.0.0.1:${port + 1000}` };
+  return {
+    clientAddress: listeningAt(address, 100),
+    apiAddress: formatAddress({ host: loopbackHost(), port: port + 1000 }),
+  };
 }
 
 const read = (path: string): string => readUserText(path, LIMITS.keyFileBytes);
 
 /**
- * Writes the files. Certificates and their TLS keys are replaced. Existing signing keys, the CA key and configurations
- * are kept, because other nodes depend on them.
+ * Writes the files. Certificates and their TLS keys are replaced. Existing signing keys and configurations are
+ * kept, because other nodes depend on them.
  * @returns The configurations that were kept.
  */
 export function writeFiles(folder: string, files: ReadonlyMap<string, ClusterFile>): readonly string[] {
@@ -187,7 +217,7 @@ export function writeFiles(folder: string, files: ReadonlyMap<string, ClusterFil
     for (const [path, { text, secret }] of files) {
       const target = join(folder, path);
       mkdirSync(dirname(target), { recursive: true });
-      if (existsSync(target) && /(?:signing\.key|ca\.key|node\.yaml)$/.test(path)) {
+      if (existsSync(target) && /(?:signing\.key|node\.yaml)$/.test(path)) {
         if (path.endsWith('node.yaml')) kept.push(path);
         continue;
       }

@@ -8,22 +8,27 @@ import { withInstallation } from '../installation.ts';
 import { configuredSelection } from '../selection.ts';
 
 /**
- * Checks for anything that would prevent `serve` from starting with a file. If the plugin is installed, it validates
+ * Checks for anything that would prevent `serve` from starting with a file, or with the environment alone. If the plugin is installed, it validates
  * its own configuration too.
  */
 export async function validate(context: Context, file: string | undefined): Promise<number> {
   const flags = file === undefined ? {} : { config: file };
   const path = findConfiguration(context, flags);
-  if (path === null) throw usageError('No configuration file was given, and none exists in the default locations.');
+  if (path === null && context.environment.env['CONSENSUS_NODE_ID'] === undefined)
+    throw usageError(
+      'No configuration file was given, none exists in the default locations, and CONSENSUS_NODE_ID is not set.',
+    );
   const { configuration, askedPlugin } = await examine(context, flags);
   // Imported lazily, because it pulls in the REST API, which no other command in this chunk needs.
-  (await import('../check-start.ts')).checkStart(configuration);
+  const { checkStart, checkHandshake } = await import('../check-start.ts');
+  checkStart(configuration);
+  await checkHandshake(configuration);
   const { nodeId: node, protocol, peers } = configuration;
   const members = peers.length + 1;
   const body = {
     schemaVersion: 1,
     kind: 'configuration',
-    file: path,
+    file: path ?? '',
     node,
     mechanism: protocol.type,
     members,
@@ -33,7 +38,7 @@ export async function validate(context: Context, file: string | undefined): Prom
   const remark = askedPlugin ? '' : ' The plugin did not check its settings, because it is not installed here.';
   context.report.result(
     { ...body, schemaVersion: 1 },
-    `${path} is valid: node "${node}" is one of ${members} members, with ${mechanism}.${remark}`,
+    `${path ?? 'The configuration'} is valid: node "${node}" is ${members === 1 ? 'the only member' : `one of ${members} members`}, with ${mechanism}.${remark}`,
   );
   return 0;
 }
