@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sha256Hex, toUtf8 } from '@hypersync/base';
+import { sha256Hex, systemClock, toUtf8 } from '@hypersync/base';
 import { connectClient, freePort, trustAnchors, type KeyPair } from '@hypersync/network';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { IS_STRICT } from '../../../test/strict.ts';
@@ -81,7 +81,8 @@ describe.runIf(IS_STRICT)("with an operator's own CA", () => {
     const root = authority(null);
     const issuing = authority(root, { key: 'RSA in PKCS#1' });
     save('ca', { key: issuing.key, certificate: issuing.certificate + root.certificate });
-    expect(await program(null, 'certs', '--nodes', THREE, '--out', folder)).toMatchObject({ code: 0 });
+    const made = await programWith({ clock: systemClock }, null, 'certs', '--nodes', THREE, '--out', folder);
+    expect(made).toMatchObject({ code: 0 });
     expect(read('a/node.yaml')).not.toContain('join');
     for (const id of ['a', 'b', 'c'])
       expect(await program(null, 'validate', at(`${id}/node.yaml`))).toMatchObject({ code: 0 });
@@ -130,7 +131,7 @@ describe.runIf(IS_STRICT)("with an operator's own CA", () => {
       [77, 77],
     ]);
 
-    const request = { host: '127.0.0.1', port: b!.api, path: '/v1/events', ca: trustAnchors(ca.certificate) };
+    const request = { host: '127.0.0.1', port: b!.api, path: '/v1/cluster/events', ca: trustAnchors(ca.certificate) };
     const headers = { authorization: 'Bearer secret', accept: 'text/event-stream' };
     const [events] = (await once(get({ ...request, headers }), 'response')) as [IncomingMessage];
     expect(events.statusCode).toBe(200);
