@@ -1,4 +1,6 @@
-import { readdirSync } from 'node:fs';
+import { closeSync, fsyncSync, mkdirSync, openSync, readdirSync, renameSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import { cannotWrite } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import type { Context } from './context.ts';
 
@@ -13,5 +15,23 @@ export function hasEpochs(dataDir: string): boolean {
     return readdirSync(`${dataDir}/epochs`).length > 0;
   } catch {
     return false;
+  }
+}
+
+/** Replaces a small file in the data directory atomically and durably. */
+export function writeDurably(dataDir: string, name: string, text: string): void {
+  const path = join(dataDir, name);
+  try {
+    mkdirSync(dataDir, { recursive: true });
+    const file = openSync(`${path}.new`, 'w', 0o644);
+    writeSync(file, text);
+    fsyncSync(file);
+    closeSync(file);
+    renameSync(`${path}.new`, path);
+    const folder = openSync(dataDir, 'r');
+    fsyncSync(folder);
+    closeSync(folder);
+  } catch (cause) {
+    throw cannotWrite(path, cause);
   }
 }

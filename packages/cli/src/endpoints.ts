@@ -1,7 +1,7 @@
 import { LIMITS, readUserText, tokenIn } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
 import type { NodeConfiguration } from '@hypersync/manifest';
-import type { ClientCredentials } from '@hypersync/network';
+import { formatAddress, loopbackHost, parseAddress, type ClientCredentials } from '@hypersync/network';
 import { isApiGuarded } from './check-start.ts';
 import { findConfiguration, offerOfVendor, readConfiguration, readCredentials } from './configuration.ts';
 import { aborted, absolute, usageError, type Context } from './context.ts';
@@ -28,7 +28,7 @@ export interface NodeFlags {
  */
 export function remoteOf(context: Context, flags: NodeFlags): Remote {
   const { environment } = context;
-  const named = flags.api ?? environment.env['HYPERSYNC_API'];
+  const named = namedApis(context, flags)?.[0];
   const configuration = named === undefined ? ownNode(context, flags) : null;
   const address = named ?? configuration?.apiAddress;
   if (address == null)
@@ -60,8 +60,13 @@ function urlOf(named: string): string {
 
 /** Returns the API of each node in a comma-separated `--api`. */
 export function remotesOf(context: Context, flags: NodeFlags): readonly Remote[] {
-  const nodes = flags.api?.split(',').map((api) => ({ ...flags, api })) ?? [flags];
+  const nodes = namedApis(context, flags)?.map((api) => ({ ...flags, api })) ?? [flags];
   return nodes.map((node) => remoteOf(context, node));
+}
+
+/** Returns the URLs in `--api` or `HYPERSYNC_API`; null if neither is set. */
+export function namedApis({ environment }: Context, flags: NodeFlags): readonly string[] | null {
+  return (flags.api ?? environment.env['HYPERSYNC_API'])?.split(',') ?? null;
 }
 
 /** Connects to the client services named by `--clients`, or else to that of the locally configured node. */
@@ -120,15 +125,18 @@ function credentialsOf(
   return { ca, certificate, key };
 }
 
-/** Returns the configuration of the node on this host; null if there is none. */
+/** Returns the configuration of the node on this host, from its file or its variables; null if there is none. */
 export function ownNode(context: Context, flags: NodeFlags): NodeConfiguration | null {
-  if (findConfiguration(context, flags) === null) return null;
+  const hasVariables = (context.environment.env['CONSENSUS_NODE_ID'] ?? '') !== '';
+  if (findConfiguration(context, flags) === null && !hasVariables) return null;
   return readConfiguration(context, flags.config === undefined ? {} : { config: flags.config }, offerOfVendor(context));
 }
 
 /** Replaces a wildcard listen address with loopback. */
-const reachable = (address: string): string =>
-  address.replace(/^0\.0\.0\.0:/, '127.0.0.1:').replace(/^\[::\]:/, '[::1]:');
+function reachable(address: string): string {
+  const { host, port } = parseAddress(address);
+  return host === '0.0.0.0' || host === '::' ? formatAddress({ host: loopbackHost(), port }) : address;
+}
 
 function textOf({ environment }: Context, path: string | undefined): string | null {
   if (path === undefined || path === '') return null;

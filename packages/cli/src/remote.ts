@@ -1,6 +1,6 @@
 import { request as plainRequest, type ClientRequest, type IncomingMessage, type RequestOptions } from 'node:http';
 import { request as tlsRequest } from 'node:https';
-import type { SecureContextOptions } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import {
   codes,
   describeError,
@@ -11,7 +11,7 @@ import {
   type ErrorCode,
   type JsonValue,
 } from '@hypersync/base';
-import type { ClientCredentials } from '@hypersync/network';
+import { checkNodeIdentity, tlsOptions, type ClientCredentials } from '@hypersync/network';
 import { allOf, linesOf } from './read-stream.ts';
 
 export interface RemoteOptions {
@@ -144,10 +144,10 @@ async function* chunksOf(answer: IncomingMessage, timeout: IdleTimeout): AsyncGe
   }
 }
 
-function tlsOf(credentials: ClientCredentials | null): SecureContextOptions {
+function tlsOf(credentials: ClientCredentials | null): ConnectionOptions {
   if (credentials === null) return {};
-  const { ca } = credentials;
-  return 'key' in credentials ? { ca, cert: credentials.certificate, key: credentials.key } : { ca };
+  const own = 'key' in credentials ? credentials.certificate : undefined;
+  return { ...tlsOptions(credentials), checkServerIdentity: (host, shown) => checkNodeIdentity(host, shown, own) };
 }
 
 function timedOut(api: string, ms: number): HyperSyncError {

@@ -1,8 +1,9 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Selection } from '@hypersync/api';
-import { codes, HyperSyncError, LIMITS, parseJson, cannotWrite } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/manifest';
+import { writeDurably } from './data-directory.ts';
 
 const FILE = 'selection.json';
 
@@ -28,18 +29,5 @@ export function readSelection(dataDir: string): Selection | null {
 
 /** Stores a selection atomically and durably, because the caller then acknowledges it. Throws if that fails. */
 export function writeSelection(dataDir: string, selection: Selection): void {
-  const path = join(dataDir, FILE);
-  try {
-    mkdirSync(dataDir, { recursive: true });
-    const file = openSync(`${path}.new`, 'w', 0o644);
-    writeSync(file, JSON.stringify(selection));
-    fsyncSync(file);
-    closeSync(file);
-    renameSync(`${path}.new`, path);
-    const folder = openSync(dataDir, 'r');
-    fsyncSync(folder);
-    closeSync(folder);
-  } catch (cause) {
-    throw cannotWrite(path, cause);
-  }
+  writeDurably(dataDir, FILE, JSON.stringify(selection));
 }

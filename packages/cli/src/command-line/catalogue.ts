@@ -6,12 +6,12 @@ import type { Add } from './add.ts';
 export function addCatalogue(add: Add): void {
   const offline = () => import('../commands/offline.ts');
   add<{ tier?: string; generation?: string }>(
-    'list',
+    'list [tier]',
     'list the installed mechanisms, or those of a tier',
-    async (context, flags) =>
-      flags.tier === undefined
+    async (context, flags, [tier = flags.tier]) =>
+      tier === undefined
         ? (await import('../commands/list.ts')).listInstalled(context, flags)
-        : (await offline()).listOfTier(context, flags.tier),
+        : (await offline()).listOfTier(context, tier),
   )
     .option('--tier <tier>', 'list the mechanisms of this tier, whether installed or not')
     .option('--generation <number>', 'use this generation instead of the current one');

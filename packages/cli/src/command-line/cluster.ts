@@ -8,6 +8,8 @@ import { addValues } from './values.ts';
 
 const online = () => import('../commands/online.ts');
 
+const PARTIAL = 'in a Byzantine cluster, ask only this node; run the same command on other members within 30 s';
+
 /** Registers the commands that talk to a running cluster. */
 export function addCluster(add: Add): void {
   addStatus(add);
@@ -32,7 +34,8 @@ function addAdministration(add: Add): void {
     )
       .option('--public-key <hex>', 'public key of the new member, required if the members have keys')
       .option('--weight <votes>', 'voting weight of the new member')
-      .option('--allow-weaker', 'remove a permanently lost member, losing any writes that only it had'),
+      .option('--allow-weaker', 'remove a permanently lost member, losing any writes that only it had')
+      .option('--partial', PARTIAL),
   );
   viaApi(
     add<NodeFlags>(
@@ -43,9 +46,9 @@ function addAdministration(add: Add): void {
   );
   viaApi(
     add<SelectFlags>(
-      'select <mechanism>',
-      'select the mechanism for a cluster that has not formed yet',
-      async (context, flags, [id]) => (await online()).select(context, flags, id!),
+      'select <mechanism> [tier]',
+      'select the mechanism for a cluster that has not formed yet; a tier, if given, must include it',
+      async (context, flags, [id, tier]) => (await online()).select(context, flags, id!, tier),
     ).option('--protocol-config <json>', 'overrides for the default configuration of the mechanism'),
   );
   viaApi(
@@ -56,7 +59,8 @@ function addAdministration(add: Add): void {
     )
       .option('--to <mechanism>', 'target mechanism')
       .option('--protocol-config <json>', 'overrides for the default configuration of the mechanism')
-      .option('--allow-weaker', 'accept the losses that migrate plan lists'),
+      .option('--allow-weaker', 'accept the losses that migrate plan lists')
+      .option('--partial', PARTIAL),
   );
 }
 

@@ -7,14 +7,14 @@ import type { Add } from './add.ts';
 /** Registers the commands that set up and run nodes. */
 export function addNodes(add: Add): void {
   add<DemoFlags>('demo', 'run a temporary cluster of processes on this machine', async (context, flags) =>
-    (await import('../commands/online.ts')).demo(context, flags),
+    (await import('../commands/demo.ts')).demo(context, flags),
   )
     .option('--nodes <count>', 'number of nodes', '3')
     .option('--mechanism <id>', 'mechanism to run (default: the installed one with the strongest guarantee)');
   add<CertsFlags>(
     'certs',
     'generate certificates, keys and configurations for nodes, and certificates for clients',
-    async (context, flags) => (await import('../commands/offline.ts')).certs(context, flags),
+    async (context, flags) => (await import('../commands/certs.ts')).certs(context, flags),
   )
     .option('--nodes <list>', 'comma-separated name=host:port of each node')
     .option('--clients <list>', 'comma-separated name=role of each client; roles are read, write and admin')

@@ -1,8 +1,14 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { jsonObjectFlag, usageError, type Context } from '../context.ts';
-import { remotesOf, type NodeFlags } from '../endpoints.ts';
+import { mechanismOf, parseTier, survives, tierCovers, tierName } from '@hypersync/manifest';
+import { authorizersOf, type AuthorizerFlags, type EpochChange } from '../authorizers.ts';
+import { integerFlag, jsonObjectFlag, usageError, type Context } from '../context.ts';
+import { remoteOf, remotesOf, type NodeFlags } from '../endpoints.ts';
 import type { Remote } from '../remote.ts';
 import { moreFailures, plain, quotedList, table } from '../report.ts';
+import { shellCommand } from '../shell-command.ts';
+
+/** The same limit as for `weight` in the configuration file. */
+const MAX_WEIGHT = 2 ** 32;
 
 interface Member {
   readonly id: string;
@@ -22,7 +28,7 @@ interface Members {
   readonly haveKeys: boolean;
 }
 
-export interface MembersFlags extends NodeFlags {
+export interface MembersFlags extends AuthorizerFlags {
   readonly publicKey?: string;
   readonly weight?: string;
   readonly allowWeaker?: boolean;
@@ -30,8 +36,7 @@ export interface MembersFlags extends NodeFlags {
 
 /** Lists the members. `add name=host:port` and `remove name` change them by starting a new epoch. */
 export async function members(context: Context, flags: MembersFlags, args: readonly string[]): Promise<number> {
-  const remotes = remotesOf(context, flags);
-  const remote = remotes[0]!;
+  const remote = remoteOf(context, flags);
   const present = await remote.request<Members>('GET', '/v1/cluster/members');
   const [action, who, more] = args;
   if (action === undefined) {
@@ -47,7 +52,17 @@ export async function members(context: Context, flags: MembersFlags, args: reado
   if (next.length === known.length) throw usageError(`Node ${JSON.stringify(who)} is not a member.`);
   const { mechanism } = await remote.request<{ readonly mechanism: string }>('GET', '/v1/cluster/mechanism');
   const target = { mechanism, members: next, fromEpoch: present.epoch };
-  return migrateTo(context, remotes, flags.allowWeaker === true ? { ...target, allowWeaker: true } : target);
+  const { publicKey, weight, allowWeaker } = flags;
+  const change = { words: ['members', action, who], flags: { publicKey, weight, allowWeaker }, removes: who };
+  warnIfFragile(context, mechanism, next.length);
+  return migrateTo(context, flags, change, target);
+}
+
+function warnIfFragile({ environment, report }: Context, id: string, size: number): void {
+  const mechanism = environment.catalog().mechanisms.find((one) => one.id === id);
+  if (mechanism === undefined || size < mechanism.profile.minNodes || survives(mechanism, size) > 0) return;
+  const members = size === 1 ? 'one member' : `${size} members`;
+  report.note(`Warning: with ${members}, ${id} tolerates no failure. Use at least three members in production.`);
 }
 
 function newMember(text: string, { publicKey, weight }: MembersFlags, { members: all, haveKeys }: Members): object {
@@ -61,11 +76,13 @@ function newMember(text: string, { publicKey, weight }: MembersFlags, { members:
       `Node "${id}" needs --public-key, because all current members have public keys.`,
       `The key is the public_key of node "${id}" in the peers list of its node.yaml. hypersync certs prints the complete command.`,
     );
+  if (publicKey !== undefined && !/^[0-9a-f]{64}$/.test(publicKey))
+    throw usageError('--public-key must be 64 lowercase hex digits.');
   return {
     id,
     address,
     ...(publicKey === undefined ? {} : { publicKey }),
-    ...(weight === undefined ? {} : { weight: Number(weight) }),
+    ...(weight === undefined ? {} : { weight: integerFlag(weight, '--weight', { most: MAX_WEIGHT }) }),
   };
 }
 
@@ -85,7 +102,7 @@ function membersText({ epoch, members: all, mayStillFail }: Members): string {
   return `${table([head, ...rows].map((row) => row.map(plain)))}\n\nEpoch ${epoch}. ${spare}`;
 }
 
-export interface MigrateFlags extends NodeFlags {
+export interface MigrateFlags extends AuthorizerFlags {
   readonly to?: string;
   readonly protocolConfig?: string;
   readonly allowWeaker?: boolean;
@@ -108,8 +125,7 @@ interface Plan {
  * possible.
  */
 export async function migrate(context: Context, flags: MigrateFlags, action: string): Promise<number> {
-  const remotes = remotesOf(context, flags);
-  const remote = remotes[0]!;
+  const remote = remoteOf(context, flags);
   if (action === 'status') return migrationStatus(context, remote);
   if (action === 'verify') return verifyMigration(context, remote);
   if (action === 'cancel') return cancelMigration(context, remote);
@@ -117,11 +133,15 @@ export async function migrate(context: Context, flags: MigrateFlags, action: str
     throw usageError('The action of migrate must be plan, start, status, verify or cancel.');
   if (flags.to === undefined) throw usageError('The target mechanism is missing. Pass it with --to.');
   const target = targetOf(flags.to, flags);
-  if (action === 'start')
-    return migrateTo(context, remotes, { ...target, ...(flags.allowWeaker === true ? { allowWeaker: true } : {}) });
+  const { to, protocolConfig, allowWeaker } = flags;
+  const change = { words: ['migrate', 'start'], flags: { to, protocolConfig, allowWeaker } };
+  if (action === 'start') return migrateTo(context, flags, change, target);
   const plan = await remote.request<Plan>('POST', '/v1/cluster/migration/plan', target);
   const { kind: move, ...facts } = plan;
-  context.report.result({ schemaVersion: 1, kind: 'migration-plan', move, ...facts }, planText(plan));
+  const { api, config, tokenFile, ca, cert, key } = flags;
+  const access = { api, config, tokenFile, ca, cert, key };
+  const command = shellCommand(change.words, { ...change.flags, allowWeaker: move === 'consent', ...access });
+  context.report.result({ schemaVersion: 1, kind: 'migration-plan', move, ...facts }, planText(plan, command));
   return plan.possible ? 0 : new HyperSyncError(codes.migrationNotPossible, '').exitCode;
 }
 
@@ -132,7 +152,10 @@ interface Migrated {
 }
 
 /** Starts a migration while the cluster keeps serving. Resolves when the contacted nodes are in the next epoch. */
-async function migrateTo({ report }: Context, remotes: readonly Remote[], target: object): Promise<number> {
+async function migrateTo(context: Context, flags: MigrateFlags, change: EpochChange, wanted: object): Promise<number> {
+  const { report } = context;
+  const remotes = await authorizersOf(context, flags, change);
+  const target = flags.allowWeaker === true ? { ...wanted, allowWeaker: true } : wanted;
   report.note('Checking that every member is ready, then switching to the next epoch.');
   const asked = remotes.map((remote) => remote.request<Migrated>('POST', '/v1/cluster/migration', target));
   const { epoch, mechanism, effect } = (await Promise.all(asked))[0]!;
@@ -204,24 +227,23 @@ async function migrationStatus({ report }: Context, remote: Remote): Promise<num
   return 0;
 }
 
-function planText({ from, to, kind, losses, askers, problems, possible, reason }: Plan): string {
+function planText({ from, to, kind, losses, askers, problems, possible, reason }: Plan, command: string): string {
   const notReady = Object.entries(problems).map(([member, why]) => `  node "${member}" ${why}`);
   return [
     `${from.mechanism} (epoch ${from.epoch}) -> ${to.mechanism} (epoch ${to.epoch}): ${possible ? 'possible' : `not possible: ${reason}`}`,
     ...(kind === 'consent' ? [`This migration requires --allow-weaker because it loses: ${losses.join('; ')}.`] : []),
     ...(notReady.length === 0 ? ['Every member is ready.'] : ['These members are not ready:', ...notReady]),
-    ...(possible
-      ? [
-          `To migrate, run: hypersync migrate start --to ${to.mechanism}${kind === 'consent' ? ' --allow-weaker' : ''}`,
-          ...byzantineHint(askers),
-        ]
-      : []),
+    ...(possible ? [`To migrate, run: ${command}`, ...byzantineHint(askers)] : []),
   ].join('\n');
 }
 
 function byzantineHint(askers: number): readonly string[] {
   const why = 'Byzantine members do not trust relayed migration requests';
-  return askers === 1 ? [] : [`${why}. Pass at least ${askers} of them to --api, separated by commas.`];
+  return askers === 1
+    ? []
+    : [
+        `${why}. The command must reach at least ${askers} of them: those on this host, or those in --api, separated by commas.`,
+      ];
 }
 
 export interface SelectFlags extends NodeFlags {
@@ -231,8 +253,10 @@ export interface SelectFlags extends NodeFlags {
 /**
  * Selects the initial mechanism of a cluster that has not formed. A running cluster responds with the equivalent
  * migration command.
+ * @param tier A tier that must include the mechanism.
  */
-export async function select(context: Context, flags: SelectFlags, mechanism: string): Promise<number> {
+export async function select(context: Context, flags: SelectFlags, mechanism: string, tier?: string): Promise<number> {
+  if (tier !== undefined) requireInTier(context, mechanism, tier);
   const wanted = targetOf(mechanism, flags);
   const selected: { readonly api: string; readonly effect: string }[] = [];
   for (const remote of remotesOf(context, flags)) {
@@ -248,6 +272,17 @@ export async function select(context: Context, flags: SelectFlags, mechanism: st
   if (selected.some(({ effect }) => effect === 'at-forming'))
     context.report.note('Select the same mechanism on every member. --api accepts several URLs, separated by commas.');
   return 0;
+}
+
+/** @throws HS-2309 if the tier does not include the mechanism. */
+function requireInTier({ environment }: Context, id: string, name: string): void {
+  const tier = parseTier(name);
+  const { title, firstTier } = mechanismOf(environment.catalog(), id);
+  if (tierCovers(tier, firstTier)) return;
+  const message = `${title} requires the ${tierName(firstTier)} tier, and ${tierName(tier)} does not include it.`;
+  throw new HyperSyncError(codes.mechanismNotInTier, message, {
+    hint: `To see the mechanisms of that tier, run: ${shellCommand(['list', tierName(tier)])}`,
+  });
 }
 
 function targetOf(mechanism: string, { protocolConfig: config }: SelectFlags): object {

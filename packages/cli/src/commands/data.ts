@@ -6,8 +6,6 @@ import { withClient, type NodeFlags } from '../endpoints.ts';
 import { forTerminal, keyInLine, quoted, valueInLine } from '../escape.ts';
 import { allOf } from '../read-stream.ts';
 
-export { watch } from './watch.ts';
-
 export interface ProposeFlags extends NodeFlags {
   readonly expected?: string;
   readonly timeout: string;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
-import { freePort } from '@hypersync/network';
+import { formatAddress, freePort, loopbackHost } from '@hypersync/network';
 import { clusterFiles } from '../cluster-files.ts';
 import { aborted, integerFlag, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
@@ -79,9 +79,9 @@ async function writeCluster(
   const ports = await Promise.all(Array.from({ length: 3 * count }, freePort));
   const members = Array.from({ length: count }, (_, i) => ({
     id: `n${i + 1}`,
-    address: `127.0.0.1:${ports[3 * i]}`,
-    clientAddress: `127.0.0.1:${ports[3 * i + 1]}`,
-    apiAddress: `127.0.0.1:${ports[3 * i + 2]}`,
+    address: formatAddress({ host: loopbackHost(), port: ports[3 * i]! }),
+    clientAddress: formatAddress({ host: loopbackHost(), port: ports[3 * i + 1]! }),
+    apiAddress: formatAddress({ host: loopbackHost(), port: ports[3 * i + 2]! }),
     signingKey: null,
     joins: false,
   }));

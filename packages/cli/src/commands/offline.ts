@@ -4,6 +4,5 @@
  */
 export { compare, recommendation } from './advice.ts';
 export { info, listOfTier, tierInfo } from './catalogue.ts';
-export { certs } from './certs.ts';
 export { completion } from './completion.ts';
 export { explain } from './explain.ts';

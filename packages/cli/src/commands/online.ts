@@ -1,7 +1,7 @@
 /** @file Commands that work with a node or its data directory, bundled as one chunk. */
 export { members, migrate, select } from './cluster.ts';
-export { propose, read, watch } from './data.ts';
-export { demo } from './demo.ts';
+export { propose, read } from './data.ts';
+export { watch } from './watch.ts';
 export { recover } from './recover.ts';
 export { audit } from './audit.ts';
 export { replay } from './replay.ts';

@@ -1,11 +1,13 @@
 import type { Api, Selection } from '@hypersync/api';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import {
   createNode,
   lockDataFolder,
   logEvents,
   openAuditLog,
+  readTraceSettings,
   Traces,
+  type BootstrapOptions,
   type CreateNodeOptions,
   type Host,
   type Log,
@@ -13,21 +15,17 @@ import {
 } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { podApi, type ClientService, type DiscoverySource } from '@hypersync/network';
+import { AccessReloader } from '../access-reloader.ts';
 import { checkMechanism } from '../check-mechanism.ts';
-import { checkStart } from '../check-start.ts';
-import {
-  bootstrapMembersOf,
-  offerOf,
-  readConfiguration,
-  readCredentials,
-  type ConfigurationFlags,
-} from '../configuration.ts';
+import { checkHandshake, checkStart } from '../check-start.ts';
+import { bootstrapMembersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
 import { aborted, type Context } from '../context.ts';
 import { dataDirOf } from '../data-directory.ts';
 import type { Environment } from '../environment.ts';
 import { openEventLog } from '../event-log.ts';
 import { withInstallation } from '../installation.ts';
-import { reloadAccess, serveClients, startApi, logRefusals } from '../node-services.ts';
+import { serveClients, startApi, logRefusals } from '../node-services.ts';
+import { withPeerNames } from '../peer-names.ts';
 import { logQuarantines } from '../quarantine-log.ts';
 import { quotedList } from '../report.ts';
 import { configuredSelection, writeSelection, readSelection } from '../selection.ts';
@@ -39,6 +37,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
   return withInstallation(context, undefined, async (host) => {
     const configuration = readConfiguration(context, flags, offerOf(host, context));
     checkStart(configuration);
+    await checkHandshake(configuration);
     const { nodeId, logLevel } = configuration;
     const dataDir = dataDirOf(context, configuration);
     const options = nodeOptions(host, configuration, dataDir, environment.env);
@@ -48,18 +47,28 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const audit = await openAuditLog({ directory: `${dataDir}/audit`, node: nodeId });
     opened.defer(() => audit.close());
     const choice = choiceOf(host, configuration, dataDir);
-    const current = { credentials: readCredentials(configuration) };
+    const access = new AccessReloader(configuration, { log, audit });
+    opened.defer(access.watch());
+    opened.defer(environment.onHangUp(() => void access.reload()));
+    const listening = listenerOpener(configuration, log);
     // The API opens before the node and closes after it, so that probes are answered throughout.
-    const api = await startApi(context, configuration, { host, current, audit, log, ...choice });
+    const api = await listening('api_address', () =>
+      startApi(context, configuration, { host, current: access, audit, log, ...choice }),
+    );
     if (api !== null) opened.defer(() => api.close());
+    access.attach({ api });
     const chosen = choice.made ?? (await selected(context, api, choice.later));
     if (chosen === null) return 0;
+    const named = await withPeerNames(configuration, { dataDir, log, signal: environment.interrupted });
+    if (named === null) return 0;
     const logEvent = logEvents(log);
-    const traces = tracesOf(configuration, log);
+    const traces = tracesOf(configuration, environment.env, log);
     if (traces !== null) opened.defer(() => traces.close());
     const made = createNode({
       ...options,
+      ...bootstrapMembersOf(named),
       ...chosen,
+      credentials: access.credentials,
       ...(traces === null ? {} : { traces }),
       witness: (event) => {
         logEvent(event);
@@ -68,26 +77,55 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     });
     const node = await made.start();
     opened.defer(() => node.stop());
+    access.attach({ node: made });
     api?.attach(node);
-    const clients = await serveClients(node, configuration, audit);
+    const clients = await listening('client_address', () => serveClients(node, configuration, audit));
     if (clients !== null) opened.defer(() => clients.close());
+    access.attach({ clients });
+    warnIfSmall(node, log);
     opened.defer(logRefusals({ peers: made, clients, api }, { audit, log }));
     opened.defer(logQuarantines(host, node, log));
     await announce(context, node, configuration, { api, clients });
-    const services = { current, node: made, clients, api, audit };
-    const forget = environment.onHangUp(() => reloadAccess(log, configuration, services));
     await aborted(environment.interrupted);
-    forget();
     log.info({ event: 'node.stopping' }, 'The node is stopping: transferring leadership and answering open requests.');
     await notifySystemd(environment, 'stopping', 'Transferring leadership');
     return 0;
   });
 }
 
-function tracesOf({ tracesEndpoint: endpoint, nodeId: node }: NodeConfiguration, log: Log): Traces | null {
-  if (endpoint === null) return null;
+/**
+ * Returns a function that opens a service. Nobody asked for a service on a default port, so the node runs without it
+ * if that port is taken.
+ */
+function listenerOpener({ derived = [] }: NodeConfiguration, log: Log) {
+  return async <T>(setting: 'api_address' | 'client_address', open: () => Promise<T>): Promise<T | null> => {
+    try {
+      return await open();
+    } catch (thrown) {
+      const { code, message, cause } = errorFrom(thrown);
+      if (!derived.includes(setting) || (cause as NodeJS.ErrnoException | undefined)?.syscall !== 'listen')
+        throw thrown;
+      log.warn({ event: 'listener.skipped', code }, `${message} Set ${setting} to a free address, or to off.`);
+      return null;
+    }
+  };
+}
+
+function warnIfSmall(node: Node, log: Log): void {
+  if (!node.isMember || node.epoch.members.length >= node.descriptor.faults.minNodes) return;
+  const advice = 'Add members with hypersync members add before using it in production.';
+  log.warn({ event: 'cluster.small' }, `The cluster is too small to tolerate a failure. ${advice}`);
+}
+
+function tracesOf(
+  { tracesEndpoint, nodeId: node }: NodeConfiguration,
+  env: Environment['env'],
+  log: Log,
+): Traces | null {
+  const settings = readTraceSettings(env, tracesEndpoint, (message) => log.warn({ event: 'traces.setting' }, message));
+  if (settings === null) return null;
   const failed = ({ code, message }: HyperSyncError): void => log.warn({ event: 'traces.failed', code }, message);
-  return new Traces({ endpoint, node, failed });
+  return new Traces({ ...settings, node, failed });
 }
 
 interface Choice {
@@ -139,20 +177,19 @@ function nodeOptions(
   configuration: NodeConfiguration,
   dataDir: string,
   environment: Environment['env'],
-): Omit<CreateNodeOptions, 'mechanism' | 'config'> {
-  const { protocol } = configuration;
+): Omit<CreateNodeOptions, 'mechanism' | 'config' | 'credentials' | keyof BootstrapOptions> {
+  const { protocol, advertisedAddress } = configuration;
   const discovery = sourceOf(configuration, environment);
   return {
     host,
-    ...bootstrapMembersOf(configuration),
     dataDir,
     holdsLock: true,
     bindAddress: configuration.bindAddress,
+    ...(advertisedAddress == null ? {} : { advertisedAddress }),
     clusterName: configuration.clusterName,
     ...(discovery === null ? {} : { discovery }),
     record: configuration.records,
     joins: configuration.joins,
-    credentials: readCredentials(configuration),
     clockErrorMs: configuration.maxClockErrorMs,
     heartbeatIntervalMs: configuration.heartbeatIntervalMs,
     suspectThreshold: configuration.suspectThreshold,

@@ -24,7 +24,9 @@ export async function migrateFor(
   try {
     plan = await node.migration.start(target, options);
   } catch (error) {
-    const { code } = errorFrom(error);
+    const failure = errorFrom(error);
+    const { code } = failure;
+    node.emit({ type: 'migration-failed', node: node.id, to: target.mechanism, error: failure });
     // Ignore an audit failure here, because the caller needs the migration's own error.
     await audit?.record({ by, event: 'migration.failed', facts: { ...facts, code } }).catch(() => undefined);
     throw error;
