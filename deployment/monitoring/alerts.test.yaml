@@ -33,7 +33,7 @@ tests:
           - exp_labels: { severity: critical, job: hypersync, instance: n1 }
             exp_annotations:
               summary: "n1 cannot reach a quorum"
-              description: "The node cannot commit writes. No acknowledged write is lost. Restore the members or the network; hypersync_peer_connected shows which peers are unreachable."
+              description: "The node cannot commit writes. No acknowledged write is lost. Restore the members or the network; hypersync_member_up shows which members are down."
 
   - name: HyperSyncNoSpareMember
     interval: 1m

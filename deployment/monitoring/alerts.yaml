@@ -18,7 +18,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot reach a quorum"
-          description: "The node cannot commit writes. No acknowledged write is lost. Restore the members or the network; hypersync_peer_connected shows which peers are unreachable."
+          description: "The node cannot commit writes. No acknowledged write is lost. Restore the members or the network; hypersync_member_up shows which members are down."
 
       - alert: HyperSyncNoSpareMember
         expr: hypersync_quorum_failure_tolerance == 0 and hypersync_members > 2

@@ -139,6 +139,18 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
     await page.waitForSelector(`.headline:text('The cluster is running without node "${gone.id}".')`);
     await page.click('nav a:text("Members")');
     await page.waitForSelector(`tr:has-text("${gone.id}") .bad`);
+    const cells = await page.locator('tr:has(.bad)').locator('th, td').allTextContents();
+    expect(cells).toEqual([
+      gone.id,
+      expect.stringMatching(/^unreachable/),
+      left.peers.find(({ id }) => id === gone.id)!.address,
+      `${running.host.runtimeVersion}, plugin ${gone.descriptor.version}`,
+      expect.stringMatching(/^\d+$/),
+      '33%',
+    ]);
+    const colorOf = (selector: string) =>
+      page.evaluate(`getComputedStyle(document.querySelector('${selector}')).color`);
+    expect(await colorOf('td .bad')).not.toBe(await colorOf('td'));
     await page.click('nav a:text("Mechanism")');
     const leaders = page.locator('table:has-text("Leader history") tbody tr > :first-child');
     await expect.poll(async () => (await leaders.allTextContents())[0] === left.leader).toBe(true);
@@ -149,6 +161,8 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
     await page.waitForSelector('.lead:text("Epoch 2 runs Paxos.")');
     await page.waitForSelector('.phases [aria-current=step]:has-text("Catch up")');
     await page.waitForSelector(`p:text('catching up: "${gone.id}".')`);
+    const readiness = page.locator('table:has-text("Members of epoch 2, with Paxos") tr:has(.bad)');
+    await expect.poll(() => readiness.allTextContents()).toEqual([`${gone.id}not ready`]);
     await context.close();
   });
 });

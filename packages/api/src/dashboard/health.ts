@@ -1,5 +1,6 @@
 import type { Cluster } from './api-types.ts';
-import { ago, plural, quoted } from './format.ts';
+import { ago, plural, quoted, word } from './format.ts';
+import { leaderOf } from './members.ts';
 import { titleOf, type FeedState } from './feed.ts';
 
 /** Summary of the cluster's health, shown in the banner. */
@@ -83,7 +84,10 @@ function describeOutage(
   }
 }
 
-function describeCluster({ leader, members }: Cluster, title: string): string {
-  const all = plural(members.length, 'member', 'members');
+function describeCluster(cluster: Cluster, title: string): string {
+  const { members } = cluster.health;
+  const up = members.filter(({ state }) => state === 'up').length;
+  const all = `${up === members.length ? '' : `${word(up)} of `}${plural(members.length, 'member', 'members')}`;
+  const leader = leaderOf(cluster);
   return leader === null ? `${title} is running on ${all}` : `${title} is running on ${all}, led by node "${leader}"`;
 }

@@ -95,6 +95,8 @@ function signIn(): HTMLElement {
 
 addEventListener('hashchange', () => {
   draw();
-  document.querySelector<HTMLElement>('#content')?.focus();
+  // Keep the banner in view: it is the most important part of every page.
+  document.querySelector<HTMLElement>('#content')?.focus({ preventScroll: true });
+  scrollTo(0, 0);
 });
 feed.start();

@@ -48,7 +48,7 @@ function stateCell({ state, problem }: MemberHealth): Child {
 function outlook(mayStillFail: number): string {
   if (mayStillFail < 0) return 'The cluster has lost its quorum. It makes no decisions until enough members return.';
   if (mayStillFail === 0) return 'The cluster cannot tolerate another failure: it would lose its quorum.';
-  return `The cluster tolerates the failure of any ${plural(mayStillFail, 'more member', 'more members')}.`;
+  return `The cluster tolerates ${plural(mayStillFail, 'more failure', 'more failures')}, whichever members fail.`;
 }
 
 function peerCells({ connected, phi, roundTripMicros, queuedBytes, droppedMessages }: Peer): readonly Child[] {

@@ -39,10 +39,10 @@ export function migration(known: FeedState, now: number): Child {
         ),
       ),
     ),
-    target === null ? null : readiness(target, titleOf(known, target.mechanism)),
     behind.length === 0
       ? null
       : h('p', {}, `${sentence(plural(behind.length, 'member is', 'members are'))} catching up: ${quoted(behind)}.`),
+    target === null ? null : readiness(target, titleOf(known, target.mechanism)),
     section(
       'Epochs',
       epochs.length === 0 ? quiet('No epoch has begun since the node started.') : eventList(epochs, now),

@@ -7,7 +7,10 @@ import { ago, day, duration, figure, plural } from './format.ts';
 import { leaderOf, memberTable } from './members.ts';
 import { measure, quiet, section } from './components.ts';
 
-const WINDOW = 300;
+/** A chart spans at least this many seconds, and grows to five minutes as the node's history does. */
+const MIN_WINDOW = 60;
+/** The rate is averaged over few seconds, so that it drops to zero soon after the cluster stops. */
+const RATE_SECONDS = 3;
 
 /** Page with the key figures, the latest events and the license expiry. */
 export function overview(known: FeedState, now: number): Child {
@@ -29,8 +32,8 @@ export function figures({ cluster, seconds }: FeedState): HTMLElement {
   const leader = leaderOf(cluster!);
   const here = members.filter(({ state }) => state === 'up');
   const decisions = seconds.map((second) => second.decisions);
-  const rate =
-    decisions.slice(-10).reduce((sum, count) => sum + count, 0) / Math.max(1, Math.min(10, decisions.length));
+  const recent = decisions.slice(-RATE_SECONDS);
+  const rate = recent.reduce((sum, count) => sum + count, 0) / Math.max(1, recent.length);
   const [median, p99] = [latest(seconds, 'median'), latest(seconds, 'p99')];
   const dots = members.map((member) => ({ id: member.id, here: here.includes(member), leads: member.id === leader }));
   return h(
@@ -62,9 +65,9 @@ function toleranceMeasure(mayStillFail: number | null, up: readonly MemberHealth
   return measure('Fault tolerance', String(mayStillFail), [memberDots(dots, text), quiet(text)]);
 }
 
-/** Pads a series to five minutes, with the newest value on the right. */
+/** Pads a short series, with the newest value on the right. */
 function inWindow(values: readonly (number | null)[]): readonly (number | null)[] {
-  return [...Array.from({ length: Math.max(0, WINDOW - values.length) }, () => null), ...values];
+  return [...Array.from({ length: Math.max(0, MIN_WINDOW - values.length) }, () => null), ...values];
 }
 
 /** Returns the latency of the most recent second that had proposals. */

@@ -5,7 +5,8 @@ import { readDurable, replaceDurably, writeDurably } from '../storage/durable-fi
 /**
  * Tracks which data directory each member uses in the current epoch. A member that rejoins with an empty directory has
  * lost its votes and its log, and would vote as if nothing had been decided. Each data directory therefore has a random
- * storage ID, which distinguishes such a member from one that was only unreachable.
+ * storage ID, which distinguishes such a member from one that was only unreachable. The log marks do the same for an
+ * old copy of a directory, whose storage ID is unchanged.
  */
 export interface StorageIds {
   /** The storage ID of this node's data directory. */

@@ -30,6 +30,13 @@ export interface ProgressDeps {
   readonly onOutdated: (epoch: number) => void;
 }
 
+/** A peer's last report, with the time of its arrival and the cluster's number of decisions at that time. */
+interface Received {
+  readonly at: number;
+  readonly progress: Progress;
+  head: number;
+}
+
 /** What is tracked for the epoch that this node is in. */
 interface Tracked {
   readonly number: number;
@@ -54,7 +61,7 @@ export interface Lag {
  */
 export class ProgressExchange {
   readonly #deps: ProgressDeps;
-  readonly #reports = new Map<NodeId, { readonly at: number; readonly progress: Progress }>();
+  readonly #reports = new Map<NodeId, Received>();
   /** The peers that were sent a report on each lane of the current connection. */
   readonly #introduced: Readonly<Record<Lane, Set<NodeId>>> = { control: new Set(), bulk: new Set() };
   #epoch: Tracked | null = null;
@@ -75,8 +82,9 @@ export class ProgressExchange {
     }, TICK_MS).unref();
   }
 
-  /** Stops sending reports, and stores what this node knows about the logs of the others. */
+  /** Sends a last report, and stores what this node knows about the logs of the others. */
   stop(): void {
+    if (this.#timer !== undefined) this.#tick();
     clearTimeout(this.#timer);
     this.#epoch?.marks.save();
     this.#epoch = null;
@@ -109,9 +117,10 @@ export class ProgressExchange {
 
   receive(from: NodeId, message: ProgressMessage): void {
     if (message.t === 'outdated') return this.#onAccused(from, message);
-    this.#reports.set(from, { at: this.#deps.now(), progress: message });
+    const received = { at: this.#deps.now(), progress: message, head: 0 };
+    this.#reports.set(from, received);
     this.#checkLog(from, message);
-    this.#recordHead();
+    received.head = this.#recordHead();
   }
 
   /** Whether a member runs on an old copy of its data directory. Its messages must then be ignored. */
@@ -141,7 +150,11 @@ export class ProgressExchange {
       // A node that has just started is behind until it has what the cluster had then.
       const required = id === this.#deps.self ? history.oldest : history.overdue(this.#deps.now());
       const isJudged = id === this.#deps.self || this.currentReportOf(id) !== null;
-      return { decisions: Math.max(0, head - count), isBehind: isJudged && count < Math.min(head, required) };
+      // Decisions made since a fresh report are not lag: the member may well have applied them.
+      const report = this.#reports.get(id);
+      const isFresh = report !== undefined && this.#deps.now() - report.at < REPEAT_MS;
+      const decisions = Math.max(0, (isFresh ? report.head : head) - count);
+      return { decisions, isBehind: isJudged && count < Math.min(head, required) };
     };
     return new Map([...applied].map(([id, count]) => [id, lagOf(id, count)]));
   }
@@ -155,13 +168,15 @@ export class ProgressExchange {
     return applied;
   }
 
-  #recordHead(): void {
-    if (this.#epoch === null) return;
+  #recordHead(): number {
+    if (this.#epoch === null) return 0;
     const { model, history } = this.#epoch;
     const applied = this.#appliedByMember(this.#epoch);
+    const head = headOf(model, applied);
     // Wait for a trustworthy head. An earlier sample would make a node that has just started look up to date.
     if (includesHonestMember(model, ({ id }) => id !== this.#deps.self && applied.has(id)))
-      history.record(this.#deps.now(), headOf(model, applied));
+      history.record(this.#deps.now(), head);
+    return head;
   }
 
   #tick(): void {

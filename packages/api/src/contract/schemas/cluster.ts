@@ -93,7 +93,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
           'Remaining fault tolerance: how many more members may fail. Negative if the cluster has lost its quorum.',
       },
       migration: PHASE,
-      health: ref('Health'),
+      health: ref('ClusterHealth'),
       migrationTarget: refOrNull('MigrationReadiness', 'Null unless a migration is in progress.'),
     },
     ['health', 'migrationTarget'],

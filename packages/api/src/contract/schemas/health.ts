@@ -3,7 +3,7 @@ import { choice, count, flag, list, object, orNull, ref, refOrNull, text } from 
 
 /** Schemas for a node's judgement of its cluster. */
 export const HEALTH_SCHEMAS: Readonly<Record<string, Schema>> = {
-  Health: object('The judgement that `/readyz`, the metrics and the dashboard also use.', {
+  ClusterHealth: object('The judgement that `/readyz`, the metrics and the dashboard also use.', {
     ready: flag('Whether a write sent to this node can commit.'),
     reason: refOrNull('Unreadiness', 'Null if the node is ready.'),
     mayStillFail: { type: 'integer', description: 'How many more members may fail. Negative if the quorum is lost.' },

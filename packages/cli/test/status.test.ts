@@ -1,0 +1,53 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { startRunning, type Running } from '../../api/test/running.ts';
+import { program, type Finished } from './program.ts';
+
+const EVENTUALLY = { timeout: 20_000 };
+let running: Running;
+let folder: string;
+
+/** Starts a cluster with raft, then migrates it to paxos and removes node "n4". */
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'hypersync-status-'));
+  running = await startRunning({ mechanisms: ['raft', 'paxos'], nodes: 4 });
+  const { migration, epoch } = running.nodes[0]!;
+  await migration.start({ mechanism: 'paxos', members: epoch.members.slice(0, 3) });
+});
+afterAll(async () => {
+  await running[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** Runs the command on a node's host, whose configuration file still names raft. */
+function statusOf(i: number): Promise<Finished> {
+  const { nodes, apis, host } = running;
+  const file = join(folder, `${i}.yaml`);
+  const consensus = {
+    node_id: nodes[i]!.id,
+    bind_address: '127.0.0.1:7000',
+    api_address: new URL(apis[i]!.address).host,
+    peers: nodes.map(({ id }, n) => ({ id, address: `127.0.0.1:${7000 + n}` })),
+    security: { tls_enabled: false },
+    protocol: { type: 'raft' },
+  };
+  writeFileSync(file, JSON.stringify({ consensus }));
+  return program(Promise.resolve(host), 'status', '--config', file);
+}
+
+it('does not advise migrating back to the mechanism in the configuration', async () => {
+  await expect.poll(() => statusOf(0), EVENTUALLY).toMatchObject({ code: 0, err: '' });
+  const { out } = await statusOf(0);
+  expect(out).toContain('The cluster now runs paxos');
+  expect(out).not.toContain('migrate start');
+});
+
+it('says first that a removed member was removed, and nothing about the cluster that it has left', async () => {
+  await expect.poll(() => running.nodes[3]!.ended?.code, EVENTUALLY).toBe('HS-2052');
+  const { code, out, err } = await statusOf(3);
+  expect(out.trim()).toBe('Node "n4" is no longer a member of the cluster: it was removed in epoch 2.');
+  expect(err).toContain('Stop this node');
+  expect(code).not.toBe(0);
+});
