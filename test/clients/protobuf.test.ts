@@ -4,7 +4,7 @@ import { generatedCode } from './protobuf.ts';
 
 it('the code generated from the .proto files is up to date', () => {
   const generated = generatedCode();
-  expect(generated.size).toBe(2);
+  expect(generated.size).toBe(5);
   for (const [path, text] of generated)
     expect(readFileSync(path, 'utf8') === text, `run node test/clients/protobuf.ts for ${path}`).toBe(true);
 });

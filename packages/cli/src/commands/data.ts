@@ -61,8 +61,8 @@ export interface ReadFlags extends NodeFlags {
 }
 
 /**
- * Prints the value of a key: escaped on a terminal, and otherwise exactly as stored. If concurrent writes left siblings,
- * line feeds separate them.
+ * Prints the value of a key: escaped on a terminal, and otherwise exactly as stored. If concurrent writes left
+ * siblings, line feeds separate them.
  */
 export async function read(context: Context, flags: ReadFlags, key: string): Promise<number> {
   const { level } = flags;

@@ -75,8 +75,8 @@ export interface LogPosition {
 /** Position of the first decision that a resumed watch delivers. */
 export interface ResumePosition extends LogPosition {
   /**
-   * The `checksum` of the decision before it. With it, a node recognizes a position from another cluster even if its own
-   * cluster has reached that position too.
+   * The `checksum` of the decision before it. With it, a node recognizes a position from another cluster even if its
+   * own cluster has reached that position too.
    */
   readonly checksum?: string | undefined;
 }

@@ -86,7 +86,7 @@ export const CATALOGUE = {
     answers: {
       200: { description: 'The validation result, for both valid and invalid configurations.', schema: 'Validation' },
     },
-    errors: [codes.unknownMechanism],
+    errors: [codes.unknownMechanism, codes.invalidMechanismConfig],
   },
   compareMechanisms: {
     method: 'GET',
@@ -101,7 +101,7 @@ export const CATALOGUE = {
         'raft,pbft',
       ),
       nodes: query(
-        'Cluster size. Defaults to the smallest size that meets the minimum of every mechanism.',
+        'Cluster size. Defaults to the smallest size of at least 3 that meets the minimum of every mechanism.',
         whole(1),
         5,
       ),

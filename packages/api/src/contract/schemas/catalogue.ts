@@ -69,7 +69,7 @@ export const CATALOGUE_SCHEMAS: Readonly<Record<string, Schema>> = {
         type: 'integer',
         minimum: 1,
         maximum: 10_000,
-        description: "Cluster size. Defaults to the mechanism's minimum.",
+        description: "Cluster size. Defaults to 3, or the mechanism's minimum if that is larger.",
       },
     },
     ['config', 'nodes'],
