@@ -147,11 +147,40 @@ it('counts a connected member as behind while it applies nothing, as does the me
     expect(world.node('a').health).toMatchObject({ ready: true, mayStillFail: 0 });
     expect(world.node('d').health.reason).toEqual({
       kind: 'behind',
-      message: 'Node "d" is 3 decisions behind the cluster.',
+      message: 'Node "d" is behind the cluster: it has yet to apply 3 decisions.',
     });
     isDeaf = false;
     await world.simulation.pass(SETTLE_MS);
     for (const id of NODES) expect(world.node(id).health).toMatchObject({ ready: true, mayStillFail: 1 });
+  });
+});
+
+it('counts a connected member as behind while it cannot enter the epoch that the others are in', async () => {
+  const faulty = { d: (plugin: MechanismPlugin) => plugin };
+  await inWorld({ mechanisms: ['raft'], nodes: NODES, reporting: true, faulty }, async (world) => {
+    expect(await commits(world.node('d'))).toBe(true);
+    world.separate(['d']);
+    await world.node('a').migration.start({ mechanism: 'raft' });
+    const makeRoom = world.fillDisk('d');
+    world.heal();
+    await world.simulation.pass(2 * SETTLE_MS);
+    expect(stateOf(world, 'd', 'a').state).not.toBe('up');
+    expect([world.node('a').health.mayStillFail, world.node('d').health.ready]).toEqual([0, false]);
+    makeRoom();
+    await world.simulation.pass(4 * MAX_LAG_MS);
+    for (const id of NODES) expect(world.node(id).health).toMatchObject({ ready: true, mayStillFail: 1 });
+  });
+});
+
+it('follows the leader in judging the quorum when a follower reaches only the leader', async () => {
+  const nodes = [...NODES, 'e'];
+  await inWorld({ mechanisms: ['raft'], nodes, reporting: true }, async (world) => {
+    expect(await commits(world.node('a'))).toBe(true);
+    const [follower, ...others] = nodes.filter((id) => id !== world.node('a').leader) as [NodeId, ...NodeId[]];
+    for (const other of others) world.cut(follower, other);
+    await world.simulation.pass(SETTLE_MS);
+    expect(world.node(follower).health).toMatchObject({ ready: true, mayStillFail: 0 });
+    expect(await commits(world.node(follower))).toBe(true);
   });
 });
 

@@ -3,6 +3,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { includesHonestMember } from '../epoch/fault-model.ts';
 import type { Progress } from '../epoch/peer-messages.ts';
 import { judgeHealth, type Health, type MemberFacts } from './health.ts';
 import { ProgressExchange, type ProgressDeps } from './progress-exchange.ts';
@@ -14,7 +15,7 @@ export interface MonitoredNode {
   readonly ended: HyperSyncError | null;
   readonly fault: HyperSyncError | null;
   readonly peers: readonly PeerState[];
-  readonly peerEpochs: { absenceOf(peer: NodeId): string | null };
+  readonly peerEpochs: { readonly behind: readonly NodeId[]; absenceOf(peer: NodeId): string | null };
 }
 
 export interface MonitorDeps extends Omit<ProgressDeps, 'own' | 'run' | 'applied' | 'connectedPeers'> {
@@ -68,6 +69,7 @@ export class HealthMonitor {
     const { descriptor, genesis, driver } = node.member;
     const { lastStatus: status } = driver;
     const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
+    const { behind } = node.peerEpochs;
     const lags = descriptor.guarantee === 'total-order' ? this.progress.lags() : null;
     const members = genesis.epoch.members.map(({ id, address }): MemberFacts => {
       const peer = peers.get(id);
@@ -77,6 +79,7 @@ export class HealthMonitor {
         versions: this.#versionsOf(id),
         peer,
         absence: this.absenceOf(id),
+        missesEpoch: id === self ? this.#hasMissedEpoch(node.member) : behind.includes(id),
         lag: lags?.get(id),
       };
     });
@@ -107,6 +110,14 @@ export class HealthMonitor {
       id === this.#deps.self ? isReady : this.progress.lastReportOf(id)?.prepared === nameOf(epoch);
     const members = epoch.members.map(({ id }) => ({ id, ready: isPrepared(id) }));
     return { epoch: epoch.number, mechanism: epoch.mechanism, members };
+  }
+
+  /** Whether enough members report a later epoch that one of them must be honest. */
+  #hasMissedEpoch({ descriptor: { faults }, genesis: { epoch } }: EpochMember): boolean {
+    return includesHonestMember(
+      { ...epoch, faults },
+      ({ id }) => (this.progress.lastReportOf(id)?.epoch ?? 0) > epoch.number,
+    );
   }
 
   #versionsOf(id: NodeId): MemberFacts['versions'] {

@@ -9,7 +9,7 @@ import type { Lag } from './progress-exchange.ts';
 /**
  * The condition of a member. Only a member that is `up` counts toward the quorum.
  *
- * - `behind`: it is reachable, but lacks decisions that it should have by now.
+ * - `behind`: it is reachable, but lacks decisions that it should have by now, or the latest epoch.
  * - `failed`: it is reachable, but its mechanism is not running or its messages are ignored.
  * - `unreachable`: it is not connected, or has stopped sending heartbeats.
  */
@@ -53,6 +53,8 @@ export interface MemberFacts extends Pick<MemberHealth, 'id' | 'address' | 'vers
   readonly peer: PeerState | undefined;
   /** Why the member does not participate although it may be reachable; null if no reason is known. */
   readonly absence: string | null;
+  /** Whether the cluster has moved on to an epoch that the member has not entered. */
+  readonly missesEpoch: boolean;
   readonly lag: Lag | undefined;
 }
 
@@ -91,7 +93,7 @@ export function judgeHealth(facts: HealthFacts): Health {
 }
 
 function conditionOf(
-  { id, peer, absence, lag }: MemberFacts,
+  { id, peer, absence, missesEpoch, lag }: MemberFacts,
   { self, ended, fault }: HealthFacts,
 ): Pick<MemberHealth, 'state' | 'problem'> {
   if (id === self) {
@@ -100,7 +102,8 @@ function conditionOf(
   } else if (peer?.connected !== true) return { state: 'unreachable', problem: peer?.problem ?? 'not connected yet' };
   else if (peer.suspected) return { state: 'unreachable', problem: 'it has stopped sending heartbeats' };
   else if (absence !== null) return { state: 'failed', problem: absence };
-  if (lag?.isBehind === true) return { state: 'behind', problem: `it is ${decisions(lag.decisions)} behind` };
+  if (missesEpoch) return { state: 'behind', problem: 'it has not entered the latest epoch' };
+  if (lag?.isBehind === true) return { state: 'behind', problem: `it has yet to apply ${decisions(lag.decisions)}` };
   return { state: 'up', problem: null };
 }
 
@@ -115,7 +118,7 @@ function reasonOf(
     return { kind: 'not-running', message: `Node "${self}" is not participating: ${failure.code}: ${failure.message}` };
   const own = members.find(({ id }) => id === self);
   if (own?.state === 'behind')
-    return { kind: 'behind', message: `Node "${self}" is ${decisions(own.lag ?? 0)} behind the cluster.` };
+    return { kind: 'behind', message: `Node "${self}" is behind the cluster: ${own.problem}.` };
   if (tolerance < 0) return { kind: 'no-quorum', message: `Node "${self}" cannot reach a quorum.` };
   if (status?.ready === true) return null;
   const awaited =

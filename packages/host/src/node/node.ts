@@ -319,7 +319,7 @@ export class Node {
 
   #traced<T extends Committed | ReadAnswer>(
     name: string,
-    { traceparent, tracestate }: CallOptions & { readonly tracestate?: string | undefined },
+    { traceparent, tracestate }: CallOptions,
     request: () => Promise<T>,
   ): Promise<T> {
     return this.#traces === undefined ? request() : this.#traces.span(name, traceparent, request, tracestate);

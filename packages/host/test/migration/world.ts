@@ -148,6 +148,11 @@ export class World {
       for (const id of ids) this.#network.cut(id, other);
   }
 
+  /** Silently cuts one link. */
+  cut(one: NodeId, other: NodeId): void {
+    this.#network.cut(one, other);
+  }
+
   heal(): void {
     this.simulation.note('the network heals');
     this.#network.heal();
