@@ -4,9 +4,12 @@ import { cannotWrite } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import type { Context } from './context.ts';
 
+/** Returns the directory that holds the default data directories of an installation. */
+export const nodesDirOf = ({ root }: Context): string => `${root}/nodes`;
+
 /** Returns a node's data directory. */
-export function dataDirOf({ root }: Context, { dataDir, nodeId }: NodeConfiguration): string {
-  return dataDir ?? `${root}/nodes/${nodeId}`;
+export function dataDirOf(context: Context, { dataDir, nodeId }: NodeConfiguration): string {
+  return dataDir ?? `${nodesDirOf(context)}/${nodeId}`;
 }
 
 /** Whether the node has been part of a cluster. A failed first start leaves an empty directory. */

@@ -3,13 +3,29 @@ import { join } from 'node:path';
 import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/manifest';
-import { writeDurably } from './data-directory.ts';
+import type { Context } from './context.ts';
+import { dataDirOf, nodesDirOf, writeDurably } from './data-directory.ts';
 
 const FILE = 'selection.json';
 
 /** Returns the mechanism that the configuration names; null if there is none. */
 export function configuredSelection({ protocol: { type, config } }: NodeConfiguration): Selection | null {
   return type === null ? null : { mechanism: type, config: config as Selection['config'] };
+}
+
+/**
+ * Returns the mechanism to bootstrap with: the one named in the configuration, else the one selected for this node or
+ * its installation, else the default. Returns null if the node must wait for a selection.
+ */
+export function initialSelection(context: Context, configuration: NodeConfiguration): Selection | null {
+  const configured = configuredSelection(configuration);
+  if (configured !== null && configuration.derived?.includes('protocol.type') !== true) return configured;
+  const own = readSelection(dataDirOf(context, configuration));
+  if (own !== null) return own;
+  const shared = readSelection(nodesDirOf(context));
+  return shared === null
+    ? configured
+    : { ...shared, config: { ...shared.config, ...configuration.protocol.config } as Selection['config'] };
 }
 
 /** Reads the mechanism selected for a cluster that has not formed; null if there is none. */

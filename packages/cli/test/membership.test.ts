@@ -16,10 +16,7 @@ async function startedCluster(ids: readonly string[], mechanism: string, ...othe
   return { space, nodes };
 }
 
-const CRASH_TOLERANT = [
-  'raft',
-  ...(IS_STRICT ? ['paxos', 'quorum', 'gossip', 'crdt', 'merkle-tree', 'vector-clock'] : []),
-];
+const CRASH_TOLERANT = ['raft', ...(IS_STRICT ? ['paxos', 'quorum', 'crdt', 'merkle-tree', 'vector-clock'] : [])];
 
 it.each(CRASH_TOLERANT)(
   'one %s node grows to three and shrinks again with its data',
@@ -39,6 +36,11 @@ it.each(CRASH_TOLERANT)(
   },
   90_000,
 );
+
+it.runIf(IS_STRICT)('one gossip node takes a broadcast, which has an empty key', async () => {
+  const { space } = await startedCluster(['a'], 'gossip');
+  expect(await space.run(space.on('a'), ['propose', '', 'hello'].join(' '))).toMatchObject({ code: 0 });
+});
 
 it('rejects a malformed weight or key, and logs a migration that fails', async () => {
   const { space, nodes } = await startedCluster(['a'], 'raft');

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { freePort } from '@hypersync/network';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { hostWith } from '../../api/test/running.ts';
@@ -44,8 +45,20 @@ describe('a tier as an argument', () => {
   });
 
   it('must include the selected mechanism', async () => {
-    expect((await program(null, 'select', 'raft', 'CORE')).err).toMatch(/HS-2309.*requires the PRO tier/s);
+    expect((await program(null, 'select', 'raft', 'CORE')).err).toMatch(/HS-2309.*requires the Basic tier/s);
   });
+});
+
+it('select without a node sets the mechanism for the nodes of the installation', async () => {
+  const space = new Workspace(hostWith('raft', 'paxos'));
+  expect((await space.run({}, 'select paxos PRO --protocol-config {"no_such_key":1}')).err).toContain('HS-2015');
+  checkOutput(JSON.parse((await space.succeed({}, 'select paxos PRO --output json')).out));
+  const node = space.serve({
+    CONSENSUS_NODE_ID: 'a',
+    CONSENSUS_BIND_ADDRESS: '127.0.0.1:0',
+    CONSENSUS_TLS_ENABLED: 'false',
+  });
+  expect(await node.started).toContain('is running paxos');
 });
 
 it('forms a cluster from six variables, and restarts a node without its peers', async () => {

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
-import type { MembersFlags, MigrateFlags, SelectFlags } from '../commands/cluster.ts';
+import type { MembersFlags, MigrateFlags } from '../commands/cluster.ts';
+import type { SelectFlags } from '../commands/select.ts';
 import type { StatusFlags } from '../commands/status.ts';
 import type { NodeFlags } from '../endpoints.ts';
 import type { Add } from './add.ts';

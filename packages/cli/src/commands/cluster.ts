@@ -1,8 +1,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { mechanismOf, parseTier, survives, tierCovers, tierName } from '@hypersync/manifest';
+import { survives } from '@hypersync/manifest';
 import { authorizersOf, type AuthorizerFlags, type EpochChange } from '../authorizers.ts';
 import { integerFlag, jsonObjectFlag, usageError, type Context } from '../context.ts';
-import { remoteOf, remotesOf, type NodeFlags } from '../endpoints.ts';
+import { remoteOf } from '../endpoints.ts';
 import type { Remote } from '../remote.ts';
 import { moreFailures, plain, quotedList, table } from '../report.ts';
 import { shellCommand } from '../shell-command.ts';
@@ -246,45 +246,6 @@ function byzantineHint(askers: number): readonly string[] {
       ];
 }
 
-export interface SelectFlags extends NodeFlags {
-  readonly protocolConfig?: string;
-}
-
-/**
- * Selects the initial mechanism of a cluster that has not formed. A running cluster responds with the equivalent
- * migration command.
- * @param tier A tier that must include the mechanism.
- */
-export async function select(context: Context, flags: SelectFlags, mechanism: string, tier?: string): Promise<number> {
-  if (tier !== undefined) requireInTier(context, mechanism, tier);
-  const wanted = targetOf(mechanism, flags);
-  const selected: { readonly api: string; readonly effect: string }[] = [];
-  for (const remote of remotesOf(context, flags)) {
-    const { effect } = await remote.request<{ readonly effect: string }>('PUT', '/v1/cluster/mechanism', wanted);
-    selected.push({ api: remote.address, effect });
-  }
-  const lines = selected.map(({ api, effect }) =>
-    effect === 'unchanged'
-      ? `The node at ${api} already runs ${mechanism}.`
-      : `The node at ${api} will start with ${mechanism}.`,
-  );
-  context.report.result({ schemaVersion: 1, kind: 'selection', mechanism, nodes: selected }, lines.join('\n'));
-  if (selected.some(({ effect }) => effect === 'at-forming'))
-    context.report.note('Select the same mechanism on every member. --api accepts several URLs, separated by commas.');
-  return 0;
-}
-
-/** @throws HS-2309 if the tier does not include the mechanism. */
-function requireInTier({ environment }: Context, id: string, name: string): void {
-  const tier = parseTier(name);
-  const { title, firstTier } = mechanismOf(environment.catalog(), id);
-  if (tierCovers(tier, firstTier)) return;
-  const message = `${title} requires the ${tierName(firstTier)} tier, and ${tierName(tier)} does not include it.`;
-  throw new HyperSyncError(codes.mechanismNotInTier, message, {
-    hint: `To see the mechanisms of that tier, run: ${shellCommand(['list', tierName(tier)])}`,
-  });
-}
-
-function targetOf(mechanism: string, { protocolConfig: config }: SelectFlags): object {
+function targetOf(mechanism: string, { protocolConfig: config }: MigrateFlags): object {
   return { mechanism, ...(config === undefined ? {} : { config: jsonObjectFlag(config, '--protocol-config') }) };
 }

@@ -1,5 +1,6 @@
 /** @file Commands that work with a node or its data directory, bundled as one chunk. */
-export { members, migrate, select } from './cluster.ts';
+export { members, migrate } from './cluster.ts';
+export { select } from './select.ts';
 export { propose, read } from './data.ts';
 export { watch } from './watch.ts';
 export { recover } from './recover.ts';

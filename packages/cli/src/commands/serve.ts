@@ -28,7 +28,7 @@ import { serveClients, startApi, logRefusals } from '../node-services.ts';
 import { withPeerNames } from '../peer-names.ts';
 import { logQuarantines } from '../quarantine-log.ts';
 import { quotedList } from '../report.ts';
-import { configuredSelection, writeSelection, readSelection } from '../selection.ts';
+import { initialSelection, writeSelection } from '../selection.ts';
 import { notifySystemd } from '../systemd.ts';
 
 /** Runs one node until SIGTERM or SIGINT. */
@@ -46,7 +46,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     opened.defer(await lockDataFolder(dataDir));
     const audit = await openAuditLog({ directory: `${dataDir}/audit`, node: nodeId });
     opened.defer(() => audit.close());
-    const choice = choiceOf(host, configuration, dataDir);
+    const choice = choiceOf(context, host, configuration);
     const access = new AccessReloader(configuration, { log, audit });
     opened.defer(access.watch());
     opened.defer(environment.onHangUp(() => void access.reload()));
@@ -137,9 +137,10 @@ interface Choice {
 }
 
 /** Determines the mechanism to bootstrap the cluster with. */
-function choiceOf(host: Host, configuration: NodeConfiguration, dataDir: string): Choice {
+function choiceOf(context: Context, host: Host, configuration: NodeConfiguration): Choice {
+  const dataDir = dataDirOf(context, configuration);
   const { promise: later, resolve } = Promise.withResolvers<Selection>();
-  const made = configuredSelection(configuration) ?? readSelection(dataDir);
+  const made = initialSelection(context, configuration);
   if (made !== null) return { made, later };
   let isMade = false;
   const select = async (selection: Selection): Promise<void> => {
