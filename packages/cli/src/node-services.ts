@@ -1,24 +1,16 @@
 import { openApi, type Api, type Selection } from '@hypersync/api';
-import { errorFrom, type ErrorCode } from '@hypersync/base';
-import {
-  clientHandler,
-  reportRefusals,
-  type AuditLog,
-  type Host,
-  type Log,
-  type NewNode,
-  type Node,
-} from '@hypersync/host';
+import type { ErrorCode } from '@hypersync/base';
+import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type Node } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { openClientService, type ClientService, type Credentials, type Refusal } from '@hypersync/network';
 import { isApiGuarded, readTokens, rosterOf } from './check-start.ts';
 import { readCredentials } from './configuration.ts';
 import type { Context } from './context.ts';
 
-/** The credentials that the node currently presents. Read at startup and again on SIGHUP. */
+/** The credentials that the node currently presents. They change when their files do. */
 export interface CurrentCredentials {
   /** Null for plaintext. */
-  credentials: Credentials | null;
+  readonly credentials: Credentials | null;
 }
 
 export interface ApiDeps {
@@ -101,39 +93,4 @@ export function logRefusals(
     log.warn({ event, ...facts }, text);
     audit.note({ by: 'node', event, facts });
   });
-}
-
-export interface Reloadable {
-  readonly current: CurrentCredentials;
-  readonly node: NewNode;
-  readonly clients: ClientService | null;
-  readonly api: Api | null;
-  readonly audit: AuditLog;
-}
-
-/** Reloads the certificates, for new connections, and the access list. If either is invalid, both stay unchanged. */
-export function reloadAccess(
-  log: Log,
-  configuration: NodeConfiguration,
-  { current, node, clients, api, audit }: Reloadable,
-): void {
-  try {
-    const [credentials, tokens] = [readCredentials(configuration), readTokens(configuration)];
-    if (credentials !== null) {
-      node.reload(credentials);
-      clients?.reload(credentials);
-      if (isApiGuarded(configuration)) api?.reload(credentials);
-      current.credentials = credentials;
-    }
-    if (tokens !== null) for (const service of [clients, api]) service?.changeTokens(tokens);
-    const access = (tokens ?? []).map(({ name, role }) => `${role} ${name}`);
-    audit.note({ by: 'local', event: 'access.read', facts: { access } });
-    log.info({ event: 'access.read' }, 'The node reloaded its certificates and tokens.');
-  } catch (thrown) {
-    const { code, message } = errorFrom(thrown);
-    log.error(
-      { event: 'access.refused', code },
-      `The reload failed, and the previous certificates and tokens stay in use. ${code}: ${message}`,
-    );
-  }
 }

@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { systemClock } from '@hypersync/base';
 import { createNode, lockDataFolder } from '@hypersync/host';
 import { freePort } from '@hypersync/network';
 import { afterAll, expect, it } from 'vitest';
@@ -14,7 +15,9 @@ afterAll(() => rmSync(folder, { recursive: true }));
 it('recover uses the --data-dir of a service, refuses while the node runs, and creates no other directory', async () => {
   const host = hostWith('raft');
   const nodes = `n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`;
-  expect(await program(null, 'certs', '--nodes', nodes, '--out', folder)).toMatchObject({ code: 0 });
+  expect(await programWith({ clock: systemClock }, null, 'certs', '--nodes', nodes, '--out', folder)).toMatchObject({
+    code: 0,
+  });
   const config = ['--config', join(folder, 'n1/node.yaml')];
   const service = [...config, '--data-dir', join(folder, 'services/n1')];
   const stop = new AbortController();
@@ -43,7 +46,15 @@ it('recover uses the --data-dir of a service, refuses while the node runs, and c
 it('neither recover nor serve touches the data of an application with a state machine of its own', async () => {
   const host = hostWith('raft');
   const [out, bindAddress] = [join(folder, 'embedded'), `127.0.0.1:${await freePort()}`];
-  await program(null, 'certs', '--nodes', `n1=${bindAddress},n2=127.0.0.1:1,n3=127.0.0.1:2`, '--out', out);
+  await programWith(
+    { clock: systemClock },
+    null,
+    'certs',
+    '--nodes',
+    `n1=${bindAddress},n2=127.0.0.1:1,n3=127.0.0.1:2`,
+    '--out',
+    out,
+  );
   const dataDir = join(out, 'n1/data');
   const peers = ['n2', 'n3'].map((id, i) => ({ id, address: `127.0.0.1:${i + 1}` }));
   const made = createNode({

@@ -8,8 +8,8 @@ import { withInstallation } from '../installation.ts';
 import { configuredSelection } from '../selection.ts';
 
 /**
- * Checks for anything that would prevent `serve` from starting with a file, or with the environment alone. If the plugin is installed, it validates
- * its own configuration too.
+ * Checks for anything that would prevent `serve` from starting with a file, or with the environment alone. If the
+ * plugin is installed, it validates its own configuration too.
  */
 export async function validate(context: Context, file: string | undefined): Promise<number> {
   const flags = file === undefined ? {} : { config: file };

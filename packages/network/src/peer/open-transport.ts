@@ -244,7 +244,10 @@ class MemberTransport implements GrpcTransport {
       mismatch: (certificate) => {
         const { id: named, description } = this.#identities.identify(certificate);
         if (named !== null) this.#addressBook.confirm(named, address);
-        if (named === id) return void this.#identities.record(id, purpose, certificate);
+        if (named === id) {
+          this.#identities.record(id, purpose, certificate);
+          return;
+        }
         return new HyperSyncError(
           codes.peerIdentityMismatch,
           `HS-2206: the certificate at ${address} names ${description}, not node "${id}"`,

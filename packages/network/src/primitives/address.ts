@@ -25,7 +25,7 @@ export function splitAddress(address: string): HostPort | null {
   return host === undefined || port > 65_535 ? null : { host, port };
 }
 
-/** Returns a host name as certificates and SNI write it: in lower case and without a final dot. Null for an IP address. */
+/** Returns a host name as in certificates and SNI: in lower case, without a final dot. Null for an IP address. */
 export function dnsNameOf(host: string): string | null {
   return isIP(host) === 0 ? host.toLowerCase().replace(/\.$/, '') : null;
 }
