@@ -128,7 +128,7 @@ describe('a node of hypersync serve', () => {
     expect(onDisk()).toBeGreaterThan(before);
     expect(await expiries()).toEqual({ peers: before, api: before });
     node.hangUp();
-    expect(node.told('access.read')).toHaveLength(1);
+    await expect.poll(() => node.told('access.read')).toHaveLength(1);
     expect(await expiries()).toEqual({ peers: onDisk(), api: onDisk() });
     expect(await node.stop()).toBe(0);
   });
