@@ -87,15 +87,11 @@ describe('the API over a cluster', () => {
     expect(body).toMatchObject({ details: { tier: 'advanced', installed: 'pro' } });
   });
 
-  it('rejects cluster sizes that the mechanism does not support', async () => {
+  it('rejects a cluster that is larger than the tier allows', async () => {
     const members = Array.from({ length: 26 }, (_, i) => ({ id: `m${i}`, address: '' }));
     const target = { mechanism: 'raft', members };
     const { body } = await ask(running.apis[0]!, '/v1/cluster/migration/plan', { body: target });
     expect(body['code']).toBe('HS-2013');
-    const one = await ask(running.apis[0]!, '/v1/cluster/migration/plan', {
-      body: { mechanism: 'raft', members: members.slice(0, 1) },
-    });
-    expect(one.body['code']).toBe('HS-2014');
   });
 
   it('lets the plugin validate a configuration', async () => {

@@ -25,10 +25,9 @@ export async function withPeerNames(
   { dataDir, log, signal }: { readonly dataDir: string; readonly log: Log; readonly signal: AbortSignal },
 ): Promise<NodeConfiguration | null> {
   const credentials = readCredentials(configuration);
-  const unnamed = configuration.peers.filter(({ isUnnamed }) => isUnnamed === true).map(({ id }) => id);
-  if (credentials === null || unnamed.length === 0) return configuration;
+  if (credentials === null) return configuration;
   const stored = readNames(dataDir);
-  const addresses = unnamed.filter((address) => !Object.hasOwn(stored, address));
+  const addresses = unknownAddresses(configuration, stored);
   if (addresses.length === 0) return named(configuration, stored);
   const waiting = (address: string, reason: string): void =>
     log.info(
@@ -42,6 +41,23 @@ export async function withPeerNames(
   const complete = named(configuration, names);
   writeDurably(dataDir, FILE, JSON.stringify(names));
   return complete;
+}
+
+/**
+ * Returns the configuration with the ID of every member, without contacting any.
+ * @throws HS-1007 if the node has never read the ID of one of them.
+ */
+export function withStoredPeerNames(configuration: NodeConfiguration, dataDir: string): NodeConfiguration {
+  const stored = readNames(dataDir);
+  const [address] = unknownAddresses(configuration, stored);
+  if (address === undefined) return named(configuration, stored);
+  throw new HyperSyncError(codes.invalidConfiguration, `The ID of the member at ${address} is not known.`, {
+    hint: 'Set its "id" in peers, or write id=host:port in CONSENSUS_PEERS.',
+  });
+}
+
+function unknownAddresses({ peers }: NodeConfiguration, names: Names): readonly string[] {
+  return peers.filter(({ id, isUnnamed }) => isUnnamed === true && !Object.hasOwn(names, id)).map(({ id }) => id);
 }
 
 function named(configuration: NodeConfiguration, names: Names): NodeConfiguration {

@@ -76,6 +76,7 @@ describe.runIf(IS_STRICT)('in a Byzantine cluster', () => {
       'migrate start --to raft --allow-weaker',
     );
     expect(refused).toMatchObject({ code: 64, err: expect.stringContaining('--api') });
+    expect((await space.run(space.on('a'), 'members remove d')).err).toContain('HS-2014');
     const command = /hypersync migrate .*? --partial/.exec(refused.err)![0];
     const answers = await Promise.all(['a', 'b'].map((id) => space.succeed(space.on(id), command)));
     for (const { out } of answers) expect(out).toContain('raft, epoch 2');

@@ -5,6 +5,7 @@ import { bootstrapMembersOf, offerOf, readConfiguration, type ConfigurationFlags
 import { usageError, type Context } from '../context.ts';
 import { dataDirOf, hasEpochs } from '../data-directory.ts';
 import { withInstallation } from '../installation.ts';
+import { withStoredPeerNames } from '../peer-names.ts';
 import { quotedList } from '../report.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {
@@ -30,12 +31,13 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
         hint: 'If the node runs as a service, or otherwise with --data-dir, pass the same --data-dir here.',
       });
     // Read the signing key before dropping privileges, because it may be readable only by root.
-    const bootstrap = bootstrapMembersOf(configuration);
+    const bootstrap = bootstrapMembersOf(withStoredPeerNames(configuration, dataDir));
     using acting = new DisposableStack();
     acting.defer(actAsOwnerOf(dataDir));
     context.report.note('Reading the state of this member. Its data directory is not changed until that succeeds.');
     const { epoch, kept } = await recoverNode({ ...bootstrap, host, dataDir });
     const ids = epoch.members.map(({ id }) => id);
+    const namesMechanism = configuration.protocol.type !== null && !configuration.derived?.includes('protocol.type');
     const body = {
       schemaVersion: 1,
       kind: 'recovered',
@@ -48,7 +50,7 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
       [
         `Epoch ${epoch.number} of ${epoch.mechanism} starts from the state of node "${self}". Its members are ${quotedList(ids)}.`,
         `The old data is in ${kept}.`,
-        `Now start this node, and start the others with empty data directories: hypersync serve --config node.yaml --join true${configuration.protocol.type === null ? ` --protocol-type ${epoch.mechanism}` : ''}`,
+        `Now start this node, and start the others with empty data directories: hypersync serve --config node.yaml --join true${namesMechanism ? '' : ` --protocol-type ${epoch.mechanism}`}`,
       ].join('\n'),
     );
     return 0;
