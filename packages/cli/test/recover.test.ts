@@ -32,10 +32,11 @@ it('recover uses the --data-dir of a service, refuses while the node runs, and c
   expect((await recover(service)).err).toContain('HS-2026');
   expect((await programWith({ interrupted: stop.signal }, host, 'serve', ...service)).err).toContain('HS-2026');
   release();
-  const two = join(folder, 'n1/two.yaml');
-  writeFileSync(two, readFileSync(config[1]!, 'utf8').replace(/.*id: n3,.*\n/, ''));
-  const few = await recover([...service, '--config', two]);
-  expect([few.err, readdirSync(join(data, 'epochs'))]).toEqual([expect.stringContaining('HS-2014'), ['1']]);
+  const large = join(folder, 'n1/large.yaml');
+  const more = Array.from({ length: 100 }, (_, i) => `    - { id: m${i}, address: "127.0.0.1:${10 + i}" }\n`);
+  writeFileSync(large, readFileSync(config[1]!, 'utf8').replace(/.*id: n3,.*\n/, `$&${more.join('')}`));
+  const many = await recover([...service, '--config', large]);
+  expect([many.err, readdirSync(join(data, 'epochs'))]).toEqual([expect.stringContaining('HS-2013'), ['1']]);
   const { ino } = statSync(data);
   expect(await recover(service)).toMatchObject({ code: 0, out: expect.stringMatching(/Epoch 1\d{5} of raft/) });
   // It may be a volume of its own, in a container where nothing else can be written.
