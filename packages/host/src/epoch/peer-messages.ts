@@ -179,7 +179,8 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage | null {
 const MAX_DIGEST_LENGTH = 128;
 
 /**
- * Reads a digest, storage ID or version. The length is bounded because the receiver keeps these values, some of them on disk.
+ * Reads a digest, storage ID or version. The length is bounded because the receiver keeps these values, some of
+ * them on disk.
  */
 function readBoundedText(reader: AbiReader): string {
   const text = reader.text();

@@ -70,6 +70,9 @@ export class HealthMonitor {
     const { lastStatus: status } = driver;
     const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
     const { behind } = node.peerEpochs;
+    // A peer announces a new epoch before its next report, and one that has sent neither may be in any epoch.
+    const isInEarlierEpoch = (id: NodeId): boolean =>
+      behind.includes(id) && (this.progress.lastReportOf(id)?.epoch ?? Infinity) < genesis.epoch.number;
     const lags = descriptor.guarantee === 'total-order' ? this.progress.lags() : null;
     const members = genesis.epoch.members.map(({ id, address }): MemberFacts => {
       const peer = peers.get(id);
@@ -79,7 +82,7 @@ export class HealthMonitor {
         versions: this.#versionsOf(id),
         peer,
         absence: this.absenceOf(id),
-        missesEpoch: id === self ? this.#hasMissedEpoch(node.member) : behind.includes(id),
+        missesEpoch: id === self ? this.#hasMissedEpoch(node.member) : isInEarlierEpoch(id),
         lag: lags?.get(id),
       };
     });

@@ -5,9 +5,9 @@ import type { Progress } from '../epoch/peer-messages.ts';
 /**
  * Detects members that were restored from an old copy of their data directory.
  *
- * Such a member has forgotten votes, acknowledgements and operation IDs that the others rely on, so no mechanism can let
- * it catch up safely. Its storage ID is unchanged, but its write-ahead log is shorter than it was. Members therefore
- * report the length of their logs, and a member that starts with less than it once reported is outdated.
+ * Such a member has forgotten votes, acknowledgements and operation IDs that the others rely on, so no mechanism can
+ * let it catch up safely. Its storage ID is unchanged, but its write-ahead log is shorter than it was. Members
+ * therefore report the length of their logs, and a member that starts with less than it once reported is outdated.
  */
 export class LogMarks {
   readonly #epoch: number;

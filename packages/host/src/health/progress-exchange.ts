@@ -8,7 +8,7 @@ import { LogMarks } from './log-marks.ts';
 /** A changed report is sent at the next tick, and an unchanged one after `REPEAT_MS`. */
 const TICK_MS = 200;
 const REPEAT_MS = 1000;
-/** Storing the log marks delays one flush of the write-ahead log, so it is done rarely while all peers are connected. */
+/** Storing the log marks delays one flush of the write-ahead log, so it is rare while the peers stay connected. */
 const SAVE_MS = 60_000;
 
 export interface ProgressDeps {
@@ -106,8 +106,8 @@ export class ProgressExchange {
   }
 
   /**
-   * Call before sending a mechanism message. It puts a report in front of the first message on each lane, so that a peer
-   * never accepts a vote from an outdated member.
+   * Call before sending a mechanism message. It puts a report in front of the first message on each lane, so that a
+   * peer never accepts a vote from an outdated member.
    */
   introduce(to: NodeId, lane: Lane): void {
     if (this.#introduced[lane].has(to)) return;
@@ -212,7 +212,7 @@ export class ProgressExchange {
   }
 }
 
-/** Returns the highest count that an honest member has reached, so that a false report cannot make others look behind. */
+/** Returns the highest count that an honest member has reached, so that a false report cannot distort the lag. */
 function headOf(model: FaultModel, applied: ReadonlyMap<NodeId, number>): number {
   const isReached = (count: number): boolean =>
     includesHonestMember(model, ({ id }) => (applied.get(id) ?? 0) >= count);

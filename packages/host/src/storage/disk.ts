@@ -10,7 +10,7 @@ export interface Disk {
   readonly newest: Token;
   /** The token up to which all batches are durable. */
   readonly durable: Token;
-  /** The number of flushes that this disk has made durable in its whole life, across incarnations, if it counts them. */
+  /** The number of flushes that this disk has made durable, across all incarnations, if it counts them. */
   readonly records?: number | undefined;
   /**
    * Buffers a batch. Data is copied before it is stored.
