@@ -2,20 +2,17 @@ import { openApi, type Api, type Selection } from '@hypersync/api';
 import type { ErrorCode } from '@hypersync/base';
 import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type Node } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
-import { openClientService, type ClientService, type Credentials, type Refusal } from '@hypersync/network';
-import { isApiGuarded, readTokens, rosterOf } from './check-start.ts';
-import { readCredentials } from './configuration.ts';
+import { openClientService, type ClientService, type Refusal } from '@hypersync/network';
+import type { AccessReloader } from './access-reloader.ts';
+import { isApiGuarded, rosterOf } from './check-start.ts';
 import type { Context } from './context.ts';
 
-/** The credentials that the node currently presents. They change when their files do. */
-export interface CurrentCredentials {
-  /** Null for plaintext. */
-  readonly credentials: Credentials | null;
-}
+/** The certificates and tokens in force. They change when their files do. */
+type CurrentAccess = Pick<AccessReloader, 'credentials' | 'tokens'>;
 
 export interface ApiDeps {
   readonly host: Host;
-  readonly current: CurrentCredentials;
+  readonly current: CurrentAccess;
   readonly audit: AuditLog;
   readonly log: Log;
   /** Absent if a mechanism is already chosen. */
@@ -34,7 +31,7 @@ export async function startApi(
   const { apiAddress } = configuration;
   if (apiAddress === null) return null;
   const { credentials } = current;
-  const tokens = isApiGuarded(configuration) ? (readTokens(configuration) ?? []) : null;
+  const tokens = isApiGuarded(configuration) ? (current.tokens ?? []) : null;
   let node: Node | null = null;
   const api = await openApi({
     host,
@@ -66,14 +63,14 @@ export async function startApi(
 export async function serveClients(
   node: Node,
   configuration: NodeConfiguration,
+  { credentials, tokens }: CurrentAccess,
   audit: AuditLog,
 ): Promise<ClientService | null> {
   const { clientAddress: listen } = configuration;
   if (listen === null) return null;
-  const credentials = readCredentials(configuration);
   return openClientService({
     listen,
-    tokens: readTokens(configuration),
+    tokens,
     roster: () => rosterOf(configuration, node.peers),
     handler: clientHandler(node, audit),
     ...(credentials === null ? { insecure: true } : { credentials }),

@@ -97,7 +97,7 @@ describe('usage', () => {
   it.each([
     [['fly'], /unknown command 'fly'/],
     [['compair', 'raft', 'pbft'], /Did you mean compare/],
-    [['list', 'more'], /too many arguments/],
+    [['list', 'PRO', 'more'], /too many arguments/],
     [['list', '--output', 'yaml'], /'yaml' is invalid/],
     [['run'], /one --mechanism/],
     [['self-test', '--timeout', 'soon'], /--timeout must be an integer .* not "soon"/],

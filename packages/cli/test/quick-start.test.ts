@@ -1,11 +1,13 @@
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { freePort } from '@hypersync/network';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { IS_STRICT } from '../../../test/strict.ts';
 import { hostWith } from '../../api/test/running.ts';
+import { authority, leaf } from '../../network/test/openssl.ts';
 import { program } from './program.ts';
 import { Workspace, type Variables } from './served-nodes.ts';
 
@@ -84,6 +86,43 @@ it('forms a cluster from six variables, and restarts a node without its peers', 
   expect((await space.run(stranger, 'recover --force-new-cluster')).err).toContain('127.0.0.1:1 is not known');
   expect(await space.serve(variables[2]!).started).toContain('is running raft');
 }, 60_000);
+
+it.runIf(IS_STRICT).each(['a file', 'variables'])(
+  'forms a cluster from %s without service ports, with certificates from openssl',
+  async (source) => {
+    const space = new Workspace(hostWith('raft', 'paxos'));
+    const ca = authority(null);
+    const ports = [await peerPort(), await peerPort(), await peerPort()];
+    const environments = IDS.map((id, i) => {
+      const folder = join(space.folder, 'cluster', id);
+      const { certificate, key } = leaf(ca, `DNS:${id}.cluster.local`);
+      const peers = ports.filter((_, k) => k !== i).map((port) => `localhost:${port}`);
+      const consensus = {
+        node_id: id,
+        bind_address: `127.0.0.1:${ports[i]}`,
+        peers: peers.map((address) => ({ address, weight: 1 })),
+        protocol: { type: 'paxos', timeout: '5s', retries: 3 },
+        security: { tls_enabled: true, cert_file: 'node.crt', key_file: 'node.key', ca_file: 'ca.crt' },
+      };
+      const files = {
+        'ca.crt': ca.certificate,
+        'node.crt': certificate,
+        'node.key': key,
+        'node.yaml': JSON.stringify({ consensus }),
+      };
+      mkdirSync(folder, { recursive: true });
+      for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+      return source === 'a file' ? space.on(id) : sixVariables(id, ports[i]!, peers);
+    });
+    await space.succeed(environments[0]!, 'validate');
+    for (const { started } of environments.map((env) => space.serve(env)))
+      expect(await started).toContain('is running');
+    await space.succeed(environments[0]!, 'status --wait 30');
+    await space.succeed(environments[0]!, 'propose color blue');
+    expect((await space.succeed(environments[1]!, 'read color')).out).toMatch(/^blue/);
+  },
+  60_000,
+);
 
 it('does not take another node with the same certificate for itself', async () => {
   const space = new Workspace(host);

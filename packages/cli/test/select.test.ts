@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { systemClock } from '@hypersync/base';
 import { freePort } from '@hypersync/network';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { hostWith } from '../../api/test/running.ts';
@@ -14,7 +15,9 @@ let ended: ReturnType<typeof program>;
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'hypersync select '));
   const nodes = `n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`;
-  expect(await program(null, 'certs', '--nodes', nodes, '--out', folder)).toMatchObject({ code: 0 });
+  expect(await programWith({ clock: systemClock }, null, 'certs', '--nodes', nodes, '--out', folder)).toMatchObject({
+    code: 0,
+  });
   const configuration = join(folder, 'n1/node.yaml');
   writeFileSync(configuration, readFileSync(configuration, 'utf8').replace(/ {2}protocol:\n.*\n/, ''));
   api = `http://127.0.0.1:${await freePort()}`;

@@ -79,7 +79,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     opened.defer(() => node.stop());
     access.attach({ node: made });
     api?.attach(node);
-    const clients = await listening('client_address', () => serveClients(node, configuration, audit));
+    const clients = await listening('client_address', () => serveClients(node, configuration, access, audit));
     if (clients !== null) opened.defer(() => clients.close());
     access.attach({ clients });
     warnIfSmall(node, log);
