@@ -32,6 +32,7 @@ async function storyOf(handler: typeof startMigration, outcome: () => unknown): 
   const node = {
     epoch: { number: 4, mechanism: 'raft', config: {}, members: [] },
     migration: { start: act, cancel: act },
+    emit: ({ type }: { type: string }) => story.push(type),
   };
   const record = async ({ by, event }: AuditedAct): Promise<void> => {
     await new Promise(setImmediate);
@@ -46,7 +47,12 @@ it('audits the requester of a migration before it starts, and its outcome', asyn
   const begun = ['ops migration.asked', 'the act'];
   expect(await storyOf(startMigration, () => ({ to: {} }))).toEqual([...begun, 'ops migration.done']);
   const fails = (): Promise<never> => Promise.reject(new HyperSyncError('HS-2053', 'No.'));
-  expect(await storyOf(startMigration, fails)).toEqual([...begun, 'ops migration.failed', 'refused']);
+  expect(await storyOf(startMigration, fails)).toEqual([
+    ...begun,
+    'migration-failed',
+    'ops migration.failed',
+    'refused',
+  ]);
 });
 
 it('audits a cancellation before trying it, and records success only if it worked', async () => {

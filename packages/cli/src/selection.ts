@@ -29,7 +29,7 @@ export function initialSelection(context: Context, configuration: NodeConfigurat
 }
 
 /** Reads the mechanism selected for a cluster that has not formed; null if there is none. */
-export function readSelection(dataDir: string): Selection | null {
+function readSelection(dataDir: string): Selection | null {
   const source = join(dataDir, FILE);
   let bytes: Uint8Array;
   try {
