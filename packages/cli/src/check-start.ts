@@ -58,11 +58,12 @@ export function rosterOf(
 }
 
 /**
- * Whether REST API callers must authenticate. On a non-loopback address with TLS, client certificates suffice without a
- * token file.
+ * Whether REST API callers must authenticate. With TLS, client certificates suffice without a token file. They are then
+ * required unless the operator has chosen a loopback address, because an API that nobody asked for must not be open.
  */
-export function isApiGuarded({ apiAddress, apiTokens, tls }: NodeConfiguration): boolean {
-  return apiTokens !== null || (tls !== null && apiAddress !== null && isBeyondLoopback(apiAddress));
+export function isApiGuarded({ apiAddress, apiTokens, tls, derived = [] }: NodeConfiguration): boolean {
+  if (apiTokens !== null) return true;
+  return tls !== null && apiAddress !== null && (isBeyondLoopback(apiAddress) || derived.includes('api_address'));
 }
 
 /** Reads the access list; null if no token file is configured. */
