@@ -53,10 +53,26 @@ export const LIMITS = {
   discoveryBytes: 4 * MIB,
   proposalBytes: 1 * MIB,
   /**
-   * An encoded key. All mechanisms share this limit so that state can migrate between them. It leaves space for a
-   * prefix within the 256 bytes that a storage record's key may have.
+   * A key in a mechanism that holds its own state, or at feature version 1. It leaves space for a prefix within the 256
+   * bytes that a storage record's key may have.
    */
   keyBytes: 240,
+  /** A key in the built-in store. */
+  storeKeyBytes: 4 * KIB,
+  /** Operations in a transaction, including nested ones. The same number of comparisons is allowed. */
+  txnOperations: 128,
+  /** Entries in one response of the store. It ends with the entry that reaches `rangeBytes`. */
+  rangeKeys: 10_000,
+  rangeBytes: 2 * MIB,
+  /** Keys that one request deletes or compares, and keys attached to one lease. */
+  deleteKeys: 50_000,
+  leases: 100_000,
+  leaseSeconds: 10 * 365 * 24 * 60 * 60,
+  /** The highest revision that a backup may contain. */
+  savedRevision: 2 ** 46,
+  /** The default and the largest quota of the built-in store. */
+  defaultQuotaBytes: 2048 * MIB,
+  quotaBytes: 8192 * MIB,
   /** The body of a REST request. It fits the largest proposal encoded as JSON. */
   requestBytes: 2 * MIB,
   /** A REST response read by the CLI, or one line of a streamed response. */

@@ -4,6 +4,7 @@ import { openTransport, type Credentials, type DiscoverySource, type GrpcTranspo
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
 import type { Epoch } from './epoch/epoch.ts';
+import { nextFeatures } from './epoch/features.ts';
 import type { NodeEvent } from './epoch/node-event.ts';
 import type { NodeDeps } from './lifecycle/deps.ts';
 import { admission, membersOf, signingKeyOf, type BootstrapOptions } from './node/bootstrap.ts';
@@ -42,6 +43,13 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly mechanism: string;
   /** Mechanism settings, which override the defaults of the mechanism and tier. Keys may be in snake_case. */
   readonly config?: Readonly<Record<string, unknown>>;
+  /**
+   * The feature version with which to bootstrap the cluster. The default is the newest. A running cluster raises it by
+   * migration.
+   */
+  readonly featureVersion?: number;
+  /** The settings of the built-in store with which to bootstrap the cluster. They must match on all members. */
+  readonly store?: Epoch['store'];
   /** This node's data directory. It is locked from `start` until `stop`. */
   readonly dataDir: string;
   /**
@@ -228,7 +236,7 @@ function networkOf(
 function bootstrapEpoch(options: CreateNodeOptions): Epoch {
   const { host, mechanism } = options;
   const config = plainConfig({ ...host.plugin(mechanism).entry.config, ...canonicalSettings(options.config ?? {}) });
-  return { number: 1, mechanism, config, members: membersOf(options) };
+  return { number: 1, mechanism, config, members: membersOf(options), ...nextFeatures(null, options) };
 }
 
 /** Returns the system clock with the given error bound, which is passed to mechanisms that use wall time. */

@@ -53,3 +53,6 @@ export { PendingCalls } from './primitives/pending-calls.ts';
 export { ConnectionLimiter } from './grpc/connection-limiter.ts';
 export { TokenBucket } from './primitives/token-bucket.ts';
 export { demandKey, OpenCalls, Places, within, type ClientNews, type Greeting, type Place } from './deprecated.ts';
+export * from './store/model.ts';
+export { checkKeyWatch, checkStoreRequest } from './store/check-request.ts';
+export { decodeSavedEntries, encodeSavedEntry, type SavedEntry } from './store/saved-entry.ts';

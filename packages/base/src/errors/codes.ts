@@ -11,6 +11,7 @@ import { OBSERVE_CODES } from './observe.ts';
 import { PUBLISHER_CODES } from './publisher.ts';
 import { REGISTRY_CLIENT_CODES } from './registry-client.ts';
 import { REGISTRY_CODES } from './registry.ts';
+import { STATE_CODES } from './state.ts';
 import { STORE_CODES } from './store.ts';
 import { TRUST_CODES } from './trust.ts';
 
@@ -29,6 +30,7 @@ export const codes = {
   ...PUBLISHER_CODES,
   ...REGISTRY_CLIENT_CODES,
   ...REGISTRY_CODES,
+  ...STATE_CODES,
   ...STORE_CODES,
   ...TRUST_CODES,
 } as const;

@@ -12,6 +12,7 @@ import { OBSERVE_ERRORS } from './observe.ts';
 import { PUBLISHER_ERRORS } from './publisher.ts';
 import { REGISTRY_CLIENT_ERRORS } from './registry-client.ts';
 import { REGISTRY_ERRORS } from './registry.ts';
+import { STATE_ERRORS } from './state.ts';
 import { STORE_ERRORS } from './store.ts';
 import { TRUST_ERRORS } from './trust.ts';
 
@@ -34,6 +35,7 @@ export const ERRORS = {
   ...CONSENSUS_ERRORS,
   ...NETWORK_ERRORS,
   ...API_ERRORS,
+  ...STATE_ERRORS,
 } as const;
 
 /** A stable error code, such as `HS-1001`. */

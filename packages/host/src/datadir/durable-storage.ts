@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { AbiReader, AbiWriter, encodeEntries, readEntries, type NodeId } from '@hypersync/interface';
 import { nodeLockFiles } from '@hypersync/store';
+import { DirectoryBlobs } from '../checkpoint/directory-blobs.ts';
 import { decodeGenesis, encodeGenesis, type EpochEntry } from '../epoch/epoch.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
@@ -34,6 +35,7 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
  * epochs/<k>/log/     the mechanism's write-ahead log and checkpoints (see storage/wal/log-format.ts)
  * epochs/<k>/record/  the mechanism's recorded inputs, for replay; kept until the next epoch has ended too
  * epochs/<k>/keep     marker: a recovery replaces this epoch, so it is moved instead of deleted
+ * state/              the checkpoints of the application state (see checkpoint/directory-blobs.ts)
  * before-recovery/    epochs that a recovery has replaced; they are never read or deleted
  * audit/              the audit log
  * lock                held by a running node or by a recovery
@@ -54,6 +56,7 @@ export async function durableStorage(
   const storageIds = await durableStorageIds(join(directory, 'lives'), random);
   return {
     storageIds,
+    blobs: new DirectoryBlobs(join(directory, 'state')),
     async latest() {
       for (const epoch of (await numbersIn(epochs)).reverse()) {
         if (epoch < storageIds.epoch) break;

@@ -1,11 +1,13 @@
+import { memoryBlobs, type BlobStore } from '../checkpoint/blob-store.ts';
 import type { EpochEntry } from '../epoch/epoch.ts';
 import type { Disk } from '../storage/disk.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';
 import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 
-/** A node's persistent state: the genesis and the disk of each epoch. */
+/** A node's persistent state: the genesis and the disk of each epoch, and the checkpoints of the application. */
 export interface NodeStorage {
   readonly storageIds: StorageIds;
+  readonly blobs: BlobStore;
   /** Returns the newest epoch that this node has entered, or null if it has never run. */
   latest(): Promise<EpochEntry | null>;
   /** Durably records the entry into an epoch. Once this resolves, the node never returns to an earlier epoch. */
@@ -22,6 +24,7 @@ export function memoryStorage(storageId?: string): NodeStorage {
   let latest: EpochEntry | null = null;
   return {
     storageIds: memoryStorageIds(storageId),
+    blobs: memoryBlobs(),
     latest: async () => latest,
     begin: async (entry) => void (latest = entry),
     async openDisk(epoch) {

@@ -39,6 +39,8 @@ import type { KeyRing } from './key-ring.ts';
 
 /** The driver's outputs. They are called in the order given at {@link NodeDriver}. */
 export interface NodePort {
+  /** Called first. If it returns a promise, no effect of the step is carried out, and no step runs, until that resolves. */
+  prepare?(install: Install | null): Promise<void> | null;
   /** Sends to one node, or to all other members if `to` is `all`. */
   send(to: NodeId, bytes: Uint8Array, lane: Lane): void;
   /** Delivers the next decision. Throwing, for example on a decision out of order, stops the driver. */
@@ -174,8 +176,10 @@ export class NodeDriver {
     encodeInit(this.#writer, this.#options.init, this.#options.disk.image());
     const reply = await this.#options.realm.call('create', this.#writer.take(), true);
     this.#started = true;
-    this.#applyEffects(readReply(reply));
-    this.#wake();
+    const waiting = this.#carryOut(readReply(reply));
+    if (waiting === null) return this.#wake();
+    this.#stepping = true;
+    void this.#run(waiting);
   }
 
   /** Queues a message, or drops it like a congested network if the sender is over its quota. */
@@ -282,21 +286,24 @@ export class NodeDriver {
     void this.#run();
   }
 
-  async #run(): Promise<void> {
+  async #run(first?: Promise<void>): Promise<void> {
     try {
+      if (first !== undefined) await first;
       while (this.#ended === null && (this.#urgent.length > 0 || this.#normal.length > 0)) {
         await endOfTurn();
         if (this.#ended !== null) break;
         const reply = await this.#step();
-        if (this.#ended === null) this.#applyEffects(readReply(reply));
+        const waiting = this.#ended === null ? this.#carryOut(readReply(reply)) : null;
+        if (waiting !== null) await waiting;
       }
     } catch (thrown) {
-      this.#fail(errorFrom(thrown));
+      this.fail(errorFrom(thrown));
     }
     this.#stepping = false;
   }
 
-  #fail(error: HyperSyncError): void {
+  /** Stops the driver and reports the failure. */
+  fail(error: HyperSyncError): void {
     if (this.#ended !== null) return;
     this.stop(error);
     this.#options.port.failed(error);
@@ -344,6 +351,14 @@ export class NodeDriver {
     }
   }
 
+  /** Returns a promise if the effects have to wait for the port. */
+  #carryOut(reply: StepReply): Promise<void> | null {
+    const prepared = this.#options.port.prepare?.(reply.effects.install) ?? null;
+    if (prepared !== null) return prepared.then(() => (this.#ended === null ? this.#applyEffects(reply) : undefined));
+    this.#applyEffects(reply);
+    return null;
+  }
+
   /** Carries out steps 1 to 8 of the class comment. */
   #applyEffects(reply: StepReply): void {
     const { effects } = reply;
@@ -386,7 +401,7 @@ export class NodeDriver {
         if (this.#ended === null) this.#durable(tokens);
       }
     } catch (thrown) {
-      this.#fail(errorFrom(thrown));
+      this.fail(errorFrom(thrown));
     }
     this.#flushing = false;
   }
@@ -416,7 +431,7 @@ export class NodeDriver {
       this.#cryptoInFlight--;
       this.#push(input, true);
     };
-    const failed = (thrown: unknown): void => this.#fail(errorFrom(thrown));
+    const failed = (thrown: unknown): void => this.fail(errorFrom(thrown));
     this.#cryptoInFlight++;
     if (request.op === 'sign') {
       keys.sign(this.id, request.message).then((signature) => complete({ t: 'signed', token, signature }), failed);

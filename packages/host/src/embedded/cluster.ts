@@ -121,7 +121,7 @@ export class Cluster {
   state(node: NodeId): { readonly applied: number } & Pick<KeyValue, 'recent' | 'read'> {
     const { applied } = this.#node(node).member.state;
     const { machine } = this.#deps.nodes.get(node)!;
-    return { applied, recent: machine.recent, read: (key) => machine.read(key) };
+    return { applied, recent: machine.recent, read: (key) => this.#node(node).member.state.machine.read(key) };
   }
 
   /**

@@ -5,6 +5,7 @@ import { MemoryNetwork } from '@hypersync/network';
 import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
+import { nextFeatures } from '../epoch/features.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
 import { Node } from '../node/node.ts';
@@ -28,6 +29,10 @@ export interface ClusterOptions {
   readonly nodes: number | readonly NodeId[];
   /** Mechanism settings, which override the defaults of the mechanism and tier. */
   readonly config?: Readonly<Record<string, unknown>>;
+  /** The cluster feature version. The default is the newest. */
+  readonly featureVersion?: number;
+  /** Settings of the built-in store. */
+  readonly store?: Epoch['store'];
   /** Voting weights, as positive integers. The default is 1 for each node. */
   readonly weights?: Readonly<Record<NodeId, number>>;
   readonly limits?: Partial<PluginLimits>;
@@ -73,7 +78,7 @@ export async function startClusterIn(
     random: options.random ?? systemRandom,
   };
   const config = plainConfig({ ...plugin.entry.config, ...canonicalSettings(options.config ?? {}) });
-  const epoch: Epoch = { number: 1, mechanism: options.mechanism, config, members };
+  const epoch: Epoch = { number: 1, mechanism: options.mechanism, config, members, ...nextFeatures(null, options) };
   const network = new MemoryNetwork();
   const keys = createKeyRing(members.map((member) => member.id));
   const nodes = new Map<NodeId, { node: Node; machine: KeyValue }>();
@@ -92,6 +97,7 @@ export async function startClusterIn(
       network: async (handlers) => network.open(id, handlers),
       keys: () => keys,
       machine,
+      keepsRecentValues: true,
       time: options.time ?? systemTime,
       random: shared.random,
       autoRestart: false,

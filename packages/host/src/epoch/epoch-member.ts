@@ -1,9 +1,8 @@
-import { codes, errorFrom, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError, toUtf8 } from '@hypersync/base';
 import {
   wantsClock,
   type Decision,
   type Descriptor,
-  type Install,
   type KeyedValues,
   type Lane,
   type MechanismInit,
@@ -20,9 +19,11 @@ import type { Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
 import type { ReplicatedState } from '../state/replicated-state.ts';
+import { BuiltInMachine } from '../state/state-machine.ts';
 import type { Disk } from '../storage/disk.ts';
 import type { Genesis } from './epoch.ts';
-import { SnapshotSchedule } from './snapshot-schedule.ts';
+import { InlineSnapshots } from './inline-snapshots.ts';
+import type { Snapshots } from './snapshots.ts';
 import { importState, storesOwnState } from './state-import.ts';
 
 export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number) => Promise<Realm>;
@@ -44,6 +45,8 @@ export interface MemberDeps {
   readonly openDisk: (epoch: number) => Promise<Disk>;
   readonly send: (to: NodeId, bytes: Uint8Array, lane: Lane) => void;
   readonly events: MemberEvents;
+  /** The default passes whole snapshots through the mechanism. */
+  readonly snapshots?: (member: EpochMember) => Snapshots;
   /** Exports the member's state. It is injected because the export itself creates an {@link EpochMember}. */
   readonly exportState: (member: EpochMember) => Promise<ExportedState>;
 }
@@ -81,6 +84,7 @@ export class EpochMember {
    */
   readonly dedupSince: number;
   readonly deps: MemberDeps;
+  readonly snapshots: Snapshots;
   #driver: NodeDriver | null = null;
   #realm: Realm | null = null;
   #disk: Disk | null = null;
@@ -92,21 +96,18 @@ export class EpochMember {
   #retired: HyperSyncError | null = null;
   /** The certificates of the most recent decisions, by log index. */
   readonly #certificates = new Map<number, Uint8Array>();
-  readonly #schedule: SnapshotSchedule;
-  #transferring = false;
+  /** Aborted when the current incarnation ends. */
+  #incarnation = new AbortController();
 
   constructor(self: NodeId, genesis: Genesis, state: ReplicatedState, deps: MemberDeps) {
     this.self = self;
     this.genesis = genesis;
     this.state = state;
     this.deps = deps;
-    const { members, number } = genesis.epoch;
-    const keepsDedupTable = number === 1 || genesis.transferred.kind === 'application';
+    const { kind } = genesis.transferred;
+    const keepsDedupTable = genesis.epoch.number === 1 || kind === 'application' || kind === 'checkpoint';
     this.dedupSince = keepsDedupTable ? (deps.dedupSince ?? Number.NEGATIVE_INFINITY) : performance.now();
-    const canStagger = deps.plugin.descriptor.faults.model === 'crash';
-    const place = canStagger ? members.findIndex(({ id }) => id === self) : 0;
-    const stateBytes = genesis.transferred.kind === 'application' ? genesis.transferred.snapshot.length : 0;
-    this.#schedule = new SnapshotSchedule({ place, members: members.length, stateBytes });
+    this.snapshots = deps.snapshots?.(this) ?? new InlineSnapshots(this);
   }
 
   /** @deprecated Use `Node.entries()`. */
@@ -225,6 +226,7 @@ export class EpochMember {
 
   async end(reason: HyperSyncError): Promise<void> {
     this.#driver?.stop(reason);
+    this.#incarnation.abort(reason);
     const [realm, disk] = [this.#realm, this.#disk];
     this.#realm = null;
     this.#disk = null;
@@ -281,17 +283,20 @@ export class EpochMember {
 
   #port(): NodePort {
     const { events, send } = this.deps;
+    const { signal } = (this.#incarnation = new AbortController());
     return {
       send,
+      prepare: (install) => this.snapshots.prepare(install, signal),
       deliver: (decision) => {
         const { position } = decision;
+        if (position.class === 'total-order' && this.snapshots.includes(position.index)) return;
         const applied = position.class !== 'total-order' || this.#apply(decision, position.index);
         if (decision.certificate.length > 0 && 'index' in decision.position)
           this.#keepCertificate(decision.position.index, decision.certificate);
         if (decision.position.class === 'approximate') this.#lastOutput = decision.value.slice();
         events.decided(decision, applied);
       },
-      install: (snapshot) => this.#install(snapshot),
+      install: (snapshot) => this.snapshots.install(snapshot),
       evidence: (report) => events.evidence(report),
       membership: (membership) => events.membership(membership),
       sealed: (end) => {
@@ -316,6 +321,7 @@ export class EpochMember {
     try {
       applied = this.state.apply(index, decision);
     } catch (cause) {
+      if (this.state.machine instanceof BuiltInMachine && isHyperSyncError(cause)) throw cause;
       throw new HyperSyncError(
         codes.pluginViolatedInterface,
         `Node "${this.self}" cannot apply decision ${index}: ${(cause as Error).message}.`,
@@ -324,55 +330,12 @@ export class EpochMember {
         },
       );
     }
-    this.#compactAfter(index, decision.value);
+    this.snapshots.applied(index, decision.value);
     return applied;
-  }
-
-  #compactAfter(index: number, value: Uint8Array): void {
-    const isDue = this.#schedule.decided(index, value);
-    const takesSnapshots = this.descriptor.capabilities.snapshot === 'log' && this.state.complete;
-    if (!takesSnapshots || !isDue || this.#deferForTransfer()) return;
-    const snapshot = this.state.snapshot();
-    this.#schedule.took(snapshot);
-    this.#transferring = false;
-    this.driver.compact(index, snapshot);
-  }
-
-  /**
-   * Returns whether a due snapshot must wait. A leader that would stall on a large snapshot transfers its leadership
-   * first.
-   */
-  #deferForTransfer(): boolean {
-    const { driver, self, descriptor, genesis } = this;
-    const leadsOthers = driver.lastStatus?.leader === self && genesis.epoch.members.length > 1;
-    const { isLarge, isLate } = this.#schedule;
-    if (!leadsOthers || descriptor.capabilities.transfer !== true || !isLarge || isLate) return false;
-    if (!this.#transferring) void driver.transfer(null);
-    this.#transferring = true;
-    return true;
   }
 
   #keepCertificate(index: number, certificate: Uint8Array): void {
     this.#certificates.set(index, certificate.slice());
     this.#certificates.delete(index - CERTIFICATES_KEPT);
-  }
-
-  #install({ index, state }: Install): void {
-    if (index <= this.state.applied) {
-      throw new HyperSyncError(
-        codes.pluginViolatedInterface,
-        `The mechanism on node "${this.self}" tried to install a snapshot at index ${index}, but decision ${this.state.applied} is already applied.`,
-      );
-    }
-    try {
-      this.state.restore(index, state);
-    } catch (cause) {
-      throw new HyperSyncError(
-        codes.pluginViolatedInterface,
-        `Node "${this.self}" received a snapshot that its state machine cannot restore.`,
-        { cause },
-      );
-    }
-    this.#schedule.took(state);
   }
 }

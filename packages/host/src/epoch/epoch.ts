@@ -1,6 +1,16 @@
-import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import {
+  canonicalJsonBytes,
+  codes,
+  HyperSyncError,
+  isHyperSyncError,
+  LIMITS,
+  parseJson,
+  type JsonValue,
+} from '@hypersync/base';
 import { AbiReader, AbiWriter, encodeEntries, readEntries, type KeyedValues, type NodeId } from '@hypersync/interface';
+import { decodeCheckpoint, encodeCheckpoint, type Checkpoint } from '../checkpoint/checkpoint.ts';
 import type { PlainConfig } from '../plugins/config.ts';
+import { STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';
 import { readConvictions, writeConvictions, type Convicted } from './convictions.ts';
 
 /** A member of the cluster, with the address and key by which the others reach and authenticate it. */
@@ -28,7 +38,14 @@ export interface Epoch {
   readonly config: PlainConfig;
   /** The members, sorted by ID. */
   readonly members: readonly ClusterMember[];
+  /** The cluster feature version; absent for version 1. */
+  readonly featureVersion?: number;
+  /** The settings of the built-in store that differ from the defaults. Requires feature version 2. */
+  readonly store?: Partial<StoreSettings>;
 }
+
+/** The newest feature version that this runtime supports. New clusters start with it. */
+export const FEATURE_VERSION = 2;
 
 /**
  * The state that an epoch takes over from its predecessor.
@@ -36,6 +53,7 @@ export interface Epoch {
  * - `nothing`: no state.
  * - `awaited`: members may have ended with different states. They propose them, and the first decisions select one.
  * - `application`: the state machine's snapshot, between two total-order mechanisms.
+ * - `checkpoint`: likewise, but only the descriptor of a state that stays on disk.
  * - `own`: the sealed state of the same mechanism.
  * - `keyed`: key-value entries, between any other pair.
  */
@@ -43,6 +61,7 @@ export type TransferredState =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'awaited' }
   | { readonly kind: 'application'; readonly snapshot: Uint8Array }
+  | { readonly kind: 'checkpoint'; readonly checkpoint: Checkpoint }
   | { readonly kind: 'own'; readonly state: Uint8Array }
   | { readonly kind: 'keyed'; readonly entries: readonly KeyedValues[] };
 
@@ -58,6 +77,11 @@ export interface Genesis {
    * are deleted. The default is none.
    */
   readonly convictions?: readonly Convicted[] | undefined;
+  /**
+   * From feature version 2 on, the revision that the built-in store had when the cluster last left total order. The
+   * store continues above it when the cluster returns. The default is 0.
+   */
+  readonly revision?: number | undefined;
 }
 
 /** The genesis of an epoch, together with this member's own contribution to it. */
@@ -70,10 +94,14 @@ export interface EpochEntry {
   readonly offer: readonly KeyedValues[] | null;
 }
 
-const KINDS = ['nothing', 'application', 'own', 'keyed', 'awaited'] as const;
+const KINDS = ['nothing', 'application', 'own', 'keyed', 'awaited', 'checkpoint'] as const;
 
-export function encodeEpoch(epoch: Epoch): Uint8Array {
-  return canonicalJsonBytes(epoch as unknown as JsonValue);
+/**
+ * Encodes an epoch record as canonical JSON. From feature version 2 on, the record is nested beside its version, so
+ * that a runtime which knows of no versions refuses it instead of ignoring the new fields.
+ */
+export function encodeEpoch({ featureVersion, ...epoch }: Epoch): Uint8Array {
+  return canonicalJsonBytes((featureVersion === undefined ? epoch : { featureVersion, epoch }) as unknown as JsonValue);
 }
 
 /**
@@ -81,10 +109,19 @@ export function encodeEpoch(epoch: Epoch): Uint8Array {
  *
  * @param source Where the bytes came from, for error messages.
  * @throws HS-2050 if the record is invalid.
+ * @throws HS-2025 if it has a newer feature version.
  */
 export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
-  const value = parseJson(bytes, { maxBytes: LIMITS.epochBytes, maxDepth: 6, source });
-  if (isEpoch(value)) return value;
+  const value = parseJson(bytes, { maxBytes: LIMITS.epochBytes, maxDepth: 7, source });
+  const { featureVersion, epoch } = isRecord(value) ? value : {};
+  if (isCount(featureVersion) && featureVersion > FEATURE_VERSION)
+    throw new HyperSyncError(
+      codes.storageFormatTooNew,
+      `${source} needs feature version ${featureVersion}, but this runtime supports only up to ${FEATURE_VERSION}.`,
+    );
+  if (featureVersion === undefined && isEpoch(value) && value.store === undefined) return value;
+  if (featureVersion === FEATURE_VERSION && isEpoch(epoch) && isStoreSettings(epoch.store ?? {}))
+    return { ...(epoch as Epoch), featureVersion };
   throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid epoch record.`);
 }
 
@@ -93,6 +130,13 @@ function isEpoch(value: unknown): value is Epoch {
   const { config, members } = value;
   if (!isRecord(config) || !Object.values(config).every(isPlain)) return false;
   return Array.isArray(members) && members.every(isClusterMember) && areSorted(members);
+}
+
+export function isStoreSettings(value: unknown): value is Partial<StoreSettings> {
+  const ranges: ReadonlyMap<string, { min: number; max: number }> = new Map(Object.entries(STORE_SETTING_RANGES));
+  const isInRange = ([name, number]: [string, unknown]): boolean =>
+    isCount(number) && ranges.has(name) && number >= ranges.get(name)!.min && number <= ranges.get(name)!.max;
+  return isRecord(value) && Object.entries(value).every(isInRange);
 }
 
 function isClusterMember(value: unknown): value is ClusterMember {
@@ -112,15 +156,18 @@ const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].inc
 
 /**
  * Encodes a genesis for storage, transfer and hashing: the epoch record as canonical JSON, the index of the state's
- * kind in `KINDS`, the state if that kind has one, and the convictions if there are any.
+ * kind in `KINDS`, the state if that kind has one, the revision from feature version 2 on, and the convictions if
+ * there are any.
  */
-export function encodeGenesis({ epoch, transferred, convictions = [] }: Genesis): Uint8Array {
+export function encodeGenesis({ epoch, transferred, convictions = [], revision = 0 }: Genesis): Uint8Array {
   const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   writer.bytes(encodeEpoch(epoch));
   writer.byte(KINDS.indexOf(transferred.kind));
   if (transferred.kind === 'application') writer.bytes(transferred.snapshot);
   if (transferred.kind === 'own') writer.bytes(transferred.state);
   if (transferred.kind === 'keyed') encodeEntries(writer, transferred.entries);
+  if (transferred.kind === 'checkpoint') writer.bytes(encodeCheckpoint(transferred.checkpoint));
+  if (epoch.featureVersion !== undefined) writer.uint(revision);
   if (convictions.length > 0) writeConvictions(writer, convictions);
   return writer.written().slice();
 }
@@ -130,10 +177,12 @@ export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
     const reader = new AbiReader(bytes, true);
     const epoch = decodeEpoch(reader.bytes(), source);
     const transferred = readTransferredState(reader, KINDS[reader.byte()]);
+    const revision = epoch.featureVersion === undefined ? {} : { revision: reader.uint() };
     const convictions = reader.atEnd ? undefined : readConvictions(reader);
     reader.end();
-    return { epoch, transferred, convictions };
+    return { epoch, transferred, convictions, ...revision };
   } catch (cause) {
+    if (isHyperSyncError(cause) && cause.code === codes.storageFormatTooNew) throw cause;
     throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid initial state of an epoch.`, {
       cause,
     });
@@ -147,6 +196,8 @@ function readTransferredState(reader: AbiReader, kind: TransferredState['kind'] 
       return { kind };
     case 'application':
       return { kind, snapshot: reader.bytes() };
+    case 'checkpoint':
+      return { kind, checkpoint: decodeCheckpoint(reader.bytes()) };
     case 'own':
       return { kind, state: reader.bytes() };
     case 'keyed':

@@ -35,5 +35,7 @@ export type NodeEvent =
   | { readonly type: 'log-cut'; readonly node: NodeId; readonly file: string; readonly offset: number }
   /** A migration or membership change that an administrator requested from this node failed or timed out. */
   | { readonly type: 'migration-failed'; readonly node: NodeId; readonly to: string; readonly error: HyperSyncError }
+  /** The node started or finished fetching a checkpoint, because it has joined or is too far behind for the log. */
+  | { readonly type: 'state-transfer'; readonly node: NodeId; readonly isFinished: boolean }
   | { readonly type: 'node-failed'; readonly node: NodeId; readonly error: HyperSyncError }
   | { readonly type: 'node-restarted'; readonly node: NodeId };

@@ -1,4 +1,5 @@
 import { AbiReader, AbiWriter } from '@hypersync/interface';
+import { readTransferMessage, TRANSFER_TAGS, writeTransferMessage, type TransferMessage } from './transfer-messages.ts';
 
 /** The transport channel for control messages between hosts. Epochs use their own numbers, which start at 1. */
 export const PEER_CHANNEL = 0;
@@ -21,6 +22,7 @@ export const PEER_CHANNEL = 0;
  */
 export type PeerMessage =
   | ProgressMessage
+  | TransferMessage
   | {
       readonly t: 'at';
       readonly epoch: number;
@@ -85,6 +87,7 @@ const TAGS = [
   'over',
   'progress',
   'outdated',
+  ...TRANSFER_TAGS,
 ] as const satisfies readonly PeerMessage['t'][];
 
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
@@ -137,6 +140,8 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       writer.uint(message.epoch);
       writer.uint(message.run);
       break;
+    default:
+      writeTransferMessage(writer, message);
   }
   return writer.written().slice();
 }
@@ -226,5 +231,7 @@ function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage {
       return { t, epoch: reader.uint(), run: reader.uint() };
     case undefined:
       throw new RangeError('unknown message type');
+    default:
+      return readTransferMessage(reader, t);
   }
 }

@@ -66,7 +66,7 @@ export class HealthMonitor {
   /** @throws HS-2020 if the node has entered no epoch. */
   judge(): Health {
     const { self, node, reporting } = this.#deps;
-    const { descriptor, genesis, driver } = node.member;
+    const { descriptor, genesis, driver, state } = node.member;
     const { lastStatus: status } = driver;
     const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
     const { behind } = node.peerEpochs;
@@ -81,7 +81,7 @@ export class HealthMonitor {
         address: peer?.address || address || (id === self ? (reporting?.address ?? '') : ''),
         versions: this.#versionsOf(id),
         peer,
-        absence: this.absenceOf(id),
+        absence: id === self && state.isLoading ? 'it is fetching the state from its peers' : this.absenceOf(id),
         missesEpoch: id === self ? this.#hasMissedEpoch(node.member) : isInEarlierEpoch(id),
         lag: lags?.get(id),
       };

@@ -99,6 +99,7 @@ function conditionOf(
   if (id === self) {
     const failure = ended ?? fault;
     if (failure !== null) return { state: 'failed', problem: `it has stopped with ${failure.code}` };
+    if (absence !== null) return { state: 'behind', problem: absence };
   } else if (peer?.connected !== true) return { state: 'unreachable', problem: peer?.problem ?? 'not connected yet' };
   else if (peer.suspected) return { state: 'unreachable', problem: 'it has stopped sending heartbeats' };
   else if (absence !== null) return { state: 'failed', problem: absence };

@@ -14,6 +14,7 @@ import type { Time } from '../primitives/time.ts';
 import type { RetryPolicy } from '../requests/retry.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { StateMachine } from '../state/state-machine.ts';
+import type { Geometry } from '../store/settings.ts';
 import type { Traces } from '../telemetry/traces.ts';
 
 /** The dependencies and settings of a node. */
@@ -39,7 +40,12 @@ export interface NodeDeps {
   readonly addressOf: (id: NodeId) => string | null;
   readonly network: (handlers: TransportHandlers) => Promise<Transport>;
   readonly keys: (members: readonly ClusterMember[]) => KeyRing;
+  /** A `KeyValue` stands for the built-in state, which is a `Store` from feature version 2 on. */
   readonly machine: StateMachine;
+  /** Makes the store add each decided value to the `recentValues` of `machine`. */
+  readonly keepsRecentValues?: boolean;
+  /** Overrides the sizes of segments and checkpoints, for tests. All members must use the same. */
+  readonly geometry?: Geometry;
   readonly time: Time;
   readonly random: Random;
   /**
@@ -60,6 +66,8 @@ export interface NodeDeps {
 export interface EpochManagerEvents {
   readonly emit: (event: NodeEvent) => void;
   readonly notifier: ChangeNotifier;
+  /** Called when the built-in store may have gained background work. */
+  readonly storeChanged?: () => void;
   /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
 }

@@ -10,6 +10,7 @@ import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import { CatchUp, GRACE_MS, ownEpoch, validateGenesis, type OwnEpoch } from './catch-up.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
+import { NodeState } from './node-state.ts';
 import { PreviousEpoch } from './previous-epoch.ts';
 import { PeerRouter } from './peer-router.ts';
 import {
@@ -24,7 +25,7 @@ import {
 } from './peers.ts';
 import { preflight } from './preflight.ts';
 import { Preloader } from './preload.ts';
-import { nextEpochEntry, proposeInitialState, stateAt } from './state-transfer.ts';
+import { nextEpochEntry, proposeInitialState } from './state-transfer.ts';
 import { exportState } from './state-export.ts';
 import { Supervisor } from './supervisor.ts';
 
@@ -40,6 +41,7 @@ export class EpochManager {
   readonly #previous: PreviousEpoch;
   readonly #router: PeerRouter;
   readonly #supervisor: Supervisor;
+  readonly state: NodeState;
   /** Collects the members' signatures on each epoch's genesis. */
   readonly certifier: EpochCertifier;
   readonly health: HealthMonitor;
@@ -85,7 +87,14 @@ export class EpochManager {
       onPeerOutdated: (peer) => this.#reports.peerIgnored('forgetful', peer),
       onOutdated: (epoch) => this.#onStateLost(epoch),
     });
+    const connected = (): NodeId[] => this.peers.flatMap((peer) => (peer.connected && !peer.suspected ? peer.id : []));
+    this.state = new NodeState(
+      deps,
+      { connected, send: (to, message) => this.send(to, message, message.t === 'blob' ? 'bulk' : 'control') },
+      { loading: (isLoading) => this.#onLoading(isLoading), storeChanged: () => events.storeChanged?.() },
+    );
     this.#router = new PeerRouter({
+      transfer: (from, message) => this.state.receive(from, message),
       progress: this.health.progress,
       current: () => this.#member,
       previous: () => this.#previous.member,
@@ -208,19 +217,22 @@ export class EpochManager {
     await this.#supervisor.stop();
     await Promise.all([this.#member?.end(reason), this.#previous.member?.end(reason), this.#preloader.drop()]);
     await this.#transport?.close({ drainMs });
+    await this.state.close();
     // The peers' log marks are only a safeguard, so a disk that cannot store them must not prevent the stop.
     await this.#deps.storage.storageIds.flush().catch(() => {});
   }
 
   async #load(genesis: Genesis): Promise<EpochMember> {
-    const { self, plugin, machine, keys, time, record } = this.#deps;
+    const { self, plugin, keys, time, record } = this.#deps;
     const { epoch } = genesis;
     const send: Transport['send'] = (to, channel, bytes, lane) => {
       this.health.progress.introduce(to, lane);
       return this.#transport?.send(to, channel, bytes, lane) ?? false;
     };
     const sender = { self, send };
-    const member: EpochMember = new EpochMember(self, genesis, stateAt(genesis, machine), {
+    const { state, ...snapshots } = await this.state.enter(genesis, plugin(epoch.mechanism).descriptor);
+    const member: EpochMember = new EpochMember(self, genesis, state, {
+      ...snapshots,
       exportState,
       plugin: plugin(epoch.mechanism),
       keys: keys(epoch.members),
@@ -304,7 +316,7 @@ export class EpochManager {
       send: (to, message) => this.send(to, message),
       adopt: (from, bytes) => this.#adopt(from, bytes),
       storageIds: this.#deps.storage.storageIds,
-      isRunning: () => this.#member?.driver.ended === null,
+      isRunning: () => this.#member?.driver.ended === null && !this.#member.state.isLoading,
       onStateLost: (epoch) => this.#onStateLost(epoch),
     });
     this.#catchUp.enter(own);
@@ -338,6 +350,12 @@ export class EpochManager {
     this.#events.notifier.notify();
   }
 
+  /** While this node waits for a checkpoint, its peers must not count on it. */
+  #onLoading(isLoading: boolean): void {
+    this.#events.emit({ type: 'state-transfer', node: this.#deps.self, isFinished: !isLoading });
+    this.#announceToAll();
+  }
+
   #announceToAll(): void {
     for (const { id } of this.peers) this.#catchUp?.announce(id);
   }
@@ -351,7 +369,7 @@ export class EpochManager {
   #onSealed(member: EpochMember, end: Sealed): void {
     this.#reports.sealed(end);
     this.#enter(async () =>
-      member === this.#member ? nextEpochEntry(member, end, this.#deps, this.#preloader) : null,
+      member === this.#member ? nextEpochEntry(member, end, this.#deps, this.#preloader, this.state) : null,
     );
   }
 

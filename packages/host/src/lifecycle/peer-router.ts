@@ -2,6 +2,7 @@ import type { Lane, NodeId } from '@hypersync/interface';
 import type { EpochCertifier } from '../epoch/certifier.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { decodePeerMessage, PEER_CHANNEL, type MigrationMessage } from '../epoch/peer-messages.ts';
+import { isTransferMessage, type TransferMessage } from '../epoch/transfer-messages.ts';
 import type { ProgressExchange } from '../health/progress-exchange.ts';
 import { GRACE_MS, type CatchUp } from './catch-up.ts';
 import type { EpochReports } from './epoch-reports.ts';
@@ -17,6 +18,7 @@ export interface PeerRoutes {
   readonly progress: Pick<ProgressExchange, 'receive' | 'isOutdated'>;
   readonly reports: Pick<EpochReports, 'peerIgnored'>;
   readonly migration: (from: NodeId, message: MigrationMessage) => void;
+  readonly transfer: (from: NodeId, message: TransferMessage) => void;
   /** Called after a peer has announced which epoch it is in. */
   readonly epochAnnounced: () => void;
 }
@@ -61,6 +63,7 @@ export class PeerRouter {
     if (message === null) return;
     const { migration, certifier, progress, reports, epochAnnounced } = this.#routes;
     if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over') return migration(from, message);
+    if (isTransferMessage(message)) return this.#routes.transfer(from, message);
     if (message.t === 'vouch') return certifier.receive(from, message);
     const catchUp = this.#routes.catchUp();
     if (message.t === 'progress' || message.t === 'outdated')

@@ -2,16 +2,17 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeEntriesReply, type Descriptor, type KeyedValues, type Sealed } from '@hypersync/interface';
 import { outcomeOf } from '../driver/node-driver.ts';
 import { convictedIn } from '../epoch/convictions.ts';
-import { decodeEpoch, type Epoch, type EpochEntry, type Genesis, type TransferredState } from '../epoch/epoch.ts';
+import { decodeEpoch, type Epoch, type EpochEntry, type TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { sealsSameState } from '../epoch/fault-model.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import { encodeOffer } from '../state/state-offers.ts';
 import { DEFAULT_KEY } from '../state/operations.ts';
-import { ReplicatedState } from '../state/replicated-state.ts';
 import type { StateMachine } from '../state/state-machine.ts';
+import { Store } from '../store/store.ts';
 import type { NodeDeps } from './deps.ts';
+import type { NodeState } from './node-state.ts';
 import type { Preloader } from './preload.ts';
 
 /**
@@ -24,24 +25,38 @@ export async function nextEpochEntry(
   end: Sealed,
   { plugin: pluginOf }: Pick<NodeDeps, 'plugin'>,
   preloader: Pick<Preloader, 'canImport'>,
+  state: Pick<NodeState, 'handOver'>,
 ): Promise<EpochEntry> {
   const wanted = decodeEpoch(end.sign.metadata, "The migration's stop sign");
   const plugin = pluginOf(wanted.mechanism);
-  const entry = await buildEntry(member, end, wanted, plugin.descriptor);
+  const entry = await buildEntry(member, end, wanted, plugin.descriptor, state);
   const { transferred } = entry.genesis;
   const imports = storesOwnState(plugin.descriptor) && (transferred.kind === 'keyed' || transferred.kind === 'own');
   if (!imports || !sealsSameState(member.descriptor) || (await preloader.canImport(plugin, wanted, transferred)))
     return entry;
-  return buildEntry(member, end, { ...member.genesis.epoch, number: wanted.number }, member.descriptor);
+  return buildEntry(member, end, { ...member.genesis.epoch, number: wanted.number }, member.descriptor, state);
 }
 
-async function buildEntry(member: EpochMember, end: Sealed, epoch: Epoch, to: Descriptor): Promise<EpochEntry> {
+async function buildEntry(
+  member: EpochMember,
+  end: Sealed,
+  epoch: Epoch,
+  to: Descriptor,
+  state: Pick<NodeState, 'handOver'>,
+): Promise<EpochEntry> {
   const from = member.descriptor;
   const before = member.genesis;
   const convicted = from.guarantee === 'total-order' ? convictedIn(end.state, before.epoch.members) : [];
   // Members convicted by evidence in the log lose their vote from this epoch on.
   const members = epoch.members.filter(({ id }) => !convicted.some((one) => one.member === id));
-  const next = { epoch: { ...epoch, members }, convictions: [...(before.convictions ?? []), ...convicted] };
+  const { machine } = member.state;
+  const next = {
+    epoch: { ...epoch, members },
+    convictions: [...(before.convictions ?? []), ...convicted],
+    revision: machine instanceof Store ? machine.state.keyspace.state.revision : before.revision,
+  };
+  if (from.guarantee === 'total-order' && to.guarantee === 'total-order')
+    return { genesis: { ...next, revision: 0, transferred: await state.handOver(member, epoch, to) }, offer: null };
   if (sealsSameState(from))
     return { genesis: { ...next, transferred: await transferState(member, end.state, to) }, offer: null };
   if (from.id === to.id && from.guarantee === 'register')
@@ -49,16 +64,6 @@ async function buildEntry(member: EpochMember, end: Sealed, epoch: Epoch, to: De
   const offer = from.guarantee === 'approximate' ? member.lastOutput : await entriesOf(member, end.state);
   const kind = to.guarantee === 'total-order' ? 'awaited' : 'nothing';
   return { genesis: { ...next, transferred: { kind } }, offer };
-}
-
-/** Returns the application state at the start of an epoch. */
-export function stateAt({ epoch, transferred }: Genesis, machine: StateMachine): ReplicatedState {
-  const state = new ReplicatedState(machine);
-  state.enter(epoch.number);
-  if (transferred.kind === 'application') state.restore(0, transferred.snapshot);
-  if (transferred.kind === 'keyed') machine.load?.(transferred.entries);
-  if (transferred.kind === 'awaited') state.awaitOffer();
-  return state;
 }
 
 /**
@@ -77,10 +82,7 @@ export function checkTransferSupport(machine: StateMachine, from: Descriptor, to
 
 async function transferState(member: EpochMember, sealed: Uint8Array, to: Descriptor): Promise<TransferredState> {
   const from = member.descriptor;
-  if (from.guarantee === 'total-order') {
-    if (to.guarantee === 'total-order') return { kind: 'application', snapshot: member.state.snapshot() };
-    return { kind: 'keyed', entries: member.state.machine.entries?.() ?? [] };
-  }
+  if (from.guarantee === 'total-order') return { kind: 'keyed', entries: member.state.machine.entries?.() ?? [] };
   if (from.id === to.id) return { kind: 'own', state: sealed };
   return { kind: 'keyed', entries: await entriesOf(member, sealed) };
 }

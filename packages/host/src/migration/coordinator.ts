@@ -5,6 +5,7 @@ import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { faultyStores, includesHonestMember, needsAllToSeal, sealsSameState } from '../epoch/fault-model.ts';
+import { featureVersionOf, nextFeatures } from '../epoch/features.ts';
 import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
@@ -20,6 +21,10 @@ export interface MigrationTarget {
   readonly config?: Epoch['config'];
   /** The members of the next epoch. The default is the current members. */
   readonly members?: Epoch['members'];
+  /** Raises the cluster feature version, which cannot be undone. Every member must be ready for it. */
+  readonly featureVersion?: number;
+  /** Settings of the built-in store that override the current ones. They require feature version 2. */
+  readonly store?: Epoch['store'];
 }
 
 /** The result of a dry run: what a migration would do and what prevents it. */
@@ -176,7 +181,7 @@ export class Migration {
     const { mechanism, members: wanted = current.members } = target;
     const base = mechanism === current.mechanism ? current.config : this.#deps.defaultsOf(mechanism);
     const config = { ...base, ...canonicalSettings(target.config ?? {}) };
-    const to = { number: current.number + 1, mechanism, config, members: wanted };
+    const to = { number: current.number + 1, mechanism, config, members: wanted, ...nextFeatures(current, target) };
     const members = await this.#preflightAll(to, current, until);
     const nextIds = new Set(to.members.map(({ id }) => id));
     const lost = Object.keys(members).filter((id) => members[id] === UNREACHABLE && !nextIds.has(id));
@@ -344,6 +349,8 @@ export class Migration {
     const reasons = notReady.map(([id, problem]) => `Node "${id}" ${problem}`).join('; ');
     const refusal = notReady.find(([, problem]) => problem !== UNREACHABLE);
     if (refusal !== undefined) return reasons;
+    if (featureVersionOf(to) > featureVersionOf(current) && notReady.length > 0)
+      return `${reasons}. Every member must confirm that it supports feature version ${featureVersionOf(to)}`;
     const unknown = notReady.filter(([id]) => !current.members.some((member) => member.id === id));
     if (unknown.length > 0)
       return `These new members do not answer: ${unknown.map(([id]) => id).join(', ')}. Start each of them with "join: true" before adding it`;

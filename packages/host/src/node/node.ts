@@ -4,7 +4,7 @@ import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import { SessionPool, type PeerState } from '@hypersync/network';
 import type { EpochCertificate } from '../epoch/certifier.ts';
 import type { Convicted } from '../epoch/convictions.ts';
-import type { Epoch } from '../epoch/epoch.ts';
+import type { Epoch, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
@@ -34,6 +34,8 @@ import type { SavedState } from '../state/saved-state.ts';
 import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
 import { instrument } from './instrument.ts';
+import { NodeStore } from './node-store.ts';
+import { StoreHousekeeping } from './store-housekeeping.ts';
 
 /**
  * One node of a cluster, across all its epochs. Created by `createNode`, or by `startCluster` for an in-process
@@ -49,6 +51,9 @@ export class Node {
   readonly #sessions: SessionPool;
   /** Starts migrations and answers other members' migration requests. */
   readonly migration: Migration;
+  /** Ranges, transactions, leases and key watches. */
+  readonly store: NodeStore;
+  readonly #housekeeping: StoreHousekeeping;
   /** The node's statistics and recent events since it started. */
   readonly record: NodeStats;
   readonly #onEvent: (event: NodeEvent) => void;
@@ -69,12 +74,17 @@ export class Node {
     this.#onEvent = deps.onEvent ?? (() => undefined);
     this.#traces = deps.traces;
     this.#release = deps.release;
+    this.#housekeeping = new StoreHousekeeping(this, deps.time);
+    this.store = new NodeStore(this, this.#housekeeping);
     this.#epochs = new EpochManager(instrument(deps, this.record), {
       emit: (event) => {
         this.emit(event);
+        if (event.type === 'epoch' || event.type === 'node-failed') this.store.recheckWatches();
+        if (event.type === 'epoch' && this.store.isAvailable) this.#housekeeping.wake();
         if (event.type === 'peer' && event.peer.connected) this.migration.resendPrepare(event.peer.id);
       },
       notifier: this.#notifier,
+      storeChanged: this.#housekeeping.wake,
       peerMessage: (from, message) => this.migration.receive(from, message),
     });
     this.migration = new Migration({
@@ -272,6 +282,11 @@ export class Node {
     return { mechanism: descriptor.id, position, entries };
   }
 
+  /** @internal Returns the state as the next epoch would take it over. No further decision may be applied. */
+  finalState(): Promise<TransferredState> {
+    return this.#epochs.state.handOver(this.member, this.epoch, this.descriptor);
+  }
+
   /** Queries the mechanism's current status. If the mechanism has stopped, rejects with the reason. */
   status(): Promise<Status> {
     return this.member.driver.status();
@@ -303,8 +318,10 @@ export class Node {
   async stop(options: { readonly drainMs?: number } = {}): Promise<void> {
     const drainMs = options.drainMs ?? 1000;
     if (drainMs > 0) await this.#drain(drainMs);
+    this.#housekeeping.stop();
     await this.#epochs.end(new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`), drainMs);
     this.#notifier.notify();
+    this.store.recheckWatches();
     this.record.close();
     this.#events.close();
     this.#release?.();

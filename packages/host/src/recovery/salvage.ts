@@ -1,11 +1,12 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
+import type { BlobStore } from '../checkpoint/blob-store.ts';
 import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
 import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { NodeDriver } from '../driver/node-driver.ts';
-import type { Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
+import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoch.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { Node } from '../node/node.ts';
 import type { Host } from '../plugins/host.ts';
@@ -84,8 +85,25 @@ export async function salvage(
   const disk = await storage.openDisk(last.epoch.number);
   const image = disk.image();
   await disk.close();
-  const snapshot = await commitWholeLog(host, { self, entry, image, machine });
-  return { ...last, transferred: { kind: 'application', snapshot } };
+  const blobs = withoutCommits(storage.blobs);
+  return { ...last, transferred: await commitWholeLog(host, { self, entry, image, machine, blobs }) };
+}
+
+/**
+ * Returns a view that only adds blobs. The salvaged state may include uncommitted entries, so it must not become the
+ * latest checkpoint before the recovered epoch is stored.
+ */
+function withoutCommits(blobs: BlobStore): BlobStore {
+  return {
+    indexFile: blobs.indexFile,
+    list: () => blobs.list(),
+    write: (hash, bytes) => blobs.write(hash, bytes),
+    read: (hash, offset, length) => blobs.read(hash, offset, length),
+    readRoot: () => blobs.readRoot(),
+    close: () => blobs.close(),
+    remove: async () => {},
+    writeRoot: async () => {},
+  };
 }
 
 interface Survivor {
@@ -93,16 +111,17 @@ interface Survivor {
   readonly entry: EpochEntry;
   readonly image: DurableImage;
   readonly machine: StateMachine;
+  readonly blobs: BlobStore;
 }
 
 const DECIDE_MS = 60_000;
 
 /**
- * Commits the survivor's whole log and returns the resulting snapshot. Simulated members supply the quorum. The
+ * Commits the survivor's whole log and returns the resulting state. Simulated members supply the quorum. The
  * survivor cannot simply run as a cluster of one, because a mechanism may store its membership in the log, as Raft
  * does.
  */
-async function commitWholeLog(host: Host, survivor: Survivor): Promise<Uint8Array> {
+async function commitWholeLog(host: Host, survivor: Survivor): Promise<TransferredState> {
   const { epoch } = survivor.entry.genesis;
   const plugin = host.plugin(epoch.mechanism);
   const [network, realms] = [new MemoryNetwork(), realmSource(host.parts, DEFAULT_LIMITS, 'per-node')];
@@ -121,7 +140,7 @@ async function commitWholeLog(host: Host, survivor: Survivor): Promise<Uint8Arra
     // If the log ends with a stop sign, the majority was lost during a migration, and the proposal will never commit.
     await Promise.race([failure, last.catch(() => {}), node.until(() => isOver || node.member.sealed, DECIDE_MS)]);
     if (!node.member.sealed) await last;
-    return node.member.state.snapshot();
+    return await node.finalState();
   } finally {
     const reason = new HyperSyncError(codes.clusterStopped, 'Salvaging the local state has finished.');
     for (const driver of simulated) driver.stop(reason);
@@ -138,7 +157,7 @@ function missingForQuorum(descriptor: Descriptor, { members, config }: Epoch, se
 }
 
 function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, realms: RealmSource): Node {
-  const { self, entry, image, machine } = survivor;
+  const { self, entry, image, machine, blobs } = survivor;
   const keys = createKeyRing([self]);
   return new Node(
     {
@@ -150,6 +169,7 @@ function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, re
       openRealm: realms.open,
       storage: {
         ...memoryStorage(),
+        blobs,
         latest: async () => entry,
         begin: () =>
           Promise.reject(

@@ -12,8 +12,13 @@ import {
 } from '@hypersync/interface';
 import type { OutcomeListener } from '../driver/node-driver.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
+import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import { UNCHANGED } from '../state/key-value.ts';
 import { readable, toLevel, toOp, type Proposal } from '../state/operations.ts';
+import { encodeCommand, isCommand, type Command } from '../store/command.ts';
+import { throwIfRefused } from '../store/refusal.ts';
+import { Store } from '../store/store.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
 import type { RequestTarget, RetryableRequest, Success } from './retry.ts';
 
@@ -99,6 +104,16 @@ const BEHIND: Outcome = { kind: 'rejected', reason: 'superseded', retryable: tru
 
 const NO_CERTIFICATE = new Uint8Array();
 
+/** A command for the built-in store. Only a node makes one, so a client cannot pass off a value as a command. */
+export class CommandOp {
+  readonly kind = 'append';
+  readonly value: Uint8Array;
+
+  constructor(command: Command) {
+    this.value = encodeCommand(command);
+  }
+}
+
 export class ProposeCall implements RetryableRequest {
   readonly what = 'propose';
   readonly session: NonNullable<ProposeOptions['session']>;
@@ -133,7 +148,10 @@ export class ProposeCall implements RetryableRequest {
   submit(member: EpochMember, listener: OutcomeListener): void {
     const after = causalDependencies(member, this.#after);
     if (after === null) return listener.resolve(BEHIND);
-    const op = toOp(member.descriptor, this.#proposal);
+    const hasStore = member.state.machine instanceof Store;
+    const op = toOp(member.descriptor, this.#proposal, hasStore ? LIMITS.storeKeyBytes : LIMITS.keyBytes);
+    if (hasStore && op.kind === 'append' && isCommand(op.value) && !(op instanceof CommandOp))
+      throw new HyperSyncError(codes.invalidStoreRequest, 'The value starts with the bytes that mark a store command.');
     // Check the quota only on the first attempt. After that, the write may already have taken effect.
     if (!this.#wasSubmitted) checkStateQuota(member, op);
     this.#wasSubmitted = true;
@@ -145,6 +163,7 @@ export class ProposeCall implements RetryableRequest {
     const { position } = outcome;
     const isOrdered = position.class === 'total-order';
     const answer = isOrdered ? member.state.answer(this.session.id, this.session.sequence) : null;
+    if (member.state.machine instanceof Store) throwIfRefused(answer);
     const certificate = isOrdered ? member.certificateOf(position.index) : NO_CERTIFICATE;
     this.#context.record.committed(this.#began);
     const committed = { position, node: member.self, attempts, answer, certificate };
@@ -227,21 +246,16 @@ function unexpectedOutcome({ self: node }: EpochMember, { what }: RetryableReque
 }
 
 /**
- * The share of the snapshot size limit that the state may use. The rest is for writes in flight and the deduplication
- * table.
- */
-const QUOTA_SHARE = 3 / 4;
-
-/**
  * Rejects a write that would grow the state beyond its quota, as etcd does. A state too large for a snapshot would stop
- * log compaction, and all members would eventually run out of memory.
+ * log compaction, and all members would eventually run out of memory. The built-in store checks its quota itself,
+ * when it applies the write.
  *
  * @throws HS-2060 if the quota would be exceeded.
  */
-export function checkStateQuota({ state, genesis }: EpochMember, op: Op): void {
-  if (op.kind !== 'append') return;
-  const quota = Math.floor(QUOTA_SHARE * Number(genesis.epoch.config['maxSnapshotBytes'] ?? LIMITS.beginningBytes));
-  if (state.machine.outgrows?.(op.value, quota) === true)
+export function checkStateQuota({ state, genesis: { epoch }, snapshots }: EpochMember, op: Op): void {
+  if (op.kind !== 'append' || state.machine.outgrows === undefined) return;
+  const quota = snapshots instanceof CheckpointSnapshots ? storeSettingsOf(epoch).quotaBytes : inlineQuotaOf(epoch);
+  if (state.machine.outgrows(op.value, quota))
     throw new HyperSyncError(codes.stateFull, `The write would grow the state beyond its quota of ${quota} bytes.`, {
       details: { quota },
     });

@@ -47,11 +47,18 @@ export class DedupTable {
   /** The sentinel of the circular LRU list, between the most and the least recently used session. */
   readonly #sentinel = new Session(0);
   #count = 0;
+  readonly #maxBytes: number;
+  #bytes = 0;
   /**
    * The latest time of use of any evicted session. Sessions restored from a snapshot have no known time and do not
    * advance it.
    */
   evictedUntil = Number.NEGATIVE_INFINITY;
+
+  /** @param maxBytes Limit on the total size of the results. */
+  constructor(maxBytes = Number.POSITIVE_INFINITY) {
+    this.#maxBytes = maxBytes;
+  }
 
   /**
    * Returns an operation's result, or undefined if it is new. An operation older than the session's latest 16 counts as
@@ -79,13 +86,15 @@ export class DedupTable {
     }
     sequences[index] = sequence;
     answers[index] = answer;
+    this.#bytes += answer?.length ?? 0;
     if (sequences.length > SESSION_DEPTH) {
       sequences.shift();
-      answers.shift();
+      this.#bytes -= answers.shift()?.length ?? 0;
     } else this.#count++;
     known.usedAt = now;
     known.moveBefore(this.#sentinel);
     if (this.#count > MAX_OPERATIONS) this.#evictOldest();
+    while (this.#bytes > this.#maxBytes && this.#sessions.size > 1) this.#evictOldest();
   }
 
   /** Encodes the table for a snapshot, least recently used session first. */
@@ -102,8 +111,8 @@ export class DedupTable {
     }
   }
 
-  static read(reader: AbiReader): DedupTable {
-    const answers = new DedupTable();
+  static read(reader: AbiReader, maxBytes?: number): DedupTable {
+    const answers = new DedupTable(maxBytes);
     reader.list(() => {
       const session = reader.uint();
       reader.list(() => answers.record(session, reader.uint(), reader.flag() ? reader.bytes() : null));
@@ -117,5 +126,6 @@ export class DedupTable {
     oldest.unlink();
     this.#sessions.delete(oldest.id);
     this.#count -= oldest.sequences.length;
+    for (const answer of oldest.answers) this.#bytes -= answer?.length ?? 0;
   }
 }

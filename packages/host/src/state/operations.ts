@@ -44,14 +44,14 @@ export const DEFAULT_KEY = 'value';
  * - Approximate agreement takes a point, as numbers or as text such as `[0.5, 2]`.
  *
  * @throws HS-2019 if the mechanism does not support the operation.
- * @throws HS-1008 if the value exceeds `LIMITS.proposalBytes` or the key exceeds `LIMITS.keyBytes`.
+ * @throws HS-1008 if the value exceeds `LIMITS.proposalBytes` or the key exceeds `maxKeyBytes`.
  */
-export function toOp(descriptor: Descriptor, proposal: Proposal): Op {
+export function toOp(descriptor: Descriptor, proposal: Proposal, maxKeyBytes: number = LIMITS.keyBytes): Op {
   const isKeyed = typeof proposal === 'object' && 'key' in proposal;
-  if (isKeyed) checkKey(proposal); // The key is checked first, because not every string can be encoded.
+  if (isKeyed) checkKey(proposal, maxKeyBytes); // The key is checked first, because not every string can be encoded.
   const op = operationOf(descriptor, proposal);
   const write = isKeyed ? null : writtenBy(op);
-  if (write !== null) checkKey(write);
+  if (write !== null) checkKey(write, maxKeyBytes);
   const kinds: readonly string[] = descriptor.operations;
   if (!kinds.includes(op.kind)) throw unsupported(descriptor, `the operation "${op.kind}"`, kinds);
   const size = 'value' in op && op.value instanceof Uint8Array ? op.value.length : 0;
@@ -65,8 +65,8 @@ export function toOp(descriptor: Descriptor, proposal: Proposal): Op {
 }
 
 /** Validates a key. Deletes have no length limit, so that any existing key can be removed. */
-function checkKey(write: { readonly key: string; readonly value?: unknown }): void {
-  assertValidKey(write.key, write.value === null ? Number.MAX_SAFE_INTEGER : undefined);
+function checkKey(write: { readonly key: string; readonly value?: unknown }, maxBytes: number): void {
+  assertValidKey(write.key, write.value === null ? Number.MAX_SAFE_INTEGER : maxBytes);
 }
 
 /**

@@ -2,14 +2,20 @@ import { AbiReader, AbiWriter, type Decision } from '@hypersync/interface';
 import { isOffer, OfferCollector } from './state-offers.ts';
 import { DedupTable, type OperationResult } from './dedup-table.ts';
 import { UNCHANGED } from './key-value.ts';
-import type { StateMachine } from './state-machine.ts';
+import { BuiltInMachine, type StateMachine } from './state-machine.ts';
+
+/** Limit on the remembered results of a state that is saved in checkpoints, each of which includes them all. */
+const CHECKPOINTED_RESULT_BYTES = 8 * 1024 * 1024;
+
+type Applied = Pick<Decision, 'session' | 'sequence' | 'value'> & Partial<Pick<Decision, 'proposer'>>;
 
 /**
  * Wraps a state machine with its applied index and deduplication table. Mechanisms detect retries only for a limited
  * time and within one epoch; this layer makes an operation take effect once across epochs.
  */
 export class ReplicatedState {
-  readonly machine: StateMachine;
+  /** It changes only when a raised feature version converts the built-in state. */
+  machine: StateMachine;
   #epoch = 0;
   #applied = 0;
   #dedup = new DedupTable();
@@ -19,6 +25,7 @@ export class ReplicatedState {
    * skipped.
    */
   #expectsOffers = false;
+  #isLoading = false;
 
   constructor(machine: StateMachine) {
     this.machine = machine;
@@ -44,9 +51,30 @@ export class ReplicatedState {
     this.#expectsOffers = true;
   }
 
-  /** False while waiting for a complete state offer. */
+  /** False while waiting for a complete state offer or for a checkpoint. */
   get complete(): boolean {
-    return this.#offers === null;
+    return this.#offers === null && !this.#isLoading;
+  }
+
+  get isLoading(): boolean {
+    return this.#isLoading;
+  }
+
+  /** Marks the state as unavailable until `resume`. */
+  awaitCheckpoint(): void {
+    this.#isLoading = true;
+  }
+
+  /** Continues from a checkpoint that the machine has loaded, with its last decision and its deduplication table. */
+  resume(index: number, dedup: Uint8Array): void {
+    this.#adopt(index, DedupTable.read(new AbiReader(dedup, true), CHECKPOINTED_RESULT_BYTES));
+    this.#isLoading = false;
+  }
+
+  encodeDedupTable(): Uint8Array {
+    const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+    this.#dedup.write(writer);
+    return writer.written();
   }
 
   /**
@@ -54,22 +82,28 @@ export class ReplicatedState {
    *
    * @throws RangeError if `index` is not the next index.
    */
-  apply(index: number, { session, sequence, value }: Pick<Decision, 'session' | 'sequence' | 'value'>): boolean {
+  apply(index: number, decision: Applied): boolean {
     if (index !== this.#applied + 1) throw new RangeError(`expected decision ${this.#applied + 1} but got ${index}`);
-    const applied = this.#perform(index, session, sequence, value);
+    const applied = this.#perform(index, decision);
     // Advance only now. If the state machine threw, the decision is delivered again after the restart.
     this.#applied = index;
     return applied;
   }
 
-  #perform(index: number, session: number, sequence: number, value: Uint8Array): boolean {
+  #perform(index: number, decision: Applied): boolean {
+    const { session, sequence, value } = decision;
     if (this.#offers !== null) this.#collectOffer(this.#offers, session, value);
     else if (!(this.#expectsOffers && isOffer(value)) && this.#dedup.find(session, sequence) === undefined)
-      return this.#change(index, session, sequence, value);
+      return this.#change(index, decision);
     return false;
   }
 
-  #change(index: number, session: number, sequence: number, value: Uint8Array): boolean {
+  #change(index: number, { session, sequence, value, proposer = '' }: Applied): boolean {
+    if (this.machine instanceof BuiltInMachine) {
+      const result = this.machine.decide(value, proposer);
+      this.#dedup.record(session, sequence, result, performance.now());
+      return this.machine.tookEffect(result);
+    }
     // Copy into a buffer of its own. A view would keep the plugin's whole reply alive, and a pooled Buffer would keep
     // its pool alive.
     const command = this.machine.borrows === true ? value : Buffer.from(new Uint8Array(value).buffer);
@@ -116,6 +150,10 @@ export class ReplicatedState {
     const state = reader.bytes();
     reader.end();
     this.machine.restore(state);
+    this.#adopt(index, dedup);
+  }
+
+  #adopt(index: number, dedup: DedupTable): void {
     dedup.evictedUntil = this.#dedup.evictedUntil;
     this.#dedup = dedup;
     this.#applied = index;

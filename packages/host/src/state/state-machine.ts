@@ -1,4 +1,4 @@
-import type { KeyedValues } from '@hypersync/interface';
+import type { KeyedValues, NodeId } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/network';
 
 /**
@@ -34,4 +34,42 @@ export interface StateMachine {
    * refused.
    */
   load?(entries: readonly KeyedValues[]): void;
+  /**
+   * Opts in to streamed snapshots, together with `restoreChunks`. From feature version 2 on, they replace `snapshot`
+   * and `restore`, and the state never passes through the mechanism. The chunks must describe the state at the time of
+   * this call, although later commands are applied while they are read. So do not implement it as a generator, whose
+   * body runs only then. Equal states must give equal chunks, of 1 byte to 4 MiB each. A chunk that has not changed is
+   * neither written nor sent again.
+   */
+  snapshotChunks?(): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  /** Replaces the state with verified chunks. No other method is called until it has finished. */
+  restoreChunks?(chunks: AsyncIterable<Uint8Array>): Promise<void>;
+}
+
+export type StreamingStateMachine = StateMachine & Required<Pick<StateMachine, 'snapshotChunks' | 'restoreChunks'>>;
+
+export function isStreaming(machine: StateMachine): machine is StreamingStateMachine {
+  return machine.snapshotChunks !== undefined && machine.restoreChunks !== undefined;
+}
+
+/** The built-in store, as far as the replicated state knows it. It is told each command's proposer. */
+export abstract class BuiltInMachine implements StateMachine {
+  readonly borrows = true;
+
+  abstract decide(command: Uint8Array, proposer: NodeId): Uint8Array | null;
+  /** Whether the command with this result was carried out. */
+  abstract tookEffect(result: Uint8Array | null): boolean;
+  abstract read(key: string): readonly Uint8Array[];
+
+  apply(command: Uint8Array): Uint8Array | null {
+    return this.decide(command, '');
+  }
+
+  snapshot(): never {
+    throw new TypeError('the built-in store is saved in checkpoints');
+  }
+
+  restore(): never {
+    throw new TypeError('the built-in store is loaded from checkpoints');
+  }
 }

@@ -79,12 +79,27 @@ export function describeEvent(event: DescribableEvent): EventDescription {
     }
     case 'migration-failed':
       return describeFailedMigration(event);
+    case 'state-transfer':
+      return event.isFinished ? STATE_FETCHED : STATE_FETCHING;
     case 'log-cut':
       return describeTruncation(event);
     case 'node-restarted':
       return { id: 'node.restarted', level: 'info', text: 'The mechanism was restarted', facts: {} };
   }
 }
+
+const STATE_FETCHING: EventDescription = {
+  id: 'state.fetching',
+  level: 'info',
+  text: 'The node is fetching a checkpoint from its peers',
+  facts: {},
+};
+const STATE_FETCHED: EventDescription = {
+  id: 'state.fetched',
+  level: 'info',
+  text: 'The node has loaded the checkpoint',
+  facts: {},
+};
 
 function describeEpoch({
   epoch,

@@ -42,6 +42,7 @@ export class SimulatedDataDirectory {
     this.#open.clear();
     return {
       storageIds: this.#kept.storageIds,
+      blobs: this.#kept.blobs,
       latest: () => this.#kept.latest(),
       begin: async (entry) => {
         const { number } = entry.genesis.epoch;

@@ -9,6 +9,8 @@ import type { NodeEvent } from '../../src/epoch/node-event.ts';
 import { Node } from '../../src/node/node.ts';
 import { decodePeerMessage, PEER_CHANNEL } from '../../src/epoch/peer-messages.ts';
 import { describeEvent } from '../../src/telemetry/event-texts.ts';
+import { nextFeatures } from '../../src/epoch/features.ts';
+import type { Geometry } from '../../src/store/settings.ts';
 import { KeyValue } from '../../src/state/key-value.ts';
 import type { StateMachine } from '../../src/state/state-machine.ts';
 import { systemTime } from '../../src/primitives/time.ts';
@@ -42,6 +44,10 @@ export interface WorldOptions extends Partial<Conditions> {
   readonly member?: (id: NodeId) => Partial<ClusterMember>;
   /** Overrides settings of the first mechanism. */
   readonly config?: Epoch['config'];
+  /** The default is 1. */
+  readonly featureVersion?: number;
+  readonly store?: Epoch['store'];
+  readonly geometry?: Geometry;
   /** Makes the nodes exchange progress reports, as networked nodes do. */
   readonly reporting?: true;
   /** Wraps the mechanism on the nodes that are Byzantine. */
@@ -200,7 +206,8 @@ export class World {
     const members = nodes.map((one) => ({ id: one, address: '', weight: 1, publicKey: '', ...member?.(one) }));
     const mechanism = mechanisms[0]!;
     const config = { ...(host.plugin(mechanism).entry.config as Epoch['config']), ...this.#options.config };
-    const epoch = { number: 1, mechanism, config, members };
+    const { featureVersion = 1, store, geometry } = this.#options;
+    const epoch = { number: 1, mechanism, config, members, ...nextFeatures(null, { featureVersion, store }) };
     const wrap = faulty?.[id] ?? ((honest) => honest);
     const node = new Node(
       {
@@ -215,6 +222,7 @@ export class World {
         network: async (handlers) => this.#noticed(incarnation, this.#network.open(id, handlers)),
         keys: () => simulatedKeys(simulation),
         machine: machine(),
+        ...(geometry && { geometry }),
         time: systemTime,
         random: { bytes: (length) => Uint8Array.from({ length }, () => simulation.random.nextInt(256)) },
         autoRestart: true,

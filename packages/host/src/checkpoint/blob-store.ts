@@ -1,0 +1,70 @@
+import { hash } from 'node:crypto';
+import { corruptionError } from '../storage/storage-error.ts';
+
+/** Identifies an immutable blob by its content. */
+export interface BlobRef {
+  /** The SHA-256 of the content, in hex. */
+  readonly hash: string;
+  readonly size: number;
+}
+
+export function refOf(bytes: Uint8Array): BlobRef {
+  return { hash: hash('sha256', bytes), size: bytes.length };
+}
+
+/** Content-addressed storage for checkpoints, with one mutable root that names the latest. */
+export interface BlobStore {
+  /** The SQLite file in which the built-in store may keep its index, or `:memory:`. */
+  readonly indexFile: string;
+  /** Returns the hashes of all blobs. Call it first: it also discards what a crash left incomplete. */
+  list(): Promise<readonly string[]>;
+  /** Stores a blob atomically and durably. The caller must not change `bytes` afterwards. */
+  write(hash: string, bytes: Uint8Array): Promise<void>;
+  /**
+   * Returns `length` bytes, or fewer at the end of the blob. The caller must not change them.
+   *
+   * @throws HS-2024 if the blob is missing.
+   */
+  read(hash: string, offset: number, length: number): Buffer;
+  remove(hash: string): Promise<void>;
+  readRoot(): Promise<Uint8Array | null>;
+  /** Replaces the root atomically and durably. */
+  writeRoot(bytes: Uint8Array): Promise<void>;
+  /** Releases open files. A later call opens them again. */
+  close(): void;
+}
+
+/**
+ * Reads a whole blob.
+ *
+ * @throws HS-2024 if it is missing or does not match its hash.
+ */
+export function readVerified(blobs: BlobStore, ref: BlobRef): Buffer {
+  const bytes = blobs.read(ref.hash, 0, ref.size);
+  if (refOf(bytes).hash !== ref.hash) throw damagedBlob(ref.hash, 0, 'it does not match its hash');
+  return bytes;
+}
+
+export function damagedBlob(hash: string, offset: number, what: string): Error {
+  return corruptionError(`The file state/${hash} in the data directory`, offset, what);
+}
+
+/** Returns a blob store for clusters that end with their process. */
+export function memoryBlobs(): BlobStore {
+  const blobs = new Map<string, Buffer>();
+  let root: Uint8Array | null = null;
+  return {
+    indexFile: ':memory:',
+    list: async () => [...blobs.keys()],
+    write: async (hash, bytes) => void blobs.set(hash, Buffer.from(bytes)),
+    read(hash, offset, length) {
+      const blob = blobs.get(hash);
+      if (blob === undefined) throw damagedBlob(hash, 0, 'it is missing');
+      return blob.subarray(offset, offset + length);
+    },
+    remove: async (hash) => void blobs.delete(hash),
+    readRoot: async () => root,
+    writeRoot: async (bytes) => void (root = bytes),
+    close: () => {},
+  };
+}

@@ -1,0 +1,72 @@
+/**
+ * @file The format of a checkpoint. Its descriptor names a head blob by hash, and the head names all other blobs by
+ * hash. Whoever trusts a descriptor can therefore verify every blob on its own, from any source.
+ */
+import { AbiReader, AbiWriter } from '@hypersync/interface';
+import type { LogPosition } from '@hypersync/network';
+import type { BlobRef } from './blob-store.ts';
+
+/** The largest blob that a node accepts from a peer. */
+export const MAX_BLOB_BYTES = 64 * 1024 * 1024;
+
+/**
+ * The descriptor of the application state after the decision at a position. It is all that a mechanism sees of a
+ * snapshot. All members take checkpoints at the same positions, with the same result.
+ */
+export interface Checkpoint extends LogPosition {
+  readonly head: BlobRef;
+}
+
+export interface Head {
+  /** The encoded deduplication table. */
+  readonly dedup: Uint8Array;
+  /** The part of the machine's state that is not in `blobs`. */
+  readonly meta: Uint8Array;
+  readonly blobs: readonly BlobRef[];
+}
+
+export function encodeCheckpoint({ epoch, index, head }: Checkpoint): Uint8Array {
+  const writer = new AbiWriter(128, 128);
+  writer.uint(epoch);
+  writer.uint(index);
+  writeRef(writer, head);
+  return writer.written().slice();
+}
+
+/** @throws RangeError if the descriptor is malformed. */
+export function decodeCheckpoint(bytes: Uint8Array): Checkpoint {
+  const reader = new AbiReader(bytes, false);
+  const checkpoint = { epoch: reader.uint(), index: reader.uint(), head: readRef(reader) };
+  reader.end();
+  return checkpoint;
+}
+
+export function isSameCheckpoint(a: Checkpoint | null, b: Checkpoint): boolean {
+  return a?.epoch === b.epoch && a.index === b.index && a.head.hash === b.head.hash;
+}
+
+export function encodeHead({ dedup, meta, blobs }: Head): Uint8Array {
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, dedup.length + meta.length + 40 * blobs.length + 64);
+  writer.bytes(dedup);
+  writer.bytes(meta);
+  writer.list(blobs, (ref) => writeRef(writer, ref));
+  return writer.written();
+}
+
+export function decodeHead(bytes: Uint8Array): Head {
+  const reader = new AbiReader(bytes, false);
+  const head = { dedup: reader.bytes(), meta: reader.bytes(), blobs: reader.list(() => readRef(reader)) };
+  reader.end();
+  return head;
+}
+
+function writeRef(writer: AbiWriter, { hash, size }: BlobRef): void {
+  writer.bytes(Buffer.from(hash, 'hex'));
+  writer.uint(size);
+}
+
+function readRef(reader: AbiReader): BlobRef {
+  const [hash, size] = [Buffer.from(reader.bytes()).toString('hex'), reader.uint()];
+  if (hash.length !== 64 || size === 0 || size > MAX_BLOB_BYTES) throw new RangeError('invalid reference to a blob');
+  return { hash, size };
+}

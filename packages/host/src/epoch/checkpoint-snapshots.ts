@@ -1,0 +1,141 @@
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import type { Install } from '@hypersync/interface';
+import { decodeCheckpoint, encodeCheckpoint, type Checkpoint } from '../checkpoint/checkpoint.ts';
+import type { CheckpointLog } from '../checkpoint/checkpoint-log.ts';
+import type { Persistence } from '../checkpoint/persistence.ts';
+import { staleSnapshotError, type SnapshotOwner } from './inline-snapshots.ts';
+import type { Snapshots } from './snapshots.ts';
+
+/** With more checkpoints than this waiting for the disk, the mechanism pauses. That bounds the memory they hold. */
+const MAX_BACKLOG = 4;
+
+export interface CheckpointDeps {
+  readonly log: CheckpointLog;
+  readonly machine: Persistence;
+  /** Obtains all blobs of a checkpoint, or of a later one of this epoch, and returns that one. */
+  readonly fetch: (wanted: Checkpoint, signal: AbortSignal) => Promise<Checkpoint>;
+  /** Called when the state starts or stops waiting for a checkpoint. */
+  readonly loading: (isLoading: boolean) => void;
+}
+
+/**
+ * Keeps the state in checkpoints, and gives the mechanism only their descriptors.
+ *
+ * - A descriptor reaches the mechanism only once its checkpoint is durable, so the log is never compacted too early.
+ * - A step that installs a descriptor takes no effect until its checkpoint is durable here. The node therefore never
+ *   acknowledges, or discards its log for, a state that it does not have.
+ * - The schedule depends only on the decisions since the last checkpoint, so all members take the same ones.
+ */
+export class CheckpointSnapshots implements Snapshots {
+  readonly #member: SnapshotOwner;
+  readonly #deps: CheckpointDeps;
+  /** The checkpoint that the state is waiting for. */
+  #missing: Checkpoint | null = null;
+  /** The index of the last checkpoint that was loaded. */
+  #loaded = 0;
+  /** Returns the last checkpoint, once it is durable. Null if this epoch has neither taken nor inherited one. */
+  #last: (() => Promise<Checkpoint>) | null = null;
+  #decisions = 0;
+  #bytes = 0;
+
+  /**
+   * @param start The checkpoint at which the state is, or for which it waits if it `isLoading`. Null if there is none.
+   */
+  constructor(member: SnapshotOwner, deps: CheckpointDeps, start: Checkpoint | null) {
+    this.#member = member;
+    this.#deps = deps;
+    if (member.state.isLoading) this.#missing = start;
+    else if (start !== null) this.#last = async () => start;
+  }
+
+  prepare(install: Install | null, signal: AbortSignal): Promise<void> | null {
+    const { log } = this.#deps;
+    if (install !== null && install.index > Math.max(this.#loaded, this.#indexOf(this.#missing)))
+      this.#missing = this.#descriptorIn(install);
+    if (this.#missing !== null) return this.#load(this.#missing, signal);
+    return log.backlog > MAX_BACKLOG ? log.idle() : null;
+  }
+
+  /** `prepare` has loaded it already. */
+  install(): void {}
+
+  includes(index: number): boolean {
+    return index <= this.#loaded;
+  }
+
+  applied(_index: number, value: Uint8Array): void {
+    const { machine } = this.#deps;
+    if (!this.#member.state.complete) return;
+    this.#decisions++;
+    this.#bytes += value.length;
+    const { decisions, bytes } = machine.interval;
+    if (this.#decisions < decisions && this.#bytes < bytes && !machine.isCheckpointDue) return;
+    const compact = (checkpoint: Checkpoint): void => {
+      const { descriptor, driver } = this.#member;
+      if (descriptor.capabilities.snapshot === 'log') driver.compact(checkpoint.index, encodeCheckpoint(checkpoint));
+    };
+    this.#take().then(compact).catch(this.#fail);
+  }
+
+  /** Returns the durable checkpoint of the final state. Repeating the call, even after a restart, gives the same. */
+  final(): Promise<Checkpoint> {
+    return this.#decisions === 0 && this.#last !== null ? this.#last() : this.#take();
+  }
+
+  #take(): Promise<Checkpoint> {
+    const { state, genesis } = this.#member;
+    const { log, machine } = this.#deps;
+    const position = { epoch: genesis.epoch.number, index: state.applied };
+    const [dedup, capture] = [state.encodeDedupTable(), machine.capture()];
+    const write = (): Promise<Checkpoint> => {
+      const { durable, settled } = log.write(position, dedup, capture);
+      settled.catch(this.#fail);
+      return durable;
+    };
+    const durable = write();
+    // Capturing changes the store, so a failed write is repeated with the same capture.
+    this.#last = () => durable.catch(write);
+    this.#decisions = this.#bytes = 0;
+    return durable;
+  }
+
+  async #load(wanted: Checkpoint, signal: AbortSignal): Promise<void> {
+    const { log, machine, fetch, loading } = this.#deps;
+    const { state } = this.#member;
+    state.awaitCheckpoint();
+    loading(true);
+    await log.idle();
+    const checkpoint = await fetch(wanted, signal);
+    signal.throwIfAborted();
+    this.#missing = checkpoint;
+    const dedup = await log.restore(checkpoint, machine);
+    // The next incarnation of the mechanism loads it again, so that its first decision follows what it was told.
+    signal.throwIfAborted();
+    this.#loaded = this.#indexOf(checkpoint);
+    state.resume(this.#loaded, dedup);
+    this.#missing = null;
+    this.#last = async () => checkpoint;
+    this.#decisions = this.#bytes = 0;
+    loading(false);
+  }
+
+  /** The checkpoint with which an epoch starts has a position in an earlier one. */
+  #indexOf(checkpoint: Checkpoint | null): number {
+    return checkpoint?.epoch === this.#member.genesis.epoch.number ? checkpoint.index : 0;
+  }
+
+  #descriptorIn({ index, state: bytes }: Install): Checkpoint {
+    const { self, state } = this.#member;
+    if (index <= state.applied) throw staleSnapshotError(this.#member, index);
+    try {
+      const checkpoint = decodeCheckpoint(bytes);
+      if (this.#indexOf(checkpoint) !== index) throw new RangeError('it belongs to another position');
+      return checkpoint;
+    } catch (cause) {
+      const message = `Node "${self}" received a snapshot that is not a valid checkpoint descriptor.`;
+      throw new HyperSyncError(codes.pluginViolatedInterface, message, { cause });
+    }
+  }
+
+  readonly #fail = (thrown: unknown): void => this.#member.driver.fail(errorFrom(thrown));
+}

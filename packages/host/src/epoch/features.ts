@@ -1,0 +1,56 @@
+/**
+ * @file The cluster feature version, which says what the log, the peer messages and the data directory may contain. It
+ * is part of the epoch record, so the members agree on it, and it never decreases.
+ *
+ * 1. The state is in memory, and snapshots pass through the mechanism.
+ * 2. The state is on disk, in checkpoints. The built-in store has revisions, transactions, leases and key watches.
+ */
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';
+import { FEATURE_VERSION, isStoreSettings, type Epoch } from './epoch.ts';
+
+export type Features = Pick<Epoch, 'featureVersion' | 'store'>;
+
+export const featureVersionOf = (epoch: Pick<Epoch, 'featureVersion'>): number => epoch.featureVersion ?? 1;
+
+export const hasCheckpoints = (epoch: Pick<Epoch, 'featureVersion'>): boolean => featureVersionOf(epoch) >= 2;
+
+/**
+ * Returns the fields with which an epoch record changes the feature version or the store's settings. A cluster that is
+ * being bootstrapped has no `current`.
+ *
+ * @throws HS-1007 if the version or a setting is not possible.
+ */
+export function nextFeatures(
+  current: Features | null,
+  wanted: { [Name in keyof Features]?: Features[Name] | undefined },
+): Features {
+  const lowest = featureVersionOf(current ?? {});
+  const featureVersion = wanted.featureVersion ?? (current === null ? FEATURE_VERSION : lowest);
+  const store = { ...current?.store, ...wanted.store };
+  if (!Number.isInteger(featureVersion) || featureVersion < lowest || featureVersion > FEATURE_VERSION)
+    throw invalid(`The feature version must be from ${lowest} to ${FEATURE_VERSION}; it cannot be lowered.`);
+  if (Object.keys(store).length === 0) return featureVersion === 1 ? {} : { featureVersion };
+  if (featureVersion === 1) throw invalid('The settings of the store need feature version 2.');
+  if (isStoreSettings(store)) return { featureVersion, store };
+  const ranges = Object.entries(STORE_SETTING_RANGES).map(([name, { min, max }]) => `${name} from ${min} to ${max}`);
+  throw invalid(`The settings of the store are invalid. They are integers: ${ranges.join(', and ')}.`);
+}
+
+const invalid = (message: string): HyperSyncError => new HyperSyncError(codes.invalidConfiguration, message);
+
+/** The share of the snapshot size limit that the state may use. The rest is for writes in flight and deduplication. */
+const QUOTA_SHARE = 3 / 4;
+/** The default `maxSnapshotBytes` of the mechanisms that have this setting. */
+const DEFAULT_SNAPSHOT_BYTES = 256 * 1024 * 1024;
+
+/** Returns the quota of a state whose snapshots pass through the mechanism. */
+export function inlineQuotaOf({ config }: Epoch): number {
+  return Math.floor(QUOTA_SHARE * Number(config['maxSnapshotBytes'] ?? LIMITS.beginningBytes));
+}
+
+/** An operator who has lowered `maxSnapshotBytes` to limit the state keeps that limit, unless a quota is set. */
+export function storeSettingsOf(epoch: Epoch): StoreSettings {
+  const isLowered = Number(epoch.config['maxSnapshotBytes']) < DEFAULT_SNAPSHOT_BYTES;
+  return { ...DEFAULT_STORE_SETTINGS, ...(isLowered && { quotaBytes: inlineQuotaOf(epoch) }), ...epoch.store };
+}

@@ -1,0 +1,83 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { Descriptor, Install, NodeId } from '@hypersync/interface';
+import type { NodeDriver } from '../driver/node-driver.ts';
+import type { ReplicatedState } from '../state/replicated-state.ts';
+import type { Genesis } from './epoch.ts';
+import { SnapshotSchedule } from './snapshot-schedule.ts';
+import type { Snapshots } from './snapshots.ts';
+
+/** The member whose state is saved. */
+export interface SnapshotOwner {
+  readonly self: NodeId;
+  readonly genesis: Genesis;
+  readonly descriptor: Descriptor;
+  readonly state: ReplicatedState;
+  readonly driver: NodeDriver;
+}
+
+/** Passes the whole state through the mechanism: at feature version 1, and for state machines that do not stream. */
+export class InlineSnapshots implements Snapshots {
+  readonly #member: SnapshotOwner;
+  readonly #schedule: SnapshotSchedule;
+  #transferring = false;
+
+  constructor(member: SnapshotOwner) {
+    const { self, genesis, descriptor } = member;
+    const { epoch, transferred } = genesis;
+    const place = descriptor.faults.model === 'crash' ? epoch.members.findIndex(({ id }) => id === self) : 0;
+    const stateBytes = transferred.kind === 'application' ? transferred.snapshot.length : 0;
+    this.#member = member;
+    this.#schedule = new SnapshotSchedule({ place, members: epoch.members.length, stateBytes });
+  }
+
+  prepare(): null {
+    return null;
+  }
+
+  includes(): boolean {
+    return false;
+  }
+
+  install({ index, state: snapshot }: Install): void {
+    const { self, state } = this.#member;
+    if (index <= state.applied) throw staleSnapshotError(this.#member, index);
+    try {
+      state.restore(index, snapshot);
+    } catch (cause) {
+      const message = `Node "${self}" received a snapshot that its state machine cannot restore.`;
+      throw new HyperSyncError(codes.pluginViolatedInterface, message, { cause });
+    }
+    this.#schedule.took(snapshot);
+  }
+
+  applied(index: number, value: Uint8Array): void {
+    const { descriptor, state } = this.#member;
+    const isDue = this.#schedule.decided(index, value);
+    if (descriptor.capabilities.snapshot !== 'log' || !state.complete || !isDue || this.#deferForTransfer()) return;
+    const snapshot = state.snapshot();
+    this.#schedule.took(snapshot);
+    this.#transferring = false;
+    this.#member.driver.compact(index, snapshot);
+  }
+
+  /**
+   * Returns whether a due snapshot must wait. A leader that would stall on a large snapshot transfers its leadership
+   * first.
+   */
+  #deferForTransfer(): boolean {
+    const { driver, self, descriptor, genesis } = this.#member;
+    const leadsOthers = driver.lastStatus?.leader === self && genesis.epoch.members.length > 1;
+    const { isLarge, isLate } = this.#schedule;
+    if (!leadsOthers || descriptor.capabilities.transfer !== true || !isLarge || isLate) return false;
+    if (!this.#transferring) void driver.transfer(null);
+    this.#transferring = true;
+    return true;
+  }
+}
+
+export function staleSnapshotError({ self, state }: SnapshotOwner, index: number): HyperSyncError {
+  return new HyperSyncError(
+    codes.pluginViolatedInterface,
+    `The mechanism on node "${self}" tried to install a snapshot at index ${index}, but decision ${state.applied} is already applied.`,
+  );
+}

@@ -1,0 +1,194 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { Descriptor, NodeId } from '@hypersync/interface';
+import { isSameCheckpoint, type Checkpoint } from '../checkpoint/checkpoint.ts';
+import { CheckpointLog } from '../checkpoint/checkpoint-log.ts';
+import { streamedPersistence, type Persistence } from '../checkpoint/persistence.ts';
+import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
+import type { Epoch, Genesis, TransferredState } from '../epoch/epoch.ts';
+import type { EpochMember, MemberDeps } from '../epoch/epoch-member.ts';
+import { hasCheckpoints, storeSettingsOf } from '../epoch/features.ts';
+import { quorumOf } from '../epoch/quorum.ts';
+import type { TransferMessage } from '../epoch/transfer-messages.ts';
+import { KeyValue } from '../state/key-value.ts';
+import { ReplicatedState } from '../state/replicated-state.ts';
+import { isStreaming, type StateMachine } from '../state/state-machine.ts';
+import { GEOMETRY } from '../store/settings.ts';
+import { Store } from '../store/store.ts';
+import type { EpochRules } from '../store/store-state.ts';
+import { CheckpointTransfer, type TransferPeers } from './checkpoint-transfer.ts';
+import type { NodeDeps } from './deps.ts';
+
+export interface NodeStateEvents {
+  /** Called when the state starts or stops waiting for a checkpoint. */
+  readonly loading: (isLoading: boolean) => void;
+  /** Called when the built-in store may have gained background work. */
+  readonly storeChanged: () => void;
+}
+
+/** A state machine together with its checkpoints. */
+interface Checkpointed {
+  readonly machine: StateMachine;
+  readonly persistence: Persistence;
+  readonly log: CheckpointLog;
+  readonly transfer: CheckpointTransfer;
+}
+
+const EMPTY_DEDUP_TABLE = Uint8Array.of(0);
+
+/** A node's application state across epochs. It decides which state machine an epoch uses, and how that is saved. */
+export class NodeState {
+  readonly #deps: NodeDeps;
+  readonly #peers: TransferPeers;
+  readonly #events: NodeStateEvents;
+  /** Null until an epoch needs checkpoints. */
+  #checkpointed: Checkpointed | null = null;
+  /** The checkpoint with which this node last ended an epoch. The machine stays at it until the next one starts. */
+  #final: Checkpoint | null = null;
+
+  constructor(deps: NodeDeps, peers: TransferPeers, events: NodeStateEvents) {
+    this.#deps = deps;
+    this.#peers = peers;
+    this.#events = events;
+  }
+
+  /** Returns the state with which a member starts or resumes an epoch. No other member may be applying decisions. */
+  async enter(
+    genesis: Genesis,
+    descriptor: Descriptor,
+  ): Promise<{ state: ReplicatedState } & Pick<MemberDeps, 'snapshots'>> {
+    const { epoch } = genesis;
+    if (!this.#usesCheckpoints(epoch, descriptor)) return { state: inlineStateAt(genesis, this.#deps.machine) };
+    const checkpointed = await this.#open();
+    const { machine, persistence, log, transfer } = checkpointed;
+    if (machine instanceof Store) {
+      machine.rules = rulesOf(epoch, descriptor);
+      machine.revisionFloor = genesis.revision ?? 0;
+      if (this.#deps.machine instanceof KeyValue) this.#deps.machine.clear();
+    }
+    const state = new ReplicatedState(machine);
+    const start = await this.#position(state, genesis, checkpointed);
+    const fetch = (wanted: Checkpoint, signal: AbortSignal): Promise<Checkpoint> =>
+      transfer.fetch(wanted, { ...epoch, faults: descriptor.faults }, signal);
+    const deps = { log, machine: persistence, fetch, loading: this.#events.loading };
+    return { state, snapshots: (member) => new CheckpointSnapshots(member, deps, start) };
+  }
+
+  /** Returns the final state of a sealed total-order epoch, for a next epoch that has total order too. */
+  async handOver(member: EpochMember, next: Epoch, descriptor: Descriptor): Promise<TransferredState> {
+    const { snapshots, state } = member;
+    if (!this.#usesCheckpoints(next, descriptor)) return { kind: 'application', snapshot: state.snapshot() };
+    const checkpoint = await (snapshots instanceof CheckpointSnapshots
+      ? snapshots.final()
+      : this.#convert(member, next, descriptor));
+    this.#final = checkpoint;
+    return { kind: 'checkpoint', checkpoint };
+  }
+
+  receive(from: NodeId, message: TransferMessage): void {
+    if (this.#checkpointed !== null) this.#checkpointed.transfer.receive(from, message);
+    else if (message.t === 'want-blob') this.#peers.send(from, { ...message, t: 'blob', bytes: new Uint8Array() });
+  }
+
+  /** Call after all members have ended. */
+  async close(): Promise<void> {
+    if (this.#checkpointed === null) return;
+    const { machine, log } = this.#checkpointed;
+    await log.idle();
+    if (machine instanceof Store) await machine.close();
+    log.blobs.close();
+  }
+
+  #usesCheckpoints(epoch: Epoch, { guarantee }: Descriptor): boolean {
+    const { machine } = this.#deps;
+    return (
+      hasCheckpoints(epoch) && guarantee === 'total-order' && (machine instanceof KeyValue || isStreaming(machine))
+    );
+  }
+
+  async #open(): Promise<Checkpointed> {
+    if (this.#checkpointed !== null) return this.#checkpointed;
+    const { machine: own, storage, time, geometry = GEOMETRY, keepsRecentValues } = this.#deps;
+    const { blobs } = storage;
+    const log = await CheckpointLog.open(blobs);
+    const common = { log, transfer: new CheckpointTransfer(log, this.#peers) };
+    if (isStreaming(own)) {
+      const persistence = streamedPersistence(own, blobs);
+      const interval =
+        geometry === GEOMETRY ? persistence.interval : { decisions: geometry.records, bytes: geometry.bytes };
+      return (this.#checkpointed = { ...common, machine: own, persistence: { ...persistence, interval } });
+    }
+    const recent = keepsRecentValues === true && own instanceof KeyValue ? own.recentValues : undefined;
+    const store = new Store({ blobs, geometry, now: () => time.monotonic() / 1000 }, recent);
+    store.onCommand = this.#events.storeChanged;
+    return (this.#checkpointed = { ...common, machine: store, persistence: store });
+  }
+
+  /** Brings the machine to the latest point of the epoch that is on disk. Returns the checkpoint there, if any. */
+  async #position(state: ReplicatedState, genesis: Genesis, checkpointed: Checkpointed): Promise<Checkpoint | null> {
+    const { epoch, transferred } = genesis;
+    const { machine, persistence, log } = checkpointed;
+    const first = transferred.kind === 'checkpoint' ? transferred.checkpoint : null;
+    state.enter(epoch.number);
+    if (first !== null && isSameCheckpoint(this.#final, first)) {
+      state.resume(0, log.headOf(first).dedup);
+      return first;
+    }
+    await log.idle();
+    const { latest } = log;
+    state.resume(0, EMPTY_DEDUP_TABLE);
+    if (transferred.kind === 'awaited') state.awaitOffer();
+    if (latest !== null && (latest.epoch === epoch.number || isSameCheckpoint(first, latest))) {
+      state.resume(latest.epoch === epoch.number ? latest.index : 0, await log.restore(latest, persistence));
+      return latest;
+    }
+    if (first !== null) state.awaitCheckpoint();
+    else if (transferred.kind === 'keyed') machine.load?.(transferred.entries);
+    else if (machine instanceof Store) machine.load([]);
+    return first;
+  }
+
+  /**
+   * Writes the first checkpoint of a cluster whose feature version is being raised. The old epoch is untouched, so a
+   * node that crashes before it has stored the next epoch repeats the conversion.
+   */
+  async #convert({ state, genesis }: EpochMember, next: Epoch, descriptor: Descriptor): Promise<Checkpoint> {
+    const { machine, persistence, log } = await this.#open();
+    const { machine: old } = this.#deps;
+    if (machine instanceof Store && old instanceof KeyValue) {
+      machine.rules = rulesOf(next, descriptor);
+      machine.load(old.eachEntry());
+      state.machine = machine;
+    }
+    const position = { epoch: genesis.epoch.number, index: state.applied };
+    const { durable, settled } = log.write(position, state.encodeDedupTable(), persistence.capture());
+    // If indexing fails, the next checkpoint tries again and reports it.
+    settled.catch(() => {});
+    return durable;
+  }
+}
+
+/** Returns the state at the start of an epoch that does not use checkpoints. */
+function inlineStateAt({ epoch, transferred }: Genesis, machine: StateMachine): ReplicatedState {
+  if (transferred.kind === 'checkpoint')
+    throw new HyperSyncError(
+      codes.dataDirectoryMismatch,
+      'The cluster streams its snapshots, but the state machine of this node lacks snapshotChunks() or restoreChunks().',
+      { hint: 'Register the same state machine on every member.' },
+    );
+  const state = new ReplicatedState(machine);
+  state.enter(epoch.number);
+  if (transferred.kind === 'application') state.restore(0, transferred.snapshot);
+  if (transferred.kind === 'keyed') machine.load?.(transferred.entries);
+  if (transferred.kind === 'awaited') state.awaitOffer();
+  return state;
+}
+
+/** Under the Byzantine fault model, a lease expires only on the word of more than a third of the voting weight. */
+function rulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
+  const { voters } = quorumOf(descriptor, epoch);
+  const total = voters.reduce((sum, { weight }) => sum + weight, 0);
+  const mayExpire = (ids: readonly NodeId[]): boolean =>
+    descriptor.faults.model === 'crash' ||
+    3 * voters.reduce((sum, { id, weight }) => (ids.includes(id) ? sum + weight : sum), 0) > total;
+  return { ...storeSettingsOf(epoch), mayExpire };
+}

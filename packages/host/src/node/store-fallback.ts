@@ -1,0 +1,64 @@
+/** @file The store requests that work without the built-in store: listing keys, and plain puts and deletes. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { KeyEntry, RangeRequest, StoreRequest, StoreResponse } from '@hypersync/network';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
+import { KeyValue } from '../state/key-value.ts';
+import { boundsOf } from '../store/keyspace.ts';
+import { isWithin } from '../store/memtable.ts';
+import { bytesOfKey, keyOfText } from '../store/record.ts';
+import { ResponseBudget } from '../store/transaction.ts';
+import type { StoreHost } from './store-host.ts';
+
+/** @throws HS-2019, with the reason, for any other request. */
+export async function executeWithoutStore(
+  node: StoreHost,
+  request: StoreRequest,
+  options: ProposeOptions,
+): Promise<StoreResponse> {
+  if (request.type === 'range' && !request.revision) return list(node, request, options);
+  if (request.type === 'put' && request.value !== undefined && !request.lease && request.previous !== true) {
+    await node.propose({ key: textOf(request.key), value: request.value }, options);
+    return { type: 'put', revision: 0 };
+  }
+  throw noStoreError(node.member, 'Revisions, range deletes, transactions and leases');
+}
+
+async function list(node: StoreHost, request: RangeRequest, options: CallOptions): Promise<StoreResponse> {
+  const bounds = boundsOf(request);
+  const matching = (await node.entries(options)).entries
+    .map(({ key, values }) => ({ key: keyOfText(key), value: values.at(-1) }))
+    .filter(({ key, value }) => value !== undefined && isWithin(bounds, key))
+    .sort((a, b) => (a.key < b.key ? -1 : 1));
+  const budget = new ResponseBudget();
+  const entries: KeyEntry[] = [];
+  for (const { key, value: held } of matching.slice(0, request.limit || undefined)) {
+    const value = request.keysOnly === true ? new Uint8Array() : held!;
+    if (!budget.take(key.length + value.length)) break;
+    entries.push({ key: bytesOfKey(key), value, createRevision: 0, modRevision: 0, version: 0, lease: 0 });
+  }
+  const more = entries.length < matching.length;
+  return { type: 'range', entries, more, ...(request.count === true && { count: matching.length }), revision: 0 };
+}
+
+const textOf = (key: Uint8Array): string => Buffer.from(key).toString();
+
+/** Returns the error that says why this member's epoch lacks the built-in store. */
+export function noStoreError({ descriptor, state }: EpochMember, what: string): HyperSyncError {
+  const [reason, hint] =
+    descriptor.guarantee !== 'total-order'
+      ? [
+          `a total order, which mechanism "${descriptor.id}" does not provide`,
+          'Migrate to a total-order mechanism, such as raft.',
+        ]
+      : state.machine instanceof KeyValue
+        ? ['feature version 2, and this cluster is at 1', 'Upgrade every member, and then raise the feature version.']
+        : [
+            'the built-in store, and this cluster has its own state machine',
+            'Submit commands of that state machine instead.',
+          ];
+  return new HyperSyncError(codes.unsupportedOperation, `${what} need ${reason}.`, {
+    hint,
+    details: { mechanism: descriptor.id },
+  });
+}

@@ -1,0 +1,19 @@
+import type { HyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { CallOptions, Committed, ProposeOptions, ReadAnswer, ReadOptions } from '../requests/calls.ts';
+import type { Proposal } from '../state/operations.ts';
+import type { SavedState } from '../state/saved-state.ts';
+
+/** The parts of a node on which its store is built. `Node` documents them. */
+export interface StoreHost {
+  readonly id: NodeId;
+  readonly isMember: boolean;
+  readonly member: EpochMember;
+  readonly ended: HyperSyncError | null;
+  readonly isReady: boolean;
+  readonly leader: NodeId | null;
+  propose(proposal: Proposal, options?: ProposeOptions): Promise<Committed>;
+  read(key: string, options?: ReadOptions): Promise<ReadAnswer>;
+  entries(options?: CallOptions): Promise<SavedState>;
+}

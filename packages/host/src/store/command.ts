@@ -1,0 +1,170 @@
+/** @file The encoding of store commands in the log: `MARK`, the index of the type in `TYPES`, and the fields. */
+import { AbiReader, AbiWriter } from '@hypersync/interface';
+import { checkStoreRequest, COMPARISON_OPERATORS, COMPARISON_TARGETS } from '@hypersync/network';
+import type { Comparison, KeyRange, KeyRequest, RangeRequest, StoreCommand } from '@hypersync/network';
+
+/** A command that only a node proposes. */
+export type InternalCommand =
+  /** The proposer's vote that these leases, with these numbers of renewals, have expired. */
+  | { readonly type: 'expire'; readonly leases: readonly { readonly id: number; readonly renewals: number }[] }
+  /** Advances a merge or the cleaning of the log. */
+  | { readonly type: 'maintain' };
+
+export type Command = StoreCommand | InternalCommand;
+
+/** It is invalid UTF-8, differs from the marks of `encodeWrite`, and is unlikely to be proposed by accident. */
+const MARK = Uint8Array.of(0xfa, 0x68, 0x73, 0x6b, 0x76, 0x02);
+
+const TYPES = [
+  'range',
+  'put',
+  'delete',
+  'txn',
+  'grant',
+  'keep-alive',
+  'revoke',
+  'compact',
+  'restore-begin',
+  'restore-chunk',
+  'restore-commit',
+  'expire',
+  'maintain',
+] as const;
+
+export function isCommand(bytes: Uint8Array): boolean {
+  return bytes[0] === MARK[0] && MARK.every((byte, i) => bytes[i] === byte);
+}
+
+export function encodeCommand(command: Command): Uint8Array {
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 256);
+  writer.raw(MARK);
+  write(writer, command);
+  return writer.written();
+}
+
+/** Decodes a value for which `isCommand` holds, into views. Returns null unless it is a valid command. */
+export function decodeCommand(bytes: Uint8Array): Command | null {
+  try {
+    const reader = new AbiReader(bytes.subarray(MARK.length), false);
+    const command = read(reader, 0);
+    reader.end();
+    if (command.type === 'range') return null;
+    if (command.type !== 'expire' && command.type !== 'maintain') checkStoreRequest(command);
+    return command;
+  } catch {
+    return null;
+  }
+}
+
+function write(writer: AbiWriter, command: Command | RangeRequest): void {
+  const numbers = (...all: readonly (number | boolean | undefined)[]): void =>
+    all.forEach((number) => writer.uint(Number(number ?? 0)));
+  writer.byte(TYPES.indexOf(command.type));
+  switch (command.type) {
+    case 'range':
+      writeRange(writer, command);
+      return numbers(command.revision, command.limit, command.keysOnly);
+    case 'put':
+      writer.bytes(command.key);
+      writeOptional(writer, command.value);
+      return numbers(command.lease === 'keep', command.lease === 'keep' ? 0 : command.lease, command.previous);
+    case 'delete':
+      writeRange(writer, command);
+      return numbers(command.limit, command.previous);
+    case 'txn':
+      writer.list(command.compare, (comparison) => writeComparison(writer, comparison));
+      for (const branch of [command.success, command.failure]) writer.list(branch, (one) => write(writer, one));
+      return;
+    case 'grant':
+      return numbers(command.lease, command.ttlSeconds, command.holdsHistory);
+    case 'keep-alive':
+    case 'revoke':
+      return numbers(command.lease);
+    case 'compact':
+      return numbers(command.revision);
+    case 'restore-begin':
+      return numbers(command.id, command.exact, command.revision);
+    case 'restore-chunk':
+      numbers(command.id, command.offset);
+      return writer.bytes(command.bytes);
+    case 'restore-commit':
+      return numbers(command.id, command.length);
+    case 'expire':
+      return writer.list(command.leases, ({ id, renewals }) => numbers(id, renewals));
+    case 'maintain':
+  }
+}
+
+/** Deeper than any valid transaction. The limit keeps the outcome independent of the size of the stack. */
+const MAX_DEPTH = 256;
+
+function read(reader: AbiReader, depth: number): Command | RangeRequest {
+  const type = TYPES[reader.byte()];
+  if (type === undefined || depth > MAX_DEPTH) throw new RangeError('invalid command');
+  switch (type) {
+    case 'range':
+      return { type, ...readRange(reader), revision: reader.uint(), limit: reader.uint(), keysOnly: reader.flag() };
+    case 'put': {
+      const [key, value, keeps, lease] = [reader.bytes(), readOptional(reader), reader.flag(), reader.uint()];
+      return { type, key, value, lease: keeps ? 'keep' : lease, previous: reader.flag() };
+    }
+    case 'delete':
+      return { type, ...readRange(reader), limit: reader.uint() || undefined, previous: reader.flag() };
+    case 'txn': {
+      // `checkStoreRequest` refuses the other types.
+      const branch = (): KeyRequest[] => reader.list(() => read(reader, depth + 1) as KeyRequest);
+      return { type, compare: reader.list(() => readComparison(reader)), success: branch(), failure: branch() };
+    }
+    case 'grant':
+      return { type, lease: reader.uint(), ttlSeconds: reader.uint(), holdsHistory: reader.flag() };
+    case 'keep-alive':
+    case 'revoke':
+      return { type, lease: reader.uint() };
+    case 'compact':
+      return { type, revision: reader.uint() };
+    case 'restore-begin':
+      return { type, id: reader.uint(), exact: reader.flag(), revision: reader.uint() };
+    case 'restore-chunk':
+      return { type, id: reader.uint(), offset: reader.uint(), bytes: reader.bytes() };
+    case 'restore-commit':
+      return { type, id: reader.uint(), length: reader.uint() };
+    case 'expire':
+      return { type, leases: reader.list(() => ({ id: reader.uint(), renewals: reader.uint() })) };
+    case 'maintain':
+      return { type };
+  }
+}
+
+function writeComparison(writer: AbiWriter, comparison: Comparison): void {
+  writeRange(writer, comparison);
+  writer.byte(COMPARISON_OPERATORS.indexOf(comparison.operator));
+  writer.byte(COMPARISON_TARGETS.indexOf(comparison.target));
+  if (comparison.target === 'value') writer.bytes(comparison.operand);
+  else writer.uint(comparison.operand);
+}
+
+function readComparison(reader: AbiReader): Comparison {
+  const [range, operator, target] = [
+    readRange(reader),
+    COMPARISON_OPERATORS[reader.byte()],
+    COMPARISON_TARGETS[reader.byte()],
+  ];
+  if (operator === undefined || target === undefined) throw new RangeError('invalid comparison');
+  return target === 'value'
+    ? { ...range, operator, target, operand: reader.bytes() }
+    : { ...range, operator, target, operand: reader.uint() };
+}
+
+function writeRange(writer: AbiWriter, { key, end }: KeyRange): void {
+  writer.bytes(key);
+  writeOptional(writer, end);
+}
+
+const readRange = (reader: AbiReader): KeyRange => ({ key: reader.bytes(), end: readOptional(reader) });
+
+function writeOptional(writer: AbiWriter, bytes: Uint8Array | undefined): void {
+  writer.flag(bytes !== undefined);
+  if (bytes !== undefined) writer.bytes(bytes);
+}
+
+const readOptional = (reader: AbiReader): Uint8Array | undefined => (reader.flag() ? reader.bytes() : undefined);

@@ -1,0 +1,135 @@
+/**
+ * @file The format of the store's log. A segment is the hash of the previous segment, followed by records. Each record
+ * is one version of one key, in little-endian byte order:
+ *
+ * ```text
+ * offset  bytes  field
+ *      0      4  CRC-32 of the rest of the record
+ *      4      4  length of the value
+ *      8      2  length of the key
+ *     10      1  kind: the index in KINDS
+ *     11      4  key space
+ *     15      6  mod revision, or 0 for the revision at which the key space became active
+ *     21      6  create revision, likewise
+ *     27      6  version
+ *     33      8  lease ID, as a double
+ *     41      8  locator of the key's previous record, as a double, or 0
+ *     49         key, then value
+ * ```
+ */
+import { crc32 } from 'node:zlib';
+
+export const HEADER_BYTES = 49;
+
+/**
+ * `put` and `delete` are changes that watches report. `staged` belongs to a restore or an import, and `moved` is a copy
+ * of an older record that is still current.
+ */
+const KINDS = ['put', 'delete', 'staged', 'moved'] as const;
+export type RecordKind = (typeof KINDS)[number];
+
+/** A key as a Latin-1 string with one character per byte. Such strings compare in the order of their bytes. */
+export type Key = string;
+
+export const keyOf = ({ buffer, byteOffset, length }: Uint8Array): Key =>
+  Buffer.from(buffer, byteOffset, length).toString('latin1');
+
+export const bytesOfKey = (key: Key): Buffer => Buffer.from(key, 'latin1');
+
+export const keyOfText = (text: string): Key =>
+  Buffer.byteLength(text) === text.length ? text : Buffer.from(text).toString('latin1');
+
+/** The position of a record in the log: its segment's number times `SEGMENT_SPAN`, plus its offset. */
+export type Locator = number;
+export const SEGMENT_SPAN = 2 ** 24;
+
+/** The `size` of a deleted key. */
+export const DELETED = -1;
+
+/** What the index knows about one version of a key. */
+export interface Version {
+  readonly locator: Locator;
+  readonly space: number;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly lease: number;
+  /** The length of the value, or `DELETED`. */
+  readonly size: number;
+}
+
+export interface NewRecord extends Omit<Version, 'locator' | 'size'> {
+  readonly kind: RecordKind;
+  readonly key: Key;
+  readonly value: Uint8Array;
+  readonly previous: Locator;
+}
+
+/** A decoded record. Its value is a view. */
+export interface LogRecord extends NewRecord, Version {
+  /** The length of the whole record. */
+  readonly length: number;
+}
+
+export function versionOf(record: NewRecord, locator: Locator): Version {
+  const { space, createRevision, modRevision, version, lease, kind, value } = record;
+  return {
+    locator,
+    space,
+    createRevision,
+    modRevision,
+    version,
+    lease,
+    size: kind === 'delete' ? DELETED : value.length,
+  };
+}
+
+export const lengthOf = ({ key, value }: NewRecord): number => HEADER_BYTES + key.length + value.length;
+
+/** Returns the length of the record whose header is at `at`. */
+export const lengthAt = (bytes: Buffer, at: number): number =>
+  HEADER_BYTES + bytes.readUInt32LE(at + 4) + bytes.readUInt16LE(at + 8);
+
+export function writeRecord(bytes: Buffer, at: number, record: NewRecord): void {
+  const { key, value } = record;
+  bytes.writeUInt32LE(value.length, at + 4);
+  bytes.writeUInt16LE(key.length, at + 8);
+  bytes[at + 10] = KINDS.indexOf(record.kind);
+  bytes.writeUInt32LE(record.space, at + 11);
+  bytes.writeUIntLE(record.modRevision, at + 15, 6);
+  bytes.writeUIntLE(record.createRevision, at + 21, 6);
+  bytes.writeUIntLE(record.version, at + 27, 6);
+  bytes.writeDoubleLE(record.lease, at + 33);
+  bytes.writeDoubleLE(record.previous, at + 41);
+  bytes.write(key, at + HEADER_BYTES, 'latin1');
+  bytes.set(value, at + HEADER_BYTES + key.length);
+  bytes.writeUInt32LE(crc32(bytes.subarray(at + 4, at + lengthOf(record))), at);
+}
+
+/** Whether a complete record with a matching checksum is at `at`. */
+export function isIntact(bytes: Buffer, at: number): boolean {
+  if (at + HEADER_BYTES > bytes.length) return false;
+  const end = at + lengthAt(bytes, at);
+  return end <= bytes.length && crc32(bytes.subarray(at + 4, end)) === bytes.readUInt32LE(at);
+}
+
+export function readRecord(bytes: Buffer, at: number, locator: Locator): LogRecord {
+  const length = lengthAt(bytes, at);
+  const valueAt = at + HEADER_BYTES + bytes.readUInt16LE(at + 8);
+  const kind = KINDS[bytes[at + 10]!]!;
+  const value = bytes.subarray(valueAt, at + length);
+  return {
+    locator,
+    space: bytes.readUInt32LE(at + 11),
+    createRevision: bytes.readUIntLE(at + 21, 6),
+    modRevision: bytes.readUIntLE(at + 15, 6),
+    version: bytes.readUIntLE(at + 27, 6),
+    lease: bytes.readDoubleLE(at + 33),
+    size: kind === 'delete' ? DELETED : value.length,
+    kind,
+    key: bytes.toString('latin1', at + HEADER_BYTES, valueAt),
+    value,
+    previous: bytes.readDoubleLE(at + 41),
+    length,
+  };
+}

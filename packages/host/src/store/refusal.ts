@@ -1,0 +1,67 @@
+import { codes, HyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
+
+/**
+ * Why the store can refuse a request. The replicated result holds only the name and one number, so that rewording a
+ * message does not change the digest of the state.
+ */
+const REASONS = {
+  malformed: () => [codes.invalidStoreRequest, 'The command is not a valid store request.'],
+  full: (quota) => [codes.stateFull, `The write would grow the state beyond its quota of ${quota} bytes.`],
+  'key-too-long': () => [codes.limitExceeded, `The key is longer than ${LIMITS.storeKeyBytes} bytes.`],
+  'key-missing': () => [codes.invalidStoreRequest, 'The key does not exist, so its value or lease cannot be kept.'],
+  'too-many-keys': () => [
+    codes.limitExceeded,
+    `The request covers more than ${LIMITS.deleteKeys} keys. Use a smaller range, or delete with a limit.`,
+  ],
+  compacted: (oldest) => [
+    codes.revisionCompacted,
+    `The revision has been compacted; the oldest available is ${oldest}.`,
+  ],
+  future: (current) => [codes.futureRevision, `The revision is later than the current one, which is ${current}.`],
+  'lease-missing': (lease) => [codes.leaseNotFound, `Lease ${lease} does not exist.`],
+  'lease-exists': (lease) => [codes.leaseExists, `Lease ${lease} already exists.`],
+  'lease-full': (lease) => [codes.limitExceeded, `Lease ${lease} would have more than ${LIMITS.deleteKeys} keys.`],
+  'too-many-leases': () => [codes.limitExceeded, `The store would have more than ${LIMITS.leases} leases.`],
+  'restore-missing': () => [codes.restoreFailed, 'The restore was abandoned, or another one has replaced it.'],
+  'restore-merging': () => [codes.restoreFailed, 'The previous restore is still being merged.'],
+  'restore-invalid': (offset) => [codes.restoreFailed, `The data of the restore is invalid or ends at byte ${offset}.`],
+  'restore-full': (quota) => [
+    codes.stateFull,
+    `The restored state would exceed the quota of ${quota} bytes. Nothing was restored.`,
+  ],
+} satisfies Record<string, (number: number) => [ErrorCode, string]>;
+
+/** Starts an encoded refusal. No other result of the store starts with it. */
+const MARK = 0x21;
+
+/** A request that the store refuses before it has changed any key. */
+export class Refusal extends Error {
+  readonly reason: keyof typeof REASONS;
+  readonly number: number;
+
+  constructor(reason: keyof typeof REASONS, number = 0) {
+    super(reason);
+    this.reason = reason;
+    this.number = number;
+  }
+
+  encode(): Uint8Array {
+    return Uint8Array.from(Buffer.from(`!${this.reason} ${this.number}`));
+  }
+
+  toError(): HyperSyncError {
+    const { reason, number } = this;
+    const [code, message] = REASONS[reason](number);
+    const name = code === codes.stateFull ? 'quota' : { compacted: 'revision', future: 'revision' }[reason as string];
+    return new HyperSyncError(code, message, { details: { reason, ...(name !== undefined && { [name]: number }) } });
+  }
+}
+
+export const isRefusal = (result: Uint8Array | null): result is Uint8Array => result?.[0] === MARK;
+
+/** Throws the error that a result of the store stands for, if any. */
+export function throwIfRefused(result: Uint8Array | null): void {
+  if (!isRefusal(result)) return;
+  const [reason, number] = Buffer.from(result).toString('latin1', 1).split(' ');
+  throw new Refusal(reason as keyof typeof REASONS, Number(number)).toError();
+}

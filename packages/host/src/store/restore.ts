@@ -1,0 +1,132 @@
+import { concatBytes, LIMITS } from '@hypersync/base';
+import type { AbiReader, AbiWriter } from '@hypersync/interface';
+import { decodeSavedEntries, type RestoreBeginRequest, type SavedEntry } from '@hypersync/network';
+import { count, type Keyspace } from './keyspace.ts';
+import { LeaseTable } from './leases.ts';
+import { keyOf } from './record.ts';
+import { Refusal } from './refusal.ts';
+
+/** The longest encoded entry. */
+const ENTRY_BYTES = LIMITS.proposalBytes + LIMITS.storeKeyBytes + 64;
+
+/**
+ * A restore in progress. Its entries go into a key space of their own, which no request sees until `commit`. A refusal
+ * from any method means that the restore must be abandoned.
+ */
+export class Restore {
+  readonly id: number;
+  readonly exact: boolean;
+  /** Whether the backup comes from a cluster without revisions. */
+  readonly #isUnversioned: boolean;
+  /** The highest revision in the backup. */
+  #revision: number;
+  #leases: LeaseTable;
+  /** The start of an entry whose end has not arrived. */
+  #partial: Uint8Array = new Uint8Array();
+  /** The number of bytes received. */
+  offset = 0;
+
+  constructor({ id, exact, revision }: Omit<RestoreBeginRequest, 'type'>) {
+    this.id = id;
+    this.exact = exact;
+    this.#isUnversioned = revision === 0;
+    this.#revision = revision;
+    this.#leases = new LeaseTable(() => 0);
+  }
+
+  begin({ state }: Keyspace): void {
+    state.staged = { space: { id: state.nextSpace++, revision: 0, keys: 0, bytes: 0 }, overlap: { keys: 0, bytes: 0 } };
+  }
+
+  add(keyspace: Keyspace, bytes: Uint8Array, quotaBytes: number): void {
+    let decoded: ReturnType<typeof decodeSavedEntries>;
+    try {
+      decoded = decodeSavedEntries(concatBytes([this.#partial, bytes]), ENTRY_BYTES);
+    } catch {
+      throw new Refusal('restore-invalid', this.offset);
+    }
+    for (const entry of decoded.entries) this.#stage(keyspace, entry);
+    this.#partial = Uint8Array.from(decoded.rest);
+    this.offset += bytes.length;
+    this.#checkQuota(keyspace.state.staged!.space.bytes, quotaBytes);
+  }
+
+  /** Makes the staged space the active one, and returns the number of restored keys. The history starts anew. */
+  commit(keyspace: Keyspace, leases: LeaseTable, length: number, quotaBytes: number): number {
+    if (length !== this.offset || this.#partial.length > 0) throw new Refusal('restore-invalid', this.offset);
+    const { state } = keyspace;
+    const { active, staged } = state;
+    const { space, overlap } = staged!;
+    const kept = this.exact
+      ? { keys: 0, bytes: 0 }
+      : { keys: active.keys - overlap.keys, bytes: active.bytes - overlap.bytes };
+    if (space.bytes + kept.bytes > active.bytes) this.#checkQuota(space.bytes + kept.bytes, quotaBytes);
+    // The revision never goes back, and passes that of the backup, so that fencing tokens keep growing.
+    state.revision = state.compactRevision = space.revision = Math.max(state.revision, this.#revision) + 1;
+    state.former = { ...active, ...kept };
+    state.active = space;
+    state.mergeCursor = kept.keys > 0 ? '' : null;
+    state.staged = null;
+    if (this.exact) for (const lease of leases.values()) leases.remove(lease);
+    else if (leases.require(this.id).keys === 0) leases.remove(leases.require(this.id));
+    for (const lease of this.#leases.values()) {
+      const existing = leases.find(lease.id);
+      if (existing === undefined) leases.add(lease);
+      else existing.keys += lease.keys;
+    }
+    return space.keys;
+  }
+
+  write(writer: AbiWriter): void {
+    writer.uint(this.id);
+    writer.flag(this.exact);
+    writer.flag(this.#isUnversioned);
+    writer.uint(this.#revision);
+    writer.uint(this.offset);
+    writer.bytes(this.#partial);
+    this.#leases.write(writer);
+  }
+
+  static read(reader: AbiReader): Restore {
+    const restore = new Restore({ id: reader.uint(), exact: reader.flag(), revision: reader.flag() ? 0 : 1 });
+    restore.#revision = reader.uint();
+    restore.offset = reader.uint();
+    restore.#partial = reader.bytes();
+    restore.#leases = LeaseTable.read(reader, () => 0);
+    return restore;
+  }
+
+  #stage(keyspace: Keyspace, entry: SavedEntry): void {
+    if (!isValid(entry)) throw new Refusal('restore-invalid', this.offset);
+    const { space, overlap } = keyspace.state.staged!;
+    const { value, lease, ttlSeconds } = entry;
+    const key = keyOf(entry.key);
+    if (lease !== 0) {
+      const attached = this.#leases.find(lease) ?? this.#leases.grant(lease, ttlSeconds);
+      if (++attached.keys > LIMITS.deleteKeys) throw new Refusal('lease-full', lease);
+    }
+    const { createRevision, modRevision, version } =
+      this.exact && entry.modRevision !== 0 ? entry : { createRevision: 0, modRevision: 0, version: 1 };
+    this.#revision = Math.max(this.#revision, entry.modRevision);
+    const repeated = keyspace.index.get(space.id, key);
+    if (repeated === undefined) count(overlap, 1, key, keyspace.get(key));
+    count(space, -1, key, repeated);
+    const record = { key, value, createRevision, modRevision, version, lease, previous: 0 };
+    count(space, 1, key, keyspace.append({ kind: 'staged', space: space.id, ...record }));
+  }
+
+  /** Clusters without revisions let concurrent writes exceed the quota by up to a third, and so may their backups. */
+  #checkQuota(bytes: number, quotaBytes: number): void {
+    if (3 * bytes > (this.#isUnversioned ? 4 : 3) * quotaBytes) throw new Refusal('restore-full', quotaBytes);
+  }
+}
+
+function isValid({ key, createRevision, modRevision, version, lease, ttlSeconds }: SavedEntry): boolean {
+  const hasRevisions = createRevision >= 1 && createRevision <= modRevision && version >= 1;
+  return (
+    key.length <= LIMITS.storeKeyBytes &&
+    Math.max(modRevision, version) <= LIMITS.savedRevision &&
+    (modRevision === 0 || hasRevisions) &&
+    (lease === 0 || (ttlSeconds >= 1 && ttlSeconds <= LIMITS.leaseSeconds))
+  );
+}

@@ -1,0 +1,287 @@
+import { LIMITS } from '@hypersync/base';
+import { AbiReader, AbiWriter, type KeyedValues, type NodeId } from '@hypersync/interface';
+import type { KeyWrite, RestoreBeginRequest, StoreResult } from '@hypersync/network';
+import type { BlobRef, BlobStore } from '../checkpoint/blob-store.ts';
+import { CHANGED, UNCHANGED } from '../state/key-value.ts';
+import { clean, continueMerge, needsCleaning } from './cleaner.ts';
+import type { Command, InternalCommand } from './command.ts';
+import { count, emptyKeyspace, Keyspace, quotaSize, type KeyspaceState, type Space } from './keyspace.ts';
+import { LeaseTable, type Lease } from './leases.ts';
+import { bytesOfKey, keyOf, keyOfText, type Locator } from './record.ts';
+import { Refusal } from './refusal.ts';
+import { Restore } from './restore.ts';
+import type { Geometry, StoreSettings } from './settings.ts';
+import { Transaction } from './transaction.ts';
+
+/** What the current epoch contributes to the results of commands. */
+export interface EpochRules extends StoreSettings {
+  /** Whether the votes of these members suffice to expire a lease. */
+  readonly mayExpire: (voters: readonly NodeId[]) => boolean;
+}
+
+export interface StoreResources {
+  readonly blobs: BlobStore;
+  readonly geometry: Geometry;
+  /** Monotonic time in ms, for the local view of leases. */
+  readonly now: () => number;
+}
+
+/** How long an interrupted restore can be resumed. */
+const RESTORE_SECONDS = 3600;
+
+/** The replicated state of the store, and the deterministic effect of each command on it. */
+export class StoreState {
+  readonly keyspace: Keyspace;
+  readonly leases: LeaseTable;
+  readonly #geometry: Geometry;
+  #restore: Restore | null = null;
+  /** The revision up to which compaction is wanted. Leases that hold history can keep it from getting there. */
+  #compactTo = 0;
+  #wantsCleaning = false;
+
+  private constructor({ blobs, geometry }: StoreResources, state: KeyspaceState, leases: LeaseTable) {
+    this.keyspace = new Keyspace(blobs, geometry, state);
+    this.leases = leases;
+    this.#geometry = geometry;
+  }
+
+  /** Returns a state with these keys and no history. Its revision is above `after`. */
+  static of(resources: StoreResources, entries: Iterable<KeyedValues>, after: number): StoreState {
+    const store = new StoreState(resources, emptyKeyspace(after + 1), new LeaseTable(resources.now));
+    const { keyspace } = store;
+    const { state } = keyspace;
+    for (const { key: text, values } of entries) {
+      const [key, value] = [keyOfText(text), values.at(-1)];
+      if (value === undefined) continue;
+      count(state.active, -1, key, keyspace.get(key));
+      const unversioned = { createRevision: 0, modRevision: 0, version: 1, lease: 0, previous: 0 };
+      count(
+        state.active,
+        1,
+        key,
+        keyspace.append({ kind: 'staged', space: state.active.id, key, value, ...unversioned }),
+      );
+    }
+    if (after > 0 || state.active.keys > 0) state.active.revision = state.compactRevision = state.revision;
+    return store;
+  }
+
+  get isCheckpointDue(): boolean {
+    return this.keyspace.hasSealed || this.#wantsCleaning;
+  }
+
+  get isMerging(): boolean {
+    return this.keyspace.state.mergeCursor !== null;
+  }
+
+  get needsCleaning(): boolean {
+    return needsCleaning(this.keyspace, this.#geometry);
+  }
+
+  /** Applies a write in the encoding that every feature version has, with the results of that encoding. */
+  write({ key: text, value, expected }: KeyWrite, rules: EpochRules): Uint8Array | null {
+    const { keyspace } = this;
+    const key = keyOfText(text);
+    if (value !== null && key.length > LIMITS.storeKeyBytes) throw new Refusal('key-too-long');
+    const size = value === null ? 0 : quotaSize(key, value.length);
+    const { active, former } = keyspace.state;
+    const free = rules.quotaBytes - active.bytes - former.bytes;
+    // The common write needs no lookup beyond the one that `Keyspace.write` makes.
+    if (expected !== undefined || value === null || size > free) {
+      const old = keyspace.get(key);
+      const held = expected == null || old === undefined ? null : keyspace.recordAt(old.locator)!.value;
+      const isMet = expected == null ? old === undefined : held !== null && Buffer.compare(held, expected) === 0;
+      if (expected !== undefined && !isMet) return UNCHANGED;
+      if (value === null && old === undefined) return expected === undefined ? null : CHANGED;
+      const growth = size - (old === undefined ? 0 : quotaSize(key, old.size));
+      if (growth > 0 && growth > free) throw new Refusal('full', rules.quotaBytes);
+    }
+    keyspace.state.revision++;
+    this.leases.reattach(keyspace.write(key, value, 0)?.lease ?? 0, 0);
+    this.#compact(rules);
+    return expected === undefined ? null : CHANGED;
+  }
+
+  /** @throws Refusal */
+  execute(command: Command, proposer: NodeId, rules: EpochRules): StoreResult<Locator> | null {
+    const result = this.#execute(command, proposer, rules);
+    this.#compact(rules);
+    return result;
+  }
+
+  /** Prepares for a checkpoint: bounds the history, cleans the log and seals the open segment. */
+  seal({ quotaBytes }: EpochRules): void {
+    const { keyspace } = this;
+    const { state } = keyspace;
+    const least = 4 * this.#geometry.bytes;
+    this.#compactTo = Math.max(this.#compactTo, this.#startOfLast(Math.max(least, quotaBytes / 8)));
+    // A held history may grow larger, but not without bound.
+    const forced = this.#startOfLast(Math.max(16 * least, quotaBytes));
+    state.compactRevision = Math.max(state.compactRevision, Math.min(this.#compactTo, this.leases.oldestHold), forced);
+    clean(keyspace, this.#geometry);
+    keyspace.seal();
+    keyspace.hasSealed = this.#wantsCleaning = false;
+  }
+
+  /** Encodes everything but the segments. Call it after `seal`. */
+  encode(): Uint8Array {
+    const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 16 * 1024);
+    writeKeyspace(writer, this.keyspace.state);
+    this.leases.write(writer);
+    writer.uint(this.#compactTo);
+    writer.flag(this.#restore !== null);
+    this.#restore?.write(writer);
+    this.keyspace.log.write(writer);
+    return writer.written();
+  }
+
+  /** The index of the result still has to be opened. */
+  static decode(resources: StoreResources, meta: Uint8Array, segments: readonly BlobRef[]): StoreState {
+    const reader = new AbiReader(meta, true);
+    const store = new StoreState(resources, readKeyspace(reader), LeaseTable.read(reader, resources.now));
+    store.#compactTo = reader.uint();
+    store.#restore = reader.flag() ? Restore.read(reader) : null;
+    store.keyspace.log.restore(reader, segments);
+    reader.end();
+    return store;
+  }
+
+  #execute(command: Command, proposer: NodeId, rules: EpochRules): StoreResult<Locator> | null {
+    const { keyspace, leases } = this;
+    switch (command.type) {
+      case 'put':
+      case 'delete':
+      case 'txn':
+        return new Transaction(keyspace, leases).run(command, rules.quotaBytes);
+      case 'grant': {
+        const { lease, ttlSeconds, holdsHistory } = command;
+        leases.grant(lease, ttlSeconds, holdsHistory === true ? keyspace.state.revision : 0);
+        return { type: 'grant', lease, ttlSeconds };
+      }
+      case 'keep-alive': {
+        const lease = leases.require(command.lease);
+        leases.renew(lease);
+        return { type: 'keep-alive', lease: lease.id, ttlSeconds: lease.ttlSeconds };
+      }
+      case 'revoke':
+        return { type: 'revoke', deleted: this.#endLease(leases.require(command.lease)) };
+      case 'compact':
+        keyspace.checkRevision(command.revision);
+        this.#compactTo = Math.max(this.#compactTo, command.revision);
+        return { type: 'compact' };
+      case 'restore-begin':
+        return { type: 'restore-begin', offset: this.#beginRestore(command).offset };
+      case 'restore-chunk':
+        return this.#continueRestore(command.id, (restore) => {
+          if (command.offset === restore.offset) restore.add(keyspace, command.bytes, rules.quotaBytes);
+          return { type: 'restore-chunk', offset: restore.offset };
+        });
+      case 'restore-commit':
+        return this.#continueRestore(command.id, (restore) => {
+          const keys = restore.commit(keyspace, leases, command.length, rules.quotaBytes);
+          this.#restore = null;
+          continueMerge(keyspace, this.#geometry);
+          return { type: 'restore-commit', keys };
+        });
+      case 'expire':
+        this.#expire(command, proposer, rules);
+        return null;
+      case 'maintain':
+        if (this.isMerging) continueMerge(keyspace, this.#geometry);
+        else this.#wantsCleaning = this.needsCleaning;
+        return null;
+    }
+  }
+
+  #compact({ historyRevisions }: EpochRules): void {
+    const { state } = this.keyspace;
+    this.#compactTo = Math.max(this.#compactTo, state.revision - historyRevisions);
+    if (this.#compactTo > state.compactRevision)
+      state.compactRevision = Math.max(state.compactRevision, Math.min(this.#compactTo, this.leases.oldestHold));
+  }
+
+  /** Returns the oldest revision of a history that has about this many bytes. */
+  #startOfLast(bytes: number): number {
+    const { log, state } = this.keyspace;
+    let sum = 0;
+    const beyond = log.segments.findLast(({ writtenBytes }) => (sum += writtenBytes) > bytes);
+    return beyond === undefined ? 0 : Math.min(beyond.lastRevision + 1, state.revision);
+  }
+
+  /** Stops at the limit on deleted keys. The members vote again for the remaining leases. */
+  #expire({ leases }: Extract<InternalCommand, { type: 'expire' }>, voter: NodeId, { mayExpire }: EpochRules): void {
+    let deleted = 0;
+    for (const { id, renewals } of leases) {
+      const lease = this.leases.find(id);
+      if (lease?.renewals !== renewals) continue;
+      if (!lease.votes.includes(voter)) lease.votes = [...lease.votes, voter];
+      if (mayExpire(lease.votes)) deleted += this.#endLease(lease);
+      if (deleted >= LIMITS.deleteKeys) return;
+    }
+  }
+
+  /** Deletes a lease and, under one revision, its keys. Returns their number. */
+  #endLease(lease: Lease): number {
+    const { keyspace } = this;
+    const keys = keyspace.leased(lease.id);
+    this.leases.remove(lease);
+    if (lease.id === this.#restore?.id) this.#restore = keyspace.state.staged = null;
+    if (keys.length > 0) keyspace.state.revision++;
+    for (const key of keys) keyspace.write(key, null, 0);
+    return keys.length;
+  }
+
+  #beginRestore(request: RestoreBeginRequest): Restore {
+    const current = this.#restore;
+    if (current?.id === request.id && current.exact === request.exact) return current;
+    if (this.isMerging) throw new Refusal('restore-merging');
+    if (current !== null) this.#endLease(this.leases.require(current.id));
+    this.leases.grant(request.id, RESTORE_SECONDS);
+    this.#restore = new Restore(request);
+    this.#restore.begin(this.keyspace);
+    return this.#restore;
+  }
+
+  #continueRestore<T>(id: number, step: (restore: Restore) => T): T {
+    const restore = this.#restore;
+    if (restore?.id !== id) throw new Refusal('restore-missing');
+    const lease = this.leases.require(id);
+    this.leases.renew(lease);
+    try {
+      return step(restore);
+    } catch (thrown) {
+      if (thrown instanceof Refusal) this.#endLease(lease);
+      throw thrown;
+    }
+  }
+}
+
+function writeKeyspace(writer: AbiWriter, state: KeyspaceState): void {
+  const { revision, compactRevision, nextSpace, active, former, mergeCursor, staged } = state;
+  const fieldsOf = (space: Space): number[] => [space.id, space.revision, space.keys, space.bytes];
+  for (const number of [revision, compactRevision, nextSpace, ...fieldsOf(active), ...fieldsOf(former)])
+    writer.uint(number);
+  writer.flag(mergeCursor !== null);
+  if (mergeCursor !== null) writer.bytes(bytesOfKey(mergeCursor));
+  writer.flag(staged !== null);
+  if (staged === null) return;
+  for (const number of [...fieldsOf(staged.space), staged.overlap.keys, staged.overlap.bytes]) writer.uint(number);
+}
+
+function readKeyspace(reader: AbiReader): KeyspaceState {
+  const space = (): Space => ({
+    id: reader.uint(),
+    revision: reader.uint(),
+    keys: reader.uint(),
+    bytes: reader.uint(),
+  });
+  return {
+    revision: reader.uint(),
+    compactRevision: reader.uint(),
+    nextSpace: reader.uint(),
+    active: space(),
+    former: space(),
+    mergeCursor: reader.flag() ? keyOf(reader.bytes()) : null,
+    staged: reader.flag() ? { space: space(), overlap: { keys: reader.uint(), bytes: reader.uint() } } : null,
+  };
+}

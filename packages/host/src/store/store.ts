@@ -1,0 +1,166 @@
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import type { KeyedValues, NodeId } from '@hypersync/interface';
+import { decodeWrite } from '@hypersync/network';
+import type { BlobRef } from '../checkpoint/blob-store.ts';
+import type { Capture, Persistence } from '../checkpoint/persistence.ts';
+import { UNCHANGED } from '../state/key-value.ts';
+import type { RecentValues } from '../state/recent-values.ts';
+import { BuiltInMachine } from '../state/state-machine.ts';
+import { decodeCommand, isCommand } from './command.ts';
+import type { KeyIndex } from './key-index.ts';
+import { bytesOfKey, keyOfText } from './record.ts';
+import { isRefusal, Refusal } from './refusal.ts';
+import { encodeResult } from './responses.ts';
+import { DEFAULT_STORE_SETTINGS } from './settings.ts';
+import { StoreState, type EpochRules, type StoreResources } from './store-state.ts';
+import { Watchers } from './watchers.ts';
+
+/**
+ * The built-in state machine from feature version 2 on: a key-value store with history, transactions and leases, whose
+ * memory use does not depend on the size of its data.
+ *
+ * Commands change only memory. A checkpoint makes them durable, and after a crash the mechanism delivers the later ones
+ * again. The store on disk is therefore always that of some checkpoint.
+ */
+export class Store extends BuiltInMachine implements Persistence {
+  readonly interval: Persistence['interval'];
+  readonly watchers = new Watchers();
+  /** Set when an epoch starts. */
+  rules: EpochRules = { ...DEFAULT_STORE_SETTINGS, mayExpire: () => true };
+  /** The revision that `load` must exceed, so that revisions keep growing across epochs without total order. */
+  revisionFloor = 0;
+  /** Called after a command that may have made background work necessary. */
+  onCommand: () => void = () => {};
+  readonly #resources: StoreResources;
+  readonly #recent: RecentValues | undefined;
+  #state: StoreState;
+  /** Indexes of replaced states, which earlier checkpoints may still be flushing. */
+  #replaced: KeyIndex[] = [];
+  /** Why the state cannot be used: it is being replaced, or a command failed halfway. */
+  #unusable: HyperSyncError | null = null;
+
+  constructor(resources: StoreResources, recent?: RecentValues) {
+    super();
+    this.#resources = resources;
+    this.#recent = recent;
+    this.interval = { decisions: resources.geometry.records, bytes: resources.geometry.bytes };
+    this.#state = StoreState.of(resources, [], 0);
+    this.#state.keyspace.onChange = this.watchers.changed;
+  }
+
+  get isUsable(): boolean {
+    return this.#unusable === null;
+  }
+
+  get isLoading(): boolean {
+    return this.#unusable?.code === codes.nodeNotRunning;
+  }
+
+  /** @throws HS-2020 while the state is being replaced, or the error of a command that failed halfway. */
+  get state(): StoreState {
+    if (this.#unusable !== null) throw this.#unusable;
+    return this.#state;
+  }
+
+  get isCheckpointDue(): boolean {
+    return this.#state.isCheckpointDue;
+  }
+
+  decide(value: Uint8Array, proposer: NodeId): Uint8Array | null {
+    const { state } = this;
+    this.#recent?.add(value);
+    try {
+      if (isCommand(value)) return this.#execute(state, value, proposer);
+      const write = decodeWrite(value);
+      return write === null ? null : state.write(write, this.rules);
+    } catch (thrown) {
+      if (thrown instanceof Refusal) return thrown.encode();
+      throw this.#fail(thrown);
+    }
+  }
+
+  tookEffect(result: Uint8Array | null): boolean {
+    return result !== UNCHANGED && !isRefusal(result);
+  }
+
+  read(key: string): readonly Uint8Array[] {
+    const { keyspace } = this.state;
+    const version = keyspace.get(keyOfText(key));
+    return version === undefined ? [] : [new Uint8Array(keyspace.recordAt(version.locator)!.value)];
+  }
+
+  /** Returns all keys and values at once, so the caller must have checked their size. */
+  entries(): readonly KeyedValues[] {
+    const { keyspace } = this.state;
+    const entries = keyspace.scan({ from: '', to: null }).map(([key, { locator }]) => ({
+      key: bytesOfKey(key).toString(),
+      values: [new Uint8Array(keyspace.recordAt(locator)!.value)],
+    }));
+    // Feature version 1 orders keys by UTF-16 code unit.
+    return entries.toArray().sort((a, b) => (a.key < b.key ? -1 : 1));
+  }
+
+  load(entries: Iterable<KeyedValues>): void {
+    this.#replaced.push(this.#state.keyspace.index);
+    this.#replace(StoreState.of(this.#resources, entries, this.revisionFloor));
+  }
+
+  capture(): Capture {
+    const { state } = this;
+    const { log, index } = state.keyspace;
+    try {
+      state.seal(this.rules);
+    } catch (thrown) {
+      throw this.#fail(thrown);
+    }
+    const [segments, { obsolete }] = [[...log.segments], state.keyspace];
+    const replaced = this.#replaced;
+    return {
+      meta: state.encode(),
+      persist: async (write) => (await log.persist(segments, write), segments),
+      async settle() {
+        if (!replaced.includes(index)) for (const old of replaced.splice(0)) await old.close();
+        await index.flush(segments.at(-1)?.number ?? 0, obsolete);
+      },
+    };
+  }
+
+  async open(meta: Uint8Array, segments: readonly BlobRef[]): Promise<void> {
+    this.#unusable = new HyperSyncError(codes.nodeNotRunning, 'The node is loading its state.');
+    await this.close();
+    const state = StoreState.decode(this.#resources, meta, segments);
+    this.#replaced.push(state.keyspace.index);
+    await state.keyspace.index.open(state.keyspace.log);
+    this.#replaced.pop();
+    this.#replace(state);
+    this.onCommand();
+  }
+
+  /** Closes the index. No checkpoint may be in progress. */
+  async close(): Promise<void> {
+    this.#unusable ??= new HyperSyncError(codes.clusterStopped, 'The node has been stopped.');
+    for (const index of [...this.#replaced.splice(0), this.#state.keyspace.index]) await index.close();
+  }
+
+  #execute(state: StoreState, value: Uint8Array, proposer: NodeId): Uint8Array | null {
+    const command = decodeCommand(value);
+    if (command === null) throw new Refusal('malformed');
+    const before = state.keyspace.state.revision;
+    const result = state.execute(command, proposer, this.rules);
+    if (command.type === 'restore-commit') this.watchers.detach(before);
+    this.onCommand();
+    return result === null ? null : encodeResult(result, state.keyspace.state.revision);
+  }
+
+  #replace(state: StoreState): void {
+    this.watchers.detach(this.#state.keyspace.state.revision);
+    this.#state = state;
+    state.keyspace.onChange = this.watchers.changed;
+    this.#unusable = null;
+  }
+
+  /** Applying the command again would apply parts of it twice, so only a restart from the last checkpoint is safe. */
+  #fail(thrown: unknown): HyperSyncError {
+    return (this.#unusable = errorFrom(thrown));
+  }
+}

@@ -1,0 +1,53 @@
+import { AbiReader, AbiWriter } from '@hypersync/interface';
+import type { KeyEntry } from './model.ts';
+
+/** An entry of a backup. The numbers are 0 if the backup does not have them. */
+export interface SavedEntry extends KeyEntry {
+  /** The TTL of the entry's lease. */
+  readonly ttlSeconds: number;
+}
+
+const LENGTH_BYTES = 4;
+
+/** Encodes an entry for a restore: its length as four big-endian bytes, and then its fields. */
+export function encodeSavedEntry(entry: SavedEntry): Uint8Array {
+  const { key, value, createRevision, modRevision, version, lease, ttlSeconds } = entry;
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, key.length + value.length + 64);
+  writer.raw(new Uint8Array(LENGTH_BYTES));
+  writer.bytes(key);
+  writer.bytes(value);
+  for (const number of [createRevision, modRevision, version, lease, ttlSeconds]) writer.uint(number);
+  const bytes = writer.written();
+  new DataView(bytes.buffer, bytes.byteOffset).setUint32(0, bytes.length - LENGTH_BYTES);
+  return bytes;
+}
+
+/**
+ * Decodes the complete entries at the start of `bytes`, as views, and returns them with the remainder.
+ *
+ * @throws RangeError if an entry is malformed or longer than `maxBytes`.
+ */
+export function decodeSavedEntries(bytes: Uint8Array, maxBytes: number): { entries: SavedEntry[]; rest: Uint8Array } {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const entries: SavedEntry[] = [];
+  let at = 0;
+  while (at + LENGTH_BYTES <= bytes.length) {
+    const length = view.getUint32(at);
+    if (length > maxBytes) throw new RangeError('an entry is too long');
+    const end = at + LENGTH_BYTES + length;
+    if (end > bytes.length) break;
+    const reader = new AbiReader(bytes.subarray(at + LENGTH_BYTES, end), false);
+    entries.push({
+      key: reader.bytes(),
+      value: reader.bytes(),
+      createRevision: reader.uint(),
+      modRevision: reader.uint(),
+      version: reader.uint(),
+      lease: reader.uint(),
+      ttlSeconds: reader.uint(),
+    });
+    reader.end();
+    at = end;
+  }
+  return { entries, rest: bytes.subarray(at) };
+}
