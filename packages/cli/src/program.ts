@@ -3,6 +3,7 @@ import about from '../package.json' with { type: 'json' };
 import type { Add } from './command-line/add.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
+import { addSnapshot } from './command-line/snapshot.ts';
 import { addNodes } from './command-line/nodes.ts';
 import { addDiagnostics } from './command-line/diagnostics.ts';
 import type { CommonFlags, Context } from './context.ts';
@@ -44,6 +45,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   addNodes(add);
   program.commandsGroup('Work with a cluster:');
   addCluster(add);
+  addSnapshot(add);
   program.commandsGroup('Test, diagnose and recover:');
   addDiagnostics(add);
   add('completion <shell>', 'print the completion script for bash, zsh or fish', async (context, _, [shell]) =>

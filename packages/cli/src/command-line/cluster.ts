@@ -2,7 +2,6 @@ import type { Command } from 'commander';
 import type { MembersFlags, MigrateFlags } from '../commands/cluster.ts';
 import type { SelectFlags } from '../commands/select.ts';
 import type { StatusFlags } from '../commands/status.ts';
-import type { NodeFlags } from '../endpoints.ts';
 import type { Add } from './add.ts';
 import { withCredentials } from './credentials.ts';
 import { addValues } from './values.ts';
@@ -37,13 +36,6 @@ function addAdministration(add: Add): void {
       .option('--weight <votes>', 'voting weight of the new member')
       .option('--allow-weaker', 'remove a permanently lost member, losing any writes that only it had')
       .option('--partial', PARTIAL),
-  );
-  viaApi(
-    add<NodeFlags>(
-      'snapshot <action> <file>',
-      'back up all keys and values: save, verify or restore a snapshot file',
-      async (context, flags, args) => (await online()).snapshot(context, flags, args),
-    ).option('--clients <list>', 'for restore: comma-separated host:port of client services'),
   );
   viaApi(
     add<SelectFlags>(
