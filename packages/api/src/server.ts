@@ -38,7 +38,8 @@ export interface ServerDeps {
   readonly logger: ApiLogger;
 }
 
-const HTTP = { maxHeaderSize: 16 * 1024, handshakeTimeout: LIMITS.handshakeMs };
+/** The request line must have room for both bounds of a range, at three characters for each byte of a key. */
+const HTTP = { maxHeaderSize: 16 * 1024 + 6 * LIMITS.storeKeyBytes, handshakeTimeout: LIMITS.handshakeMs };
 
 /** Security headers. Responses are data, which a browser must not render, frame, sniff or execute. */
 const HEADERS = {
@@ -68,7 +69,7 @@ export function createServer(deps: ServerDeps): FastifyInstance {
     forceCloseConnections: 'idle',
     // Fastify's own 503 would make an EventSource give up on a node that is only restarting.
     return503OnClosing: false,
-    routerOptions: { maxParamLength: 4096 },
+    routerOptions: { maxParamLength: 3 * LIMITS.storeKeyBytes },
     frameworkErrors: (error: unknown, _request: unknown, reply: FastifyReply) => refuse(reply, error, logger),
   } as object);
   const limiter = new ConnectionLimiter(app.server, LIMITS.connections, (why, from) =>

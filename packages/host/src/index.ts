@@ -60,3 +60,4 @@ export type { NodeStore, StoreOptions, StoreStatus } from './node/node-store.ts'
 export { FEATURE_VERSION } from './epoch/epoch.ts';
 export { featureVersionOf, storeSettingsOf } from './epoch/features.ts';
 export type { StoreSettings } from './store/settings.ts';
+export { STORE_SETTING_RANGES } from './store/settings.ts';

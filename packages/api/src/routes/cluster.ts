@@ -1,6 +1,7 @@
 import type { Clock } from '@hypersync/base';
 import { reportOf, describeEvent, type MemberReport, type Node, type NumberedEvent } from '@hypersync/host';
 import type { Handler } from '../call.ts';
+import { featuresAsJson } from '../features-as-json.ts';
 import type { StreamedEvent } from '../streams.ts';
 
 export const getCluster: Handler = async (_call, { node, clock }) => clusterAsJson(node(), clock);
@@ -13,7 +14,13 @@ async function clusterAsJson(node: Node, clock: Clock): Promise<object> {
 
 export const getMechanismInUse: Handler = async (_call, { node }) => {
   const { descriptor, epoch } = node();
-  return { mechanism: descriptor.id, version: descriptor.version, epoch: epoch.number, config: epoch.config };
+  return {
+    mechanism: descriptor.id,
+    version: descriptor.version,
+    epoch: epoch.number,
+    config: epoch.config,
+    ...featuresAsJson(epoch),
+  };
 };
 
 export const listMembers: Handler = async (_call, { node }) => {

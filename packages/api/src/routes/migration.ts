@@ -1,13 +1,23 @@
 import { isDeepStrictEqual } from 'node:util';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import { migrateFor, type Epoch, type MigrationPlan, type MigrationTarget, type Node } from '@hypersync/host';
+import {
+  featureVersionOf,
+  migrateFor,
+  type Epoch,
+  type MigrationPlan,
+  type MigrationTarget,
+  type Node,
+} from '@hypersync/host';
 import { canonicalSettings } from '@hypersync/manifest';
 import type { Handler, Selection } from '../call.ts';
+import { featuresAsJson } from '../features-as-json.ts';
 
 interface TargetBody {
   readonly mechanism: string;
   readonly config?: Epoch['config'];
   readonly members?: readonly { id: string; address: string; weight?: number; publicKey?: string }[];
+  readonly featureVersion?: number;
+  readonly store?: Epoch['store'];
   readonly fromEpoch?: number;
   readonly allowWeaker?: boolean;
 }
@@ -83,7 +93,7 @@ export const startMigration: Handler = async ({ body, caller }, context) => {
   return { epoch: plan.to.number, mechanism: plan.to.mechanism, effect: 'migrated' };
 };
 
-function targetOf(node: Node, { mechanism, config, members }: TargetBody): MigrationTarget {
+function targetOf(node: Node, { mechanism, config, members, featureVersion, store }: TargetBody): MigrationTarget {
   const known = new Map(node.epoch.members.map((member) => [member.id, member]));
   const next = members?.map(({ id, address, weight, publicKey }) => ({
     id,
@@ -94,21 +104,32 @@ function targetOf(node: Node, { mechanism, config, members }: TargetBody): Migra
   return {
     mechanism,
     ...(config === undefined ? {} : { config: canonicalSettings(config) }),
+    ...(featureVersion === undefined ? {} : { featureVersion }),
+    ...(store === undefined ? {} : { store }),
     ...(next === undefined ? {} : { members: next.sort((a, b) => (a.id < b.id ? -1 : 1)) }),
   };
 }
 
 /** Whether the current epoch already matches the target. */
-function matchesTarget({ epoch }: Node, { mechanism, config = {}, members }: MigrationTarget): boolean {
+function matchesTarget({ epoch }: Node, target: MigrationTarget): boolean {
+  const { mechanism, config = {}, members, featureVersion = featureVersionOf(epoch), store } = target;
   const sameMembers = members === undefined || isDeepStrictEqual(members, epoch.members);
   const sameConfig = Object.entries(config).every(([key, value]) => epoch.config[key] === value);
-  return epoch.mechanism === mechanism && sameConfig && sameMembers;
+  const sameStore = isDeepStrictEqual({ ...epoch.store, ...store }, { ...epoch.store });
+  const sameFeatures = featureVersion === featureVersionOf(epoch) && sameStore;
+  return epoch.mechanism === mechanism && sameConfig && sameMembers && sameFeatures;
 }
 
 function planAsJson({ from, to, move, askers, members, problem }: MigrationPlan): object {
   return {
     from,
-    to: { epoch: to.number, mechanism: to.mechanism, config: to.config, members: to.members.map(({ id }) => id) },
+    to: {
+      epoch: to.number,
+      mechanism: to.mechanism,
+      config: to.config,
+      members: to.members.map(({ id }) => id),
+      ...featuresAsJson(to),
+    },
     kind: move.kind,
     losses: move.kind === 'consent' ? move.losses : [],
     askers,

@@ -26,7 +26,7 @@ export const DATA = {
     body: { schema: 'Proposal', example: { key: 'color', value: 'blue' } },
     idempotent: 'cluster',
     answers: { 200: { description: 'The proposal was decided.', schema: 'Committed' } },
-    errors: [...CALL_ERRORS, codes.writeOutcomeUnknown, codes.stateFull],
+    errors: [...CALL_ERRORS, codes.writeOutcomeUnknown, codes.stateFull, codes.invalidStoreRequest],
   },
   read: {
     method: 'GET',
@@ -39,7 +39,7 @@ export const DATA = {
         in: 'path',
         description: 'The key to read. Slashes in it need not be percent-encoded.',
         spansSegments: true,
-        schema: { type: 'string', maxLength: LIMITS.keyBytes },
+        schema: { type: 'string', maxLength: LIMITS.storeKeyBytes },
         example: 'color',
       },
       level: {

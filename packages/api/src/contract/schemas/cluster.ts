@@ -1,3 +1,4 @@
+import { STORE_SETTING_RANGES } from '@hypersync/host';
 import type { Schema } from '../operation.ts';
 import {
   amount,
@@ -39,6 +40,21 @@ const NEW_MEMBER = object(
   },
   ['weight', 'publicKey'],
 );
+
+const setting = (name: keyof typeof STORE_SETTING_RANGES, description: string): Schema => ({
+  type: 'integer',
+  minimum: STORE_SETTING_RANGES[name].min,
+  maximum: STORE_SETTING_RANGES[name].max,
+  description,
+});
+
+const FEATURES = {
+  featureVersion: count('Cluster feature version. Revisions, transactions, leases and key watches need version 2.'),
+  store: object('Settings of the built-in store. Absent at feature version 1.', {
+    quotaBytes: count('Limit on the size of the current keys and values.'),
+    historyRevisions: count('Number of revisions that automatic compaction keeps.'),
+  }),
+};
 
 const STATUS = object('Status reported by the mechanism.', {
   role: text("Role in the protocol's own terms, such as leader, follower, replica or validator."),
@@ -103,12 +119,17 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     code: text('Error code, of the form HS-nnnn.'),
     message: text('Error message.'),
   }),
-  CurrentMechanism: object('The mechanism that the cluster runs.', {
-    mechanism: text('Mechanism ID.'),
-    version: text('Plugin version on this node.'),
-    epoch: count('Current epoch.'),
-    config: CONFIG,
-  }),
+  CurrentMechanism: object(
+    'The mechanism that the cluster runs.',
+    {
+      mechanism: text('Mechanism ID.'),
+      version: text('Plugin version on this node.'),
+      epoch: count('Current epoch.'),
+      config: CONFIG,
+      ...FEATURES,
+    },
+    Object.keys(FEATURES),
+  ),
   Selection: object('The mechanism to select.', { mechanism: text('Mechanism ID.'), config: CONFIG }, ['config']),
   Selected: object('Result of a selection.', {
     mechanism: text('Mechanism ID.'),
@@ -173,6 +194,19 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       mechanism: text('Mechanism ID. Give the current one to change only the members or the configuration.'),
       config: CONFIG,
       members: list(NEW_MEMBER, 'All members of the next epoch. Defaults to the current members.'),
+      featureVersion: {
+        type: 'integer',
+        minimum: 1,
+        description: 'Raises the cluster feature version, which cannot be undone. Every member must support it.',
+      },
+      store: object(
+        'Settings of the built-in store to change. They need feature version 2.',
+        {
+          quotaBytes: setting('quotaBytes', 'Limit on the size of the current keys and values.'),
+          historyRevisions: setting('historyRevisions', 'Number of revisions that automatic compaction keeps.'),
+        },
+        ['quotaBytes', 'historyRevisions'],
+      ),
       fromEpoch: {
         type: 'integer',
         minimum: 1,
@@ -183,16 +217,21 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         'Accept a migration that weakens guarantees or loses data, as listed in the `losses` of the plan.',
       ),
     },
-    ['config', 'members', 'fromEpoch', 'allowWeaker'],
+    ['config', 'members', 'featureVersion', 'store', 'fromEpoch', 'allowWeaker'],
   ),
   MigrationPlan: object('What a migration would do. Planning changes nothing.', {
     from: object('The current epoch.', { epoch: count('Epoch number.'), mechanism: text('Mechanism ID.') }),
-    to: object('The next epoch.', {
-      epoch: count('Epoch number.'),
-      mechanism: text('Mechanism ID.'),
-      config: CONFIG,
-      members: list(text('Node ID.'), 'Sorted by node ID.'),
-    }),
+    to: object(
+      'The next epoch.',
+      {
+        epoch: count('Epoch number.'),
+        mechanism: text('Mechanism ID.'),
+        config: CONFIG,
+        members: list(text('Node ID.'), 'Sorted by node ID.'),
+        ...FEATURES,
+      },
+      Object.keys(FEATURES),
+    ),
     kind: choice(
       ['direct', 'consent', 'refused'],
       '`direct` keeps all guarantees, `consent` loses some and requires `allowWeaker`, and `refused` is not possible.',

@@ -70,7 +70,7 @@ export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
     {
       key: {
         type: ['string', 'null'],
-        maxLength: LIMITS.keyBytes,
+        maxLength: LIMITS.storeKeyBytes,
         description: 'Key to write. If absent or null, the value is proposed without a key.',
       },
       value: proposedValue('The value to write. Null deletes the key.'),
