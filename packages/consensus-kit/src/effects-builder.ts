@@ -21,6 +21,9 @@ import type {
 import { NONE, withOneMore } from './short-list.ts';
 import type { StateWriter } from './state-writer.ts';
 
+/** `full` says that the state has reached its size limit. It is reported as `overloaded` and not retryable. */
+export type Rejection = RejectReason | 'full';
+
 /**
  * Collects the effects of one step. Across steps, it allocates tokens (IDs of persist and crypto operations) and tracks
  * open tickets (requests without an outcome).
@@ -115,8 +118,9 @@ export class EffectsBuilder<G extends Guarantee = Guarantee> {
   }
 
   /** Rejects an open ticket. Transient reasons, such as `not-leader` and `overloaded`, are marked as retryable. */
-  reject(ticket: Ticket, reason: RejectReason, hint: NodeId | null = null): void {
-    const retryable = RETRYABLE[reason];
+  reject(ticket: Ticket, rejection: Rejection, hint: NodeId | null = null): void {
+    const reason = rejection === 'full' ? 'overloaded' : rejection;
+    const retryable = rejection !== 'full' && RETRYABLE[reason];
     this.resolve(ticket, { kind: 'rejected', reason, retryable, hint });
   }
 

@@ -159,3 +159,4 @@ export {
   keyRefusal,
   type Made,
 } from './deprecated.ts';
+export type { Rejection } from './effects-builder.ts';

@@ -61,3 +61,4 @@ export { FEATURE_VERSION } from './epoch/epoch.ts';
 export { featureVersionOf, storeSettingsOf } from './epoch/features.ts';
 export type { StoreSettings } from './store/settings.ts';
 export { STORE_SETTING_RANGES } from './store/settings.ts';
+export type { StateUsage } from './node/state-usage.ts';

@@ -90,7 +90,8 @@ export type RejectReason =
  * - `values`: The result of a read. A total-order mechanism returns no values; the driver reads the state machine once
  *   it has applied `position`. Causal and convergent reads may return several siblings, and register reads return at
  *   most one value.
- * - `rejected`: The operation did not take effect.
+ * - `rejected`: The operation did not take effect. An `overloaded` rejection that is not `retryable` means that the
+ *   state has reached its size limit.
  * - `unknown`: The operation may have taken effect or may still do so. A retry with the same session and sequence
  *   number is safe.
  */

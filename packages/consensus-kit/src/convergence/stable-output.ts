@@ -1,4 +1,4 @@
-import { EffectsBuilder } from '../effects-builder.ts';
+import { EffectsBuilder, type Rejection } from '../effects-builder.ts';
 import type { StateWriter } from '../state-writer.ts';
 import type {
   Decision,
@@ -9,7 +9,6 @@ import type {
   NodeId,
   Outcome,
   Position,
-  RejectReason,
   Sealed,
   Send,
   StoreOp,
@@ -106,7 +105,7 @@ export class StableOutput<G extends Guarantee> {
   }
 
   /** Rejects a request immediately, because a rejection does not depend on any write. */
-  reject(ticket: Ticket, reason: RejectReason): void {
+  reject(ticket: Ticket, reason: Rejection): void {
     this.#effects.reject(ticket, reason);
   }
 

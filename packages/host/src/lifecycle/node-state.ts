@@ -6,15 +6,14 @@ import { streamedPersistence, type Persistence } from '../checkpoint/persistence
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { Epoch, Genesis, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember, MemberDeps } from '../epoch/epoch-member.ts';
-import { hasCheckpoints, storeSettingsOf } from '../epoch/features.ts';
-import { quorumOf } from '../epoch/quorum.ts';
+import { hasCheckpoints } from '../epoch/features.ts';
+import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { KeyValue } from '../state/key-value.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
 import { isStreaming, type StateMachine } from '../state/state-machine.ts';
 import { GEOMETRY } from '../store/settings.ts';
 import { Store } from '../store/store.ts';
-import type { EpochRules } from '../store/store-state.ts';
 import { CheckpointTransfer, type TransferPeers } from './checkpoint-transfer.ts';
 import type { NodeDeps } from './deps.ts';
 
@@ -61,7 +60,7 @@ export class NodeState {
     const checkpointed = await this.#open();
     const { machine, persistence, log, transfer } = checkpointed;
     if (machine instanceof Store) {
-      machine.rules = rulesOf(epoch, descriptor);
+      machine.rules = storeRulesOf(epoch, descriptor);
       machine.revisionFloor = genesis.revision ?? 0;
       if (this.#deps.machine instanceof KeyValue) this.#deps.machine.clear();
     }
@@ -155,7 +154,7 @@ export class NodeState {
     const { machine, persistence, log } = await this.#open();
     const { machine: old } = this.#deps;
     if (machine instanceof Store && old instanceof KeyValue) {
-      machine.rules = rulesOf(next, descriptor);
+      machine.rules = storeRulesOf(next, descriptor);
       machine.load(old.eachEntry());
       state.machine = machine;
     }
@@ -181,14 +180,4 @@ function inlineStateAt({ epoch, transferred }: Genesis, machine: StateMachine): 
   if (transferred.kind === 'keyed') machine.load?.(transferred.entries);
   if (transferred.kind === 'awaited') state.awaitOffer();
   return state;
-}
-
-/** Under the Byzantine fault model, a lease expires only on the word of more than a third of the voting weight. */
-function rulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
-  const { voters } = quorumOf(descriptor, epoch);
-  const total = voters.reduce((sum, { weight }) => sum + weight, 0);
-  const mayExpire = (ids: readonly NodeId[]): boolean =>
-    descriptor.faults.model === 'crash' ||
-    3 * voters.reduce((sum, { id, weight }) => (ids.includes(id) ? sum + weight : sum), 0) > total;
-  return { ...storeSettingsOf(epoch), mayExpire };
 }

@@ -2,6 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { DurableImage, Sealed } from '@hypersync/interface';
 import { encodeEpoch, type Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type ExportedState, type MemberDeps } from '../epoch/epoch-member.ts';
+import { needsAllToSeal } from '../epoch/fault-model.ts';
 import { KeyValue } from '../state/key-value.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';
@@ -12,21 +13,33 @@ const TIMEOUT_MS = 10_000;
 const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();
 
 /**
- * Exports the durable state of a member of a causally or eventually consistent mechanism. Concurrent callers share one
- * export.
+ * Exports the durable state of a member of a mechanism that holds its own. Concurrent callers share one export.
  *
  * @throws HS-2009 to HS-2011 if the plugin fails.
  * @throws HS-2017 on timeout.
  */
 export async function exportState(member: EpochMember): Promise<ExportedState> {
   const { self, genesis, disk, deps } = member;
-  const pending = exportsInFlight.get(member) ?? exportViaReplica(self, genesis, disk.image(), deps);
+  const pending =
+    exportsInFlight.get(member) ??
+    exportViaReplica(self, needsAllToSeal(member.descriptor) ? genesis : alone(self, genesis), disk.image(), deps);
   exportsInFlight.set(member, pending);
   try {
     return await pending;
   } finally {
     exportsInFlight.delete(member);
   }
+}
+
+/** Registers end an epoch only with a quorum, so their replica has to be the only member. */
+function alone(self: string, genesis: Genesis): Genesis {
+  const { members, config } = genesis.epoch;
+  const epoch = {
+    ...genesis.epoch,
+    members: members.filter(({ id }) => id === self),
+    config: { ...config, faultyStores: 0 },
+  };
+  return { ...genesis, epoch };
 }
 
 /**

@@ -35,6 +35,7 @@ import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
 import { instrument } from './instrument.ts';
 import { NodeStore } from './node-store.ts';
+import { stateUsageOf, type StateUsage } from './state-usage.ts';
 import { StoreHousekeeping } from './store-housekeeping.ts';
 
 /**
@@ -285,6 +286,11 @@ export class Node {
   /** @internal Returns the state as the next epoch would take it over. No further decision may be applied. */
   finalState(): Promise<TransferredState> {
     return this.#epochs.state.handOver(this.member, this.epoch, this.descriptor);
+  }
+
+  /** Returns the size of the state on this node and its quota; null if the state has neither or is not available. */
+  stateUsage(): Promise<StateUsage | null> {
+    return stateUsageOf(this.member, this.store.status);
   }
 
   /** Queries the mechanism's current status. If the mechanism has stopped, rejects with the reason. */

@@ -1,7 +1,10 @@
 /** @file The store requests that work without the built-in store: listing keys, and plain puts and deletes. */
+import { isUtf8 } from 'node:buffer';
 import { codes, HyperSyncError } from '@hypersync/base';
+import type { KeyedValues } from '@hypersync/interface';
 import type { KeyEntry, RangeRequest, StoreRequest, StoreResponse } from '@hypersync/network';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { exportState } from '../lifecycle/state-export.ts';
 import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
 import { KeyValue } from '../state/key-value.ts';
 import { boundsOf } from '../store/keyspace.ts';
@@ -26,7 +29,7 @@ export async function executeWithoutStore(
 
 async function list(node: StoreHost, request: RangeRequest, options: CallOptions): Promise<StoreResponse> {
   const bounds = boundsOf(request);
-  const matching = (await node.entries(options)).entries
+  const matching = (await entriesOn(node, options))
     .map(({ key, values }) => ({ key: keyOfText(key), value: values.at(-1) }))
     .filter(({ key, value }) => value !== undefined && isWithin(bounds, key))
     .sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -41,7 +44,21 @@ async function list(node: StoreHost, request: RangeRequest, options: CallOptions
   return { type: 'range', entries, more, ...(request.count === true && { count: matching.length }), revision: 0 };
 }
 
-const textOf = (key: Uint8Array): string => Buffer.from(key).toString();
+/** Without total order, these are the entries of this node's replica. */
+async function entriesOn(node: StoreHost, options: CallOptions): Promise<readonly KeyedValues[]> {
+  const { member } = node;
+  const { id, guarantee, operations } = member.descriptor;
+  if (guarantee === 'approximate' || operations.every((kind) => kind === 'publish'))
+    throw new HyperSyncError(codes.unsupportedOperation, `Mechanism "${id}" has no keys to list.`, {
+      hint: 'Migrate to a mechanism with keys, such as crdt or raft.',
+    });
+  return (await (guarantee === 'register' ? exportState(member) : node.entries(options))).entries;
+}
+
+function textOf(key: Uint8Array): string {
+  if (isUtf8(key)) return Buffer.from(key).toString();
+  throw new HyperSyncError(codes.unsupportedOperation, 'Without the built-in store, a key must be valid UTF-8.');
+}
 
 /** Returns the error that says why this member's epoch lacks the built-in store. */
 export function noStoreError({ descriptor, state }: EpochMember, what: string): HyperSyncError {

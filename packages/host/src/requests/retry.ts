@@ -181,6 +181,11 @@ class RetryLoop {
   #rejected({ self }: EpochMember, reason: string): HyperSyncError {
     const { what } = this.#request;
     if (this.#since !== null && what === 'propose') return retryRejected(reason);
+    if (reason === 'overloaded')
+      return new HyperSyncError(
+        codes.stateFull,
+        `The state on node "${self}" has reached the size limit of its mechanism.`,
+      );
     return new HyperSyncError(codes.operationRejected, `Node "${self}" rejected the ${what} request: ${reason}.`, {
       details: { node: self, reason },
     });

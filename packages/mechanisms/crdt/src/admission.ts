@@ -1,6 +1,7 @@
-import { validateKey } from '@hypersync/consensus-kit';
-import type { ConvergentOp, RejectReason } from '@hypersync/interface';
+import { validateKey, type Rejection } from '@hypersync/consensus-kit';
+import type { ConvergentOp } from '@hypersync/interface';
 import type { Delta } from './delta.ts';
+import type { Entry } from './entry.ts';
 import { decodeMutation } from './mutation.ts';
 import { deltaOf, hasTypeConflict } from './objects.ts';
 import type { ReplicaState } from './replica-state.ts';
@@ -18,12 +19,19 @@ export function admit(
   state: ReplicaState,
   op: Extract<ConvergentOp, { kind: 'mutate' }>,
   { self, wall, maxBytes }: AdmissionContext,
-): Delta | RejectReason {
+): Delta | Rejection {
   const badKey = validateKey(op.key);
   if (badKey !== null) return badKey;
   const mutation = decodeMutation(op.value);
   if (mutation === null || hasTypeConflict(state, op.key, mutation)) return 'invalid';
   const delta = deltaOf(state, op.key, mutation, self, wall);
   if (delta === null) return 'invalid';
-  return delta.entries.length + delta.parts.length > 0 && state.bytes > maxBytes ? 'overloaded' : delta;
+  return state.bytes > maxBytes && addsData(state, delta) ? 'full' : delta;
+}
+
+/** A mutation that replaces entries with a shorter one adds nothing. It is the only way to shrink a register. */
+function addsData(state: ReplicaState, { entries, parts, removed }: Delta): boolean {
+  if (parts.length > 0 || entries.length === 0) return parts.length > 0;
+  const sizeOf = (some: readonly Entry[]): number => some.reduce((sum, { payload }) => sum + payload.length, 0);
+  return sizeOf(entries) >= sizeOf(state.lookUp(removed).entries);
 }

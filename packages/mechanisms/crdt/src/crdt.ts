@@ -359,6 +359,7 @@ export class Crdt implements ConsensusMechanism<G> {
       detail: {
         mutations: this.#state.vector.reduce((sum, counter) => sum + counter, 0),
         ...this.#state.counters(),
+        quotaBytes: this.#config.maxStateBytes,
         logDots: this.#log.dots,
         early: this.#early.count,
         dropped: this.#early.dropped,

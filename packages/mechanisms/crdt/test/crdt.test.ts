@@ -138,7 +138,7 @@ describe('replicas', () => {
     const big = new Uint8Array(1_048_000);
     const put = (field: string): ConvergentOp => mutate('m', { type: 'or-map', action: 'put', field, value: big });
     expect([outcome(put('1'))?.kind, outcome(put('2'))?.kind]).toEqual(['committed', 'committed']);
-    expect(outcome(put('3'))).toMatchObject({ reason: 'overloaded', retryable: true });
+    expect(outcome(put('3'))).toMatchObject({ reason: 'overloaded', retryable: false });
     expect(outcome(mutate('m', { type: 'or-map', action: 'clear' }))?.kind).toBe('committed');
     expect(outcome(put('3'))?.kind).toBe('committed');
     c.stop('a');

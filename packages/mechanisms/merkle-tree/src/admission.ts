@@ -1,5 +1,5 @@
-import { validateKey } from '@hypersync/consensus-kit';
-import type { ConvergentOp, RejectReason } from '@hypersync/interface';
+import { validateKey, type Rejection } from '@hypersync/consensus-kit';
+import type { ConvergentOp } from '@hypersync/interface';
 import type { KeyedSet } from './keyed-set.ts';
 import { MAX_COUNTER, RESERVED, VALUE_BYTES } from './row.ts';
 
@@ -8,7 +8,7 @@ import { MAX_COUNTER, RESERVED, VALUE_BYTES } from './row.ts';
  * @param closed Whether this member has stopped writing in this epoch.
  * @param maxBytes The size limit of the set.
  */
-export function rejectionOf(op: ConvergentOp, closed: boolean, set: KeyedSet, maxBytes: number): RejectReason | null {
+export function rejectionOf(op: ConvergentOp, closed: boolean, set: KeyedSet, maxBytes: number): Rejection | null {
   if (op.kind !== 'put' && op.kind !== 'delete') return 'unsupported';
   if (closed) return 'sealed';
   const badKey = op.key.startsWith(RESERVED) ? 'invalid' : validateKey(op.key);
@@ -17,5 +17,5 @@ export function rejectionOf(op: ConvergentOp, closed: boolean, set: KeyedSet, ma
   if (current?.counter === MAX_COUNTER) return 'superseded'; // the key's version counter is exhausted
   if (op.kind === 'delete' && current !== undefined) return null; // shrinks the state, so the size limit does not apply
   if (op.kind === 'put' && op.value.length > VALUE_BYTES) return 'too-large';
-  return set.bytes <= maxBytes ? null : 'overloaded';
+  return set.bytes <= maxBytes ? null : 'full';
 }

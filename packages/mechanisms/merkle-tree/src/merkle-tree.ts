@@ -383,7 +383,13 @@ export class MerkleTree implements ConsensusMechanism<G> {
       term: 0,
       position: this.#output.position,
       ready: !this.#end.frozen,
-      detail: { ...this.#set.counters, ...this.#repair.counters, ...this.#early.counters, ...dropped },
+      detail: {
+        ...this.#set.counters,
+        quotaBytes: this.#config.maxStateBytes,
+        ...this.#repair.counters,
+        ...this.#early.counters,
+        ...dropped,
+      },
     };
   }
 

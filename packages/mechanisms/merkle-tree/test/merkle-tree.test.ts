@@ -226,7 +226,7 @@ describe('a member', () => {
     expect(outcome(put('é'.repeat(121), 'x'))).toMatchObject({ reason: 'too-large' });
     expect(outcome({ kind: 'put', key: 'k', value: new Uint8Array(1_048_577) })).toMatchObject({ reason: 'too-large' });
     expect(outcome(big('k'))?.kind).toBe('committed');
-    expect(outcome(big('l'))).toMatchObject({ reason: 'overloaded', retryable: true });
+    expect(outcome(big('l'))).toMatchObject({ reason: 'overloaded', retryable: false });
     expect(outcome(del('unknown'))).toMatchObject({ reason: 'overloaded' }); // else tombstones alone could fill it
     expect(outcome(del('k'))?.kind).toBe('committed');
     expect(outcome(big('l'))?.kind).toBe('committed');

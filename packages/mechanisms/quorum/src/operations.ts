@@ -1,5 +1,5 @@
 import type { Input, Micros, NodeId, Position, RejectReason, Ticket, Token } from '@hypersync/interface';
-import { validateKey, type Authored } from '@hypersync/consensus-kit';
+import { validateKey, type Authored, type Rejection } from '@hypersync/consensus-kit';
 import type { Message } from './messages.ts';
 import {
   adopt,
@@ -154,7 +154,8 @@ function advance(node: QuorumNode, operation: Operation): void {
 /** Ends the query phase of a write by choosing a tag above all those of the read quorum and the local replica. */
 function chooseWrite(node: QuorumNode, operation: Operation): void {
   const found = largest([registerOf(node, operation.key), ...operation.replies.values()]);
-  if (found.tag.ts >= MAX_TS || !operation.room) return abort(node, operation, 'overloaded');
+  if (found.tag.ts >= MAX_TS) return abort(node, operation, 'overloaded');
+  if (!operation.room) return abort(node, operation, 'full');
   const above = Math.max(found.tag.ts, beingSigned(node, operation.key));
   const register = { tag: { ts: issue(node, above), writer: node.self }, value: operation.value, signature: EMPTY };
   operation.chosen = register;
@@ -253,7 +254,7 @@ function answerRead(node: QuorumNode, ticket: Ticket, key: string, register: Reg
 }
 
 /** Aborts an operation. A write in its store phase may still take effect, so its outcome is `unknown`. */
-export function abort(node: QuorumNode, operation: Operation, reason: RejectReason): void {
+export function abort(node: QuorumNode, operation: Operation, reason: Rejection): void {
   node.operations.delete(operation.id);
   if (operation.kind === 'write' && operation.phase === 'store') node.fx.resolve(operation.ticket, { kind: 'unknown' });
   else node.fx.reject(operation.ticket, reason);

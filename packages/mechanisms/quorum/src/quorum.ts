@@ -83,6 +83,8 @@ export class Quorum implements ConsensusMechanism<'register'> {
       detail: {
         keys: node.registers.size,
         bytes: node.bytes,
+        stateBytes: node.bytes,
+        quotaBytes: node.settings.maxBytes,
         hints: node.hints.size,
         pending: node.operations.size,
         ceiling: node.ceiling,

@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter, type StateWriter, type Vector } from '@hypersync/consensus-kit';
+import type { KeyedValues } from '@hypersync/interface';
 import { VALUE_BYTES, type CausalEvent } from './event.ts';
 
 /** One of the concurrent values of a key, identified by the dot (author, counter) of the put that wrote it. */
@@ -9,12 +10,42 @@ export interface Sibling {
 }
 
 /**
+ * Limit on the size of the store. It is not a setting, because a member with the first version of this plugin would
+ * refuse an epoch whose configuration had one.
+ */
+export const MAX_STATE_BYTES = 128 * 1024 * 1024;
+/** About the memory that a sibling takes beyond its bytes. */
+const SIBLING_OVERHEAD = 512;
+
+const sizeOf = (key: string, siblings: readonly Pick<Sibling, 'value'>[]): number =>
+  siblings.reduce((sum, { value }) => sum + key.length + value.length + SIBLING_OVERHEAD, 0);
+
+/** Whether a store with these entries stays within its limit. */
+export function fits(entries: readonly KeyedValues[]): boolean {
+  const bytes = entries.reduce(
+    (sum, { key, values }) =>
+      sum +
+      sizeOf(
+        key,
+        values.map((value) => ({ value })),
+      ),
+    0,
+  );
+  return bytes <= MAX_STATE_BYTES;
+}
+
+/**
  * A key-value store with dotted version vectors (Preguica et al. 2010). A put replaces exactly the siblings whose dots
  * are in its context, and adds its own value. With a plain vector per key, two clients that write through one node
  * would overwrite each other's values or create false siblings.
  */
 export class DottedStore {
   #siblings = new Map<string, readonly Sibling[]>();
+  #bytes = 0;
+
+  get bytes(): number {
+    return this.#bytes;
+  }
 
   get size(): number {
     return this.#siblings.size;
@@ -30,7 +61,7 @@ export class DottedStore {
     const { author, counter, value, context } = event;
     const kept = this.read(event.key).filter((old) => old.counter > context[old.author]!);
     const siblings = [...kept, { author, counter, value }].sort(byDot);
-    this.#siblings.set(event.key, siblings);
+    this.restore(event.key, siblings);
     return siblings;
   }
 
@@ -39,8 +70,16 @@ export class DottedStore {
     return this.read(key).filter((old) => old.counter > context[old.author]!).length;
   }
 
-  /** Loads a key from the durable state. */
+  /** Whether a put with this context would grow the store beyond its limit. */
+  outgrows(key: string, value: Uint8Array, context: Vector): boolean {
+    const replaced = this.read(key).filter((old) => old.counter <= context[old.author]!);
+    const growth = sizeOf(key, [{ value }]) - sizeOf(key, replaced);
+    return growth > 0 && this.#bytes + growth > MAX_STATE_BYTES;
+  }
+
+  /** Replaces the siblings of a key, for example with those in the durable state. */
   restore(key: string, siblings: readonly Sibling[]): void {
+    this.#bytes += sizeOf(key, siblings) - sizeOf(key, this.read(key));
     this.#siblings.set(key, siblings);
   }
 
@@ -52,6 +91,7 @@ export class DottedStore {
   clone(): DottedStore {
     const copy = new DottedStore();
     copy.#siblings = new Map(this.#siblings);
+    copy.#bytes = this.#bytes;
     return copy;
   }
 

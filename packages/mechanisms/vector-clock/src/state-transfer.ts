@@ -10,7 +10,7 @@ import {
   zeroVector,
 } from '@hypersync/consensus-kit';
 import type { Epoch, KeyedValues, NodeId } from '@hypersync/interface';
-import { encodeSiblings, type DottedStore } from './dotted-store.ts';
+import { encodeSiblings, fits, type DottedStore } from './dotted-store.ts';
 import { CLOCK, encodeClock, encodeMeta, META, siblingsKey } from './image.ts';
 
 /**
@@ -22,7 +22,7 @@ const stateFormat: StateFormat<readonly KeyedValues[]> = {
   write: writeEntries,
   read: readEntries,
   entries: (held) => held,
-  adopt: (entries) => entries,
+  adopt: (entries) => (fits(entries) ? entries : null),
   image(held, { epoch, members }) {
     const zero = zeroVector(members.length);
     const image = new Map([

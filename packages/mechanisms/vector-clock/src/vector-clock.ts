@@ -18,7 +18,7 @@ import { contextOf, rejectionOf } from './admission.ts';
 import { CausalBroadcast } from './causal-broadcast.ts';
 import { readConfig, type VectorClockConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
-import { DottedStore } from './dotted-store.ts';
+import { DottedStore, MAX_STATE_BYTES } from './dotted-store.ts';
 import { batchesOf, statementOf, type CausalEvent } from './event.ts';
 import { readImage } from './image.ts';
 import { ImageWriter } from './image-writer.ts';
@@ -184,6 +184,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   #put({ ticket, op, session, sequence }: Propose, seen: Vector | null): void {
     const past = this.#broadcast.delivered;
     const context = seen ?? past;
+    if (this.#store.outgrows(op.key, op.value, context)) return this.#output.reject(ticket, 'full');
     const backlog = this.#broadcast.ownUnstable;
     if (
       backlog.events >= this.#config.maxUnstableEvents ||
@@ -373,6 +374,8 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
         handed: this.#applied.reduce((sum, counter) => sum + counter, 0),
         waiting: this.#waiting.count,
         keys: this.#store.size,
+        stateBytes: this.#store.bytes,
+        quotaBytes: MAX_STATE_BYTES,
         malformed: this.#malformed,
         forged: this.#authorship.dropped,
       },
