@@ -69,7 +69,10 @@ export function noStoreError({ descriptor, state }: EpochMember, what: string): 
           'Migrate to a total-order mechanism, such as raft.',
         ]
       : state.machine instanceof KeyValue
-        ? ['feature version 2, and this cluster is at 1', 'Upgrade every member, and then raise the feature version.']
+        ? [
+            'feature version 2, and this cluster is at 1',
+            'Upgrade every member, and then run hypersync feature-version raise.',
+          ]
         : [
             'the built-in store, and this cluster has its own state machine',
             'Submit commands of that state machine instead.',
