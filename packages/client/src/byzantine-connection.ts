@@ -1,7 +1,13 @@
 import { codes, HyperSyncError, isHyperSyncError, toHex, type JsonValue } from '@hypersync/base';
 import {
   connectClient,
-  type ClientConnection,
+  isStoreQuery,
+  type StoreConnection,
+  type ExecuteOptions,
+  type KeyWatchBatch,
+  type KeyWatchRequest,
+  type StoreRequest,
+  type StoreResponse,
   type ClientWatchEvent,
   type ClientOptions,
   type CommittedAnswer,
@@ -11,15 +17,17 @@ import {
   type ReadRequest,
   type ValuesAnswer,
 } from '@hypersync/network';
+import { fingerprintOf, lowestOf } from './agreed-response.ts';
 
 /**
  * Connection for the Byzantine fault model. Sends each request to every node and accepts f + 1 matching replies, at
  * least one of which comes from a correct node (Castro and Liskov 1999, section 4.1). A write carries the same session
  * and sequence to every node, so it takes effect once.
  */
-export class ByzantineConnection implements ClientConnection {
-  readonly #connections: readonly NodeConnection[];
+export class ByzantineConnection implements StoreConnection {
+  readonly #connections: readonly (NodeConnection & StoreConnection)[];
   readonly #threshold: number;
+  #keyWatches = 0;
 
   /**
    * @throws HS-1007 unless there are at least 2f + 1 distinct addresses, so that the correct nodes alone can supply f +
@@ -68,6 +76,23 @@ export class ByzantineConnection implements ClientConnection {
     return open.watch(from);
   }
 
+  execute(request: StoreRequest, options?: ExecuteOptions): Promise<StoreResponse> {
+    const isQuery = isStoreQuery(request);
+    const agreed = this.#agreed(
+      (connection) => connection.execute(request, options),
+      (response) => fingerprintOf(response, isQuery),
+      lowestOf,
+    );
+    return isQuery ? agreed : agreed.catch(markSent);
+  }
+
+  /** Watches a single node, like `watch`. Each call takes the next one, so that a failed watch resumes elsewhere. */
+  watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
+    const connected = this.#connections.filter(({ address }) => address !== null);
+    const candidates = connected.length > 0 ? connected : this.#connections;
+    return candidates[this.#keyWatches++ % candidates.length]!.watchKeys(request);
+  }
+
   status(): Promise<JsonValue> {
     return Promise.any(this.#connections.map((connection) => connection.status())).catch(firstReason);
   }
@@ -93,12 +118,18 @@ export class ByzantineConnection implements ClientConnection {
 
   /**
    * Settles as soon as f + 1 nodes return the same value or the same error code.
+   * @param combine Makes the result from the matching values. By default it is the last of them.
    * @throws HS-2215 once no reply can reach f + 1 matches.
    */
-  #agreed<T>(ask: (connection: ClientConnection) => Promise<T>, fingerprint: (answer: T) => string): Promise<T> {
+  #agreed<T>(
+    ask: (connection: StoreConnection) => Promise<T>,
+    fingerprint: (answer: T) => string,
+    combine = (answers: readonly T[]): T => answers.at(-1)!,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       // Votes are counted by certified node ID, because one node may answer at several addresses.
       const votes = new Map<string, Set<string | NodeConnection>>();
+      const answers = new Map<string, T[]>();
       let open = this.#connections.length;
       const count = (from: NodeConnection, what: string, settle: () => void): void => {
         const voters = (votes.get(what) ?? new Set()).add(from.node ?? from);
@@ -109,7 +140,12 @@ export class ByzantineConnection implements ClientConnection {
       };
       for (const from of this.#connections) {
         ask(from)
-          .then((answer) => count(from, `value ${fingerprint(answer)}`, () => resolve(answer)))
+          .then((answer) => {
+            const what = `value ${fingerprint(answer)}`;
+            const matching = [...(answers.get(what) ?? []), answer];
+            answers.set(what, matching);
+            count(from, what, () => resolve(combine(matching)));
+          })
           .catch((error: unknown) => count(from, `error ${errorFingerprint(error)}`, () => reject(error)));
       }
     });

@@ -1,12 +1,4 @@
-import {
-  codes,
-  HyperSyncError,
-  isHyperSyncError,
-  LIMITS,
-  systemRandom,
-  type JsonValue,
-  type ErrorCode,
-} from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, systemRandom, type JsonValue } from '@hypersync/base';
 import {
   extended,
   NEW_SESSION,
@@ -19,15 +11,26 @@ import {
   connectClient,
   assertValidKey,
   SessionPool,
-  withDeadline,
-  type ClientConnection,
+  checkKeyWatch,
+  checkStoreRequest,
+  isStoreQuery,
+  isStoreRefusal,
+  type ExecuteOptions,
+  type KeyWatchBatch,
+  type KeyWatchRequest,
+  type StoreRequest,
+  type StoreResponse,
+  type StoreConnection,
   type ClientOptions,
   type CommittedAnswer,
   type ResumePosition,
   type ProposeRequest,
 } from '@hypersync/network';
-import { FollowLeader, isNodeFailure } from './follow-leader.ts';
+import { FollowLeader } from './follow-leader.ts';
 import { ByzantineConnection } from './byzantine-connection.ts';
+import { ResumableKeyWatch } from './resumable-key-watch.ts';
+import { asIndeterminate, Retrier } from './retry.ts';
+import type { RequestOptions } from './store-access.ts';
 import { ResumableWatch, type WatchEvent } from './resumable-watch.ts';
 import { bytesOf, comparisonOf, Value, type Writable } from './value.ts';
 
@@ -91,22 +94,6 @@ export interface Found {
 
 /** Long enough for proof-of-stake, which takes more than 10 s to finalize some writes. */
 const DEFAULT_TIMEOUT_MS = 30_000;
-/** Delay before retrying after a transient error. */
-const RETRY_MS = 50;
-/**
- * Errors from a node that accepted the operation but has no result. As after a lost connection, the write may have
- * taken effect.
- */
-const UNCERTAIN: readonly ErrorCode[] = [
-  codes.requestTimeout,
-  codes.nodeNotRunning,
-  codes.clusterStopped,
-  codes.noQuorum,
-];
-/** Errors after which a retry may succeed. */
-const TRANSIENT: readonly ErrorCode[] = [codes.connectionLost, ...UNCERTAIN];
-/** Errors that are documented to mean that a write may have taken effect. */
-const INDETERMINATE = [...TRANSIENT, codes.writeOutcomeUnknown, codes.repliesDisagree];
 
 /**
  * Client of a cluster. Connects to a node that answers, fails over when that node is lost or partitioned, and retries
@@ -115,17 +102,15 @@ const INDETERMINATE = [...TRANSIENT, codes.writeOutcomeUnknown, codes.repliesDis
  * may have taken effect fails with HS-2058 instead of being retried.
  */
 export class Client {
-  readonly #connection: ClientConnection;
-  readonly #timeoutMs: number;
-  /** Whether there is another node to fail over to. */
-  readonly #hasOthers: boolean;
+  readonly #connection: StoreConnection;
+  readonly #retrier: Retrier;
   readonly #sessions: SessionPool;
   #session: SessionToken;
 
   constructor(options: ConnectOptions) {
     this.#connection = connectionFor(options);
-    this.#hasOthers = options.addresses.length > 1;
-    this.#timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
+    const leave = options.addresses.length > 1 ? () => this.#connection.leave() : null;
+    this.#retrier = new Retrier(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, leave);
     this.#sessions = new SessionPool(options.random ?? systemRandom);
     this.#session = options.session ?? NEW_SESSION;
   }
@@ -166,7 +151,7 @@ export class Client {
     merge: (values: readonly Value[]) => T,
     options: Pick<WriteOptions, 'timeoutMs'> = {},
   ): Promise<Written<T>> {
-    const deadline = performance.now() + (options.timeoutMs ?? this.#timeoutMs);
+    const deadline = performance.now() + (options.timeoutMs ?? this.#retrier.timeoutMs);
     for (;;) {
       const { values, position } = await this.read(key, options);
       const value = merge(values);
@@ -222,7 +207,7 @@ export class Client {
     const request = level === undefined ? { key } : { key, level };
     // An eventual read does not wait for the node to catch up with the session.
     const after = (): object => (level === 'eventual' ? {} : this.#after);
-    const answer = await this.#retry(timeoutMs, () => this.#connection.read({ ...request, ...after() }));
+    const answer = await this.#retrier.run(timeoutMs, () => this.#connection.read({ ...request, ...after() }));
     this.#follow(answer.position);
     const values = answer.values.map((bytes) => new Value(bytes));
     return { ...answer, values, value: values.at(-1) };
@@ -234,12 +219,43 @@ export class Client {
    * @throws HS-2213 if no node answers within the call timeout.
    */
   watch(from?: ResumePosition): AsyncIterableIterator<WatchEvent> {
-    return new ResumableWatch((next) => this.#connection.watch(next), this.#timeoutMs, from);
+    return new ResumableWatch((next) => this.#connection.watch(next), this.#retrier.timeoutMs, from);
+  }
+
+  /**
+   * Sends a request to the built-in store. A query is linearizable by default, and a command takes effect at most once.
+   * @throws HS-1008 or HS-2400 if the request is invalid.
+   * @throws HS-2019 if the mechanism, the feature version or the node does not support it.
+   * @throws HS-2060 or HS-2401 to HS-2405 if the store refuses it. It has then changed nothing.
+   * @throws The errors of `propose`.
+   */
+  async execute<Request extends StoreRequest>(
+    request: Request,
+    { timeoutMs, level }: RequestOptions = {},
+  ): Promise<StoreResponse<Request>> {
+    checkStoreRequest(request);
+    const send = (options: ExecuteOptions) =>
+      this.#connection.execute(request, options) as Promise<StoreResponse<Request>>;
+    if (!isStoreQuery(request)) return this.#once(timeoutMs, send);
+    return this.#retrier.run(timeoutMs, () =>
+      send({ ...(level && { level }), ...(level !== 'eventual' && this.#after) }),
+    );
+  }
+
+  /**
+   * Streams the changes to a range of keys. The first batch is empty and confirms the start. If its node is lost or has
+   * no quorum, the watch resumes at another one, without gaps or duplicates. Iterating throws HS-2401 if changes were
+   * compacted before they were delivered, and the last error if no node accepts the watch within the call timeout.
+   * @throws HS-1008 or HS-2400 if the request is invalid.
+   */
+  watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
+    checkKeyWatch(request);
+    return new ResumableKeyWatch((next) => this.#connection.watchKeys(next), request, this.#retrier);
   }
 
   /** Returns the node's status: mechanism, leader, members and remaining fault tolerance. */
   status(): Promise<JsonValue> {
-    return this.#retry(undefined, () => this.#connection.status());
+    return this.#retrier.run(undefined, () => this.#connection.status());
   }
 
   /** Runs an admin command: `plan` or `migrate`, each with the body `{ mechanism }`. */
@@ -253,7 +269,7 @@ export class Client {
 
   async #write(request: Omit<ProposeRequest, 'session'>, { timeoutMs }: WriteOptions): Promise<CommittedAnswer> {
     const { key, value, expected } = request;
-    if (key !== undefined) assertValidKey(key);
+    if (key !== undefined) assertValidKey(key, LIMITS.storeKeyBytes);
     // A node closes the connection on an oversized message, which would fail every other request in flight.
     const bytes = value.length + (expected?.length ?? 0);
     if (bytes > LIMITS.proposalBytes)
@@ -261,22 +277,26 @@ export class Client {
         codes.limitExceeded,
         `The write is ${bytes} bytes long; the limit is ${LIMITS.proposalBytes}.`,
       );
+    const answer = await this.#once(timeoutMs, (operation) => this.#connection.propose({ ...operation, ...request }));
+    this.#follow(answer.position);
+    return answer;
+  }
+
+  /** Retries `send` with one session and sequence, so that it takes effect at most once. */
+  async #once<T>(timeoutMs: number | undefined, send: (operation: ExecuteOptions) => Promise<T>): Promise<T> {
     let retried = false;
-    const propose = (id: number, sequence: number, repeats: number): Promise<CommittedAnswer> => {
+    const attempt = (session: NonNullable<ExecuteOptions['session']>, repeats: number): Promise<T> => {
       retried = repeats > 0;
-      const marked = { session: { id, sequence }, ...request };
       const isPlain = !retried && this.#session.epoch === 0;
-      return this.#connection.propose(isPlain ? marked : { ...marked, ...(retried && { repeats }), ...this.#after });
+      return send(isPlain ? { session } : { session, ...(retried && { repeats }), ...this.#after });
     };
     try {
-      const answer = await this.#sessions.use((id, sequence) =>
-        this.#retry(timeoutMs, (repeats) => propose(id, sequence, repeats)),
+      return await this.#sessions.use((id, sequence) =>
+        this.#retrier.run(timeoutMs, (repeats) => attempt({ id, sequence }, repeats)),
       );
-      this.#follow(answer.position);
-      return answer;
     } catch (error) {
-      // A rejected retry does not prove that an earlier attempt had no effect.
-      throw retried && isHyperSyncError(error) ? asIndeterminate(error) : error;
+      // Unless the store has decided it, a rejected retry does not prove that an earlier attempt had no effect.
+      throw retried && isHyperSyncError(error) && !isStoreRefusal(error) ? asIndeterminate(error) : error;
     }
   }
 
@@ -287,58 +307,11 @@ export class Client {
   #follow(position: Position): void {
     if (position.class === 'causal') this.#session = extended(this.#session, position);
   }
-
-  /**
-   * Retries `call` until it succeeds or the timeout expires. `call` receives the retry age: the ms since the first
-   * attempt that may have taken effect, or 0 if there was none.
-   */
-  async #retry<T>(timeoutMs: number = this.#timeoutMs, call: (repeats: number) => Promise<T>): Promise<T> {
-    const deadline = performance.now() + timeoutMs;
-    let since: number | null = null;
-    let reason: HyperSyncError | null = null;
-    // Created lazily, because capturing a stack trace costs more than a request.
-    const late = (): Promise<never> =>
-      Promise.reject(reason ?? new HyperSyncError(codes.requestTimeout, 'The cluster did not answer in time.'));
-    for (;;) {
-      const now = performance.now();
-      const left = deadline - now;
-      try {
-        return await withDeadline(call(since === null ? 0 : Math.ceil(now - since)), left, late);
-      } catch (error) {
-        const canRetry = isTransient(error) || (this.#hasOthers && isNodeFailure(error));
-        if (!canRetry || deadline - performance.now() <= RETRY_MS) throw error;
-        if (isNodeFailure(error)) this.#connection.leave();
-        reason = asIndeterminate(error);
-        if (error.details['sent'] === true || UNCERTAIN.includes(error.code)) since ??= now;
-      }
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-    }
-  }
 }
 
-function connectionFor(options: ConnectOptions): ClientConnection {
+function connectionFor(options: ConnectOptions): StoreConnection {
   const { faulty = 0, followsLeader = true } = options;
   if (faulty !== 0) return new ByzantineConnection(options, faulty);
   if (!followsLeader || options.addresses.length < 2) return connectClient(options);
   return new FollowLeader(options.addresses, (addresses) => connectClient({ ...options, addresses }));
-}
-
-/** Wraps an error, if needed, in one whose code means that the write may have taken effect. */
-function asIndeterminate(error: HyperSyncError): HyperSyncError {
-  if (INDETERMINATE.includes(error.code)) return error;
-  return new HyperSyncError(
-    codes.requestTimeout,
-    `The cluster did not answer in time. The last error was: ${error.message}`,
-    {
-      cause: error,
-    },
-  );
-}
-
-function isTransient(error: unknown): error is HyperSyncError {
-  return (
-    isHyperSyncError(error) &&
-    error.details['closed'] !== true &&
-    (error.details['retryable'] === true || TRANSIENT.includes(error.code))
-  );
 }

@@ -1,14 +1,20 @@
-import { codes, isHyperSyncError, type HyperSyncError, type JsonValue, type ErrorCode } from '@hypersync/base';
+import type { JsonValue } from '@hypersync/base';
 import {
   withDeadline,
-  type ClientConnection,
+  type StoreConnection,
   type ClientWatchEvent,
   type CommittedAnswer,
   type ResumePosition,
   type ProposeRequest,
   type ReadRequest,
   type ValuesAnswer,
+  type ExecuteOptions,
+  type KeyWatchBatch,
+  type KeyWatchRequest,
+  type StoreRequest,
+  type StoreResponse,
 } from '@hypersync/network';
+import { isNodeFailure } from './retry.ts';
 
 /**
  * Minimum number of calls, and minimum pause, between two leader lookups. A quiet client gains less than a new
@@ -18,28 +24,20 @@ const CALLS = 100;
 const PAUSE_MS = 5000;
 /** Timeout for a node's status reply. */
 const STATUS_TIMEOUT_MS = 2000;
-/**
- * Whether the error is specific to this node (no quorum, removed, or corrupt storage), so that another node may
- * succeed.
- */
-export function isNodeFailure(error: unknown): error is HyperSyncError {
-  const nodeFailures: readonly ErrorCode[] = [codes.noQuorum, codes.nodeNotInCluster, codes.storageCorrupt];
-  return isHyperSyncError(error) && nodeFailures.includes(error.code);
-}
 
 /**
  * Connection that switches to the leader once the client is busy, saving two messages between members per call. Any
  * node answers correctly, so no call waits for the lookup and a failed lookup is harmless. The initial connection stays
  * open and takes over if the leader's is lost.
  */
-export class FollowLeader implements ClientConnection {
+export class FollowLeader implements StoreConnection {
   readonly #addresses: readonly string[];
-  readonly #connect: (addresses: readonly string[]) => ClientConnection;
+  readonly #connect: (addresses: readonly string[]) => StoreConnection;
   readonly #now: () => number;
-  readonly #first: ClientConnection;
+  readonly #first: StoreConnection;
   /** Connections by address. Those to former leaders stay open because calls may be in flight on them. */
-  readonly #others = new Map<string, ClientConnection>();
-  #chosen: ClientConnection;
+  readonly #others = new Map<string, StoreConnection>();
+  #chosen: StoreConnection;
   #calls = 0;
   #nextLookup = 0;
   /** Only calls detect that a node is partitioned, so once a watch is open, calls stay on the watched node. */
@@ -49,7 +47,7 @@ export class FollowLeader implements ClientConnection {
   /** @param now Monotonic clock, in ms. */
   constructor(
     addresses: readonly string[],
-    connect: (addresses: readonly string[]) => ClientConnection,
+    connect: (addresses: readonly string[]) => StoreConnection,
     now = (): number => performance.now(),
   ) {
     this.#addresses = addresses;
@@ -78,6 +76,23 @@ export class FollowLeader implements ClientConnection {
     return this.#current().watch(from);
   }
 
+  execute(request: StoreRequest, options: ExecuteOptions = {}): Promise<StoreResponse> {
+    if ((options.level ?? 'linearizable') === 'linearizable') this.#count();
+    return this.#ask((connection) => connection.execute(request, options));
+  }
+
+  watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
+    const connection = this.#current();
+    const watch = connection.watchKeys(request);
+    return {
+      [Symbol.asyncIterator]() {
+        return this;
+      },
+      next: () => this.#ask(() => watch.next(), connection),
+      return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
+    };
+  }
+
   status(): Promise<JsonValue> {
     return this.#current().status();
   }
@@ -99,8 +114,7 @@ export class FollowLeader implements ClientConnection {
     for (const connection of [this.#first, ...this.#others.values()]) connection.close();
   }
 
-  #ask<T>(call: (connection: ClientConnection) => Promise<T>): Promise<T> {
-    const connection = this.#current();
+  #ask<T>(call: (connection: StoreConnection) => Promise<T>, connection = this.#current()): Promise<T> {
     return call(connection).catch((error: unknown) => {
       if (isNodeFailure(error)) {
         if (connection === this.#chosen) this.#chosen = this.#first;
@@ -110,7 +124,7 @@ export class FollowLeader implements ClientConnection {
     });
   }
 
-  #current(): ClientConnection {
+  #current(): StoreConnection {
     if (this.#chosen.address === null) this.#chosen = this.#first;
     return this.#chosen;
   }
@@ -149,7 +163,7 @@ export class FollowLeader implements ClientConnection {
 
 /** Returns the node's status, or an empty object on error or timeout. */
 async function statusOf(
-  connection: ClientConnection,
+  connection: StoreConnection,
 ): Promise<{ readonly node?: unknown; readonly forwardsTo?: unknown }> {
   const report = await withDeadline(connection.status(), STATUS_TIMEOUT_MS, () => null).catch(() => null);
   return (report ?? {}) as object;

@@ -7,6 +7,21 @@ export { HyperSyncError, isHyperSyncError } from '@hypersync/base';
 export type { LogPosition, ResumePosition } from '@hypersync/network';
 export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';
 export { asDecided, Value, type Writable } from './value.ts';
+export type { RequestOptions } from './store-access.ts';
+export { keyAfter, prefixRange } from '@hypersync/network';
+export type {
+  Comparison,
+  KeyChange,
+  KeyEntry,
+  KeyRange,
+  KeyRequest,
+  KeyResult,
+  KeyWatchBatch,
+  KeyWatchRequest,
+  LeaseInfo,
+  StoreRequest,
+  StoreResponse,
+} from '@hypersync/network';
 export type { Place, WatchNews } from './deprecated.ts';
 
 /**

@@ -1,13 +1,13 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { HyperSyncError } from '@hypersync/base';
-import type { ClientConnection } from '@hypersync/network';
+import type { StoreConnection } from '@hypersync/network';
 import { expect, it } from 'vitest';
 import { FollowLeader } from '../src/follow-leader.ts';
 
 /** Three nodes whose addresses are their names. */
 function stage(leader: string) {
   const world = { leader, down: '', alone: '', left: [] as string[], now: 0, dialled: 0, open: new Set<string>() };
-  const connect = ([node = '']: readonly string[]): ClientConnection => {
+  const connect = ([node = '']: readonly string[]): StoreConnection => {
     world.dialled++;
     world.open.add(node);
     const answer = async () => {
@@ -25,7 +25,7 @@ function stage(leader: string) {
       leave: () => world.left.push(node),
       close: () => world.open.delete(node),
     };
-    return connection as unknown as ClientConnection;
+    return connection as unknown as StoreConnection;
   };
   const client = new FollowLeader(['a', 'b', 'c'], connect, () => world.now);
   const write = () => client.propose({ value: new Uint8Array() });

@@ -32,11 +32,13 @@ export {
   type ClientConnection,
   type ClientOptions,
   type NodeConnection,
+  type StoreConnection,
 } from './rpc-client/connection.ts';
 export { ROLES } from './tls/identity.ts';
 export type {
   ClientWatchEvent,
   CommittedAnswer,
+  ExecuteOptions,
   LogPosition,
   ProposalKind,
   ProposeRequest,
@@ -44,6 +46,7 @@ export type {
   ResumePosition,
   ValuesAnswer,
 } from './rpc/messages.ts';
+export { isStoreRefusal } from './rpc/store-refusal.ts';
 export { CURSOR_PATTERN, formatCursor, parseCursor } from './rpc/cursor.ts';
 export type { ClientIdentity, Role } from './tls/identity.ts';
 export { SessionPool } from './rpc-client/session-pool.ts';
@@ -56,3 +59,4 @@ export { demandKey, OpenCalls, Places, within, type ClientNews, type Greeting, t
 export * from './store/model.ts';
 export { checkKeyWatch, checkStoreRequest } from './store/check-request.ts';
 export { decodeSavedEntries, encodeSavedEntry, type SavedEntry } from './store/saved-entry.ts';
+export { roleFor } from './rpc-server/store-role.ts';

@@ -4,7 +4,7 @@ import { HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { decodeRequests, encodeRequest, proposeRequest, type Ask } from '../src/rpc/codec.ts';
 import { MAX_REPLY_BYTES, CLIENT_METHOD } from '../src/rpc/messages.ts';
-import { ClientWatch } from '../src/rpc-client/watch.ts';
+import { ClientWatch, sizeOfEvent } from '../src/rpc-client/watch.ts';
 import { dial } from '../src/grpc/dialer.ts';
 import {
   connectClient,
@@ -453,7 +453,7 @@ function unreadBy(service: ClientService): { readonly closed: Promise<unknown>; 
 
 it('a watch that is consumed too slowly ends after its buffered events', async () => {
   let stopped = 0;
-  const watch = new ClientWatch(() => stopped++);
+  const watch = new ClientWatch(() => stopped++, sizeOfEvent);
   const empty = new Uint8Array(0);
   const value = new Uint8Array(1024 * 1024);
   const tell = (index: number): void =>

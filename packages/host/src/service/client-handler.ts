@@ -4,11 +4,13 @@ import type {
   ClientHandler,
   ClientWatchEvent,
   CommittedAnswer,
+  KeyWatchBatch,
   ResumePosition,
   ProposeRequest,
 } from '@hypersync/network';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
+import type { StoreOptions } from '../node/node-store.ts';
 import { reportOf } from '../node/report.ts';
 import type { PlainConfig } from '../plugins/config.ts';
 import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
@@ -35,6 +37,8 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
       return call.answer;
     },
     watch: (from) => watchEventsOf(node, from),
+    execute: (request, options) => watchdog.guard(node.store.execute(request, options as StoreOptions)),
+    watchKeys: (request) => whileInQuorum(node.store.watch(request), watchdog),
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
     isReady: () => node.isMember && node.health.ready,
@@ -80,6 +84,24 @@ function watchEventsOf(node: Node, from: ResumePosition | null): AsyncIterableIt
     },
     next: async () => convert(await watched.next()),
     return: async () => convert(await watched.return()),
+  };
+}
+
+/** Ends a key watch with HS-2059 if the node loses its quorum, so that the client resumes it at another node. */
+function whileInQuorum(
+  watch: AsyncIterableIterator<KeyWatchBatch>,
+  watchdog: QuorumWatchdog,
+): AsyncIterableIterator<KeyWatchBatch> {
+  return {
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+    next: () =>
+      watchdog.guard(watch.next()).catch(async (error: unknown) => {
+        await watch.return?.();
+        throw error;
+      }),
+    return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
   };
 }
 

@@ -36,6 +36,16 @@ export class QuorumWatchdog {
     return call;
   }
 
+  /** Settles like `result`, or rejects with HS-2059 on quorum loss. */
+  guard<Result>(result: Promise<Result>): Promise<Result> {
+    const call = this.call((value: Result) => value);
+    result.then(
+      (value) => call.resolve(value),
+      (error: unknown) => call.reject(error),
+    );
+    return call.answer;
+  }
+
   /** Schedules the next check while calls are pending. An idle node needs no timer. */
   #scheduleCheck(): void {
     this.#isChecking = this.#sentinel.newer !== this.#sentinel;

@@ -5,9 +5,9 @@
 
 // Protocol between clients and a node: one stream that multiplexes requests, which may be answered in any order.
 
-import type { GenFile, GenMessage, GenService } from '@bufbuild/protobuf/codegenv2';
-import { fileDesc, messageDesc, serviceDesc } from '@bufbuild/protobuf/codegenv2';
-import type { Message } from '@bufbuild/protobuf';
+import type { GenEnum, GenFile, GenMessage, GenService } from '@bufbuild/protobuf/codegenv2';
+import { enumDesc, fileDesc, messageDesc, serviceDesc } from '@bufbuild/protobuf/codegenv2';
+import type { Message, UnknownEnum } from '@bufbuild/protobuf';
 
 /**
  * Describes the file client.proto.
@@ -15,11 +15,12 @@ import type { Message } from '@bufbuild/protobuf';
 export const file_client: GenFile =
   /*@__PURE__*/
   fileDesc(
-    'CgxjbGllbnQucHJvdG8SE2h5cGVyc3luYy5jbGllbnQudjEiOgoIUmVxdWVzdHMSLgoIcmVxdWVzdHMYASADKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlcXVlc3QiNwoHQW5zd2VycxIsCgdhbnN3ZXJzGAEgAygLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5BbnN3ZXIisgIKB1JlcXVlc3QSCgoCaWQYASABKA0SLwoHcHJvcG9zZRgCIAEoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuUHJvcG9zZUgAEikKBHJlYWQYAyABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlYWRIABIrCgV3YXRjaBgEIAEoCzIaLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hIABItCgZzdGF0dXMYBSABKAsyGy5oeXBlcnN5bmMuY2xpZW50LnYxLlN0YXR1c0gAEisKBWFkbWluGAYgASgLMhouaHlwZXJzeW5jLmNsaWVudC52MS5BZG1pbkgAEi8KB3Vud2F0Y2gYByABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlVud2F0Y2hIAEIFCgNhc2sitQEKB1Byb3Bvc2USDwoHc2Vzc2lvbhgBIAEoBBIQCghzZXF1ZW5jZRgCIAEoBBIMCgRraW5kGAMgASgJEhAKA2tleRgEIAEoCUgAiAEBEg0KBXZhbHVlGAUgASgMEhUKCGV4cGVjdGVkGAYgASgMSAGIAQESDAoEc2VlbhgHIAEoCRIPCgdyZXBlYXRzGAggASgNEg0KBWFmdGVyGAkgASgJQgYKBF9rZXlCCwoJX2V4cGVjdGVkIjEKBFJlYWQSCwoDa2V5GAEgASgJEg0KBWxldmVsGAIgASgJEg0KBWFmdGVyGAMgASgJIlUKBVdhdGNoEhcKCmZyb21faW5kZXgYASABKARIAIgBARISCgpmcm9tX2Vwb2NoGAIgASgEEhAKCGNoZWNrc3VtGAMgASgJQg0KC19mcm9tX2luZGV4IggKBlN0YXR1cyImCgVBZG1pbhIPCgdjb21tYW5kGAEgASgJEgwKBGJvZHkYAiABKAkiCQoHVW53YXRjaCLxAQoGQW5zd2VyEgoKAmlkGAEgASgNEjMKCWNvbW1pdHRlZBgCIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuQ29tbWl0dGVkSAASLQoGdmFsdWVzGAMgASgLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5WYWx1ZXNIABIpCgRuZXdzGAQgASgLMhkuaHlwZXJzeW5jLmNsaWVudC52MS5OZXdzSAASDgoEanNvbhgFIAEoCUgAEjEKCHJlamVjdGVkGAYgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5SZWplY3RlZEgAQgkKB291dGNvbWUijwEKCUNvbW1pdHRlZBIQCghwb3NpdGlvbhgBIAEoCRITCgZyZXN1bHQYAiABKAxIAIgBARITCgtjZXJ0aWZpY2F0ZRgDIAEoDBIMCgRub2RlGAQgASgJEi0KB2N1cnJlbnQYBSABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLkN1cnJlbnRCCQoHX3Jlc3VsdCInCgdDdXJyZW50EhIKBXZhbHVlGAEgASgMSACIAQFCCAoGX3ZhbHVlIjgKBlZhbHVlcxIQCghwb3NpdGlvbhgBIAEoCRIOCgZ2YWx1ZXMYAiADKAwSDAoEbm9kZRgDIAEoCSKDAQoETmV3cxIxCghkZWNpc2lvbhgBIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuRGVjaXNpb25IABIPCgVldmVudBgCIAEoCUgAEi8KB2JlYXJpbmcYAyABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLkJlYXJpbmdIAEIGCgR3aGF0IkkKB0JlYXJpbmcSDQoFZXBvY2gYASABKAQSDQoFaW5kZXgYAiABKAQSDgoGbWlzc2VkGAMgASgIEhAKCGNoZWNrc3VtGAQgASgJIo4BCghEZWNpc2lvbhIQCghwb3NpdGlvbhgBIAEoCRIQCghwcm9wb3NlchgCIAEoCRILCgNrZXkYAyABKAkSEgoFdmFsdWUYBCABKAxIAIgBARITCgtjZXJ0aWZpY2F0ZRgFIAEoDBIMCgR2b2lkGAYgASgIEhAKCGNoZWNrc3VtGAcgASgJQggKBl92YWx1ZSI8CghSZWplY3RlZBIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSEQoJcmV0cnlhYmxlGAMgASgIMlIKB0NsaWVudHMSRwoEVGFsaxIdLmh5cGVyc3luYy5jbGllbnQudjEuUmVxdWVzdHMaHC5oeXBlcnN5bmMuY2xpZW50LnYxLkFuc3dlcnMoATABYgZwcm90bzM',
+    'CgxjbGllbnQucHJvdG8SE2h5cGVyc3luYy5jbGllbnQudjEiOgoIUmVxdWVzdHMSLgoIcmVxdWVzdHMYASADKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlcXVlc3QiNwoHQW5zd2VycxIsCgdhbnN3ZXJzGAEgAygLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5BbnN3ZXIimQMKB1JlcXVlc3QSCgoCaWQYASABKA0SLwoHcHJvcG9zZRgCIAEoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuUHJvcG9zZUgAEikKBHJlYWQYAyABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlYWRIABIrCgV3YXRjaBgEIAEoCzIaLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hIABItCgZzdGF0dXMYBSABKAsyGy5oeXBlcnN5bmMuY2xpZW50LnYxLlN0YXR1c0gAEisKBWFkbWluGAYgASgLMhouaHlwZXJzeW5jLmNsaWVudC52MS5BZG1pbkgAEi8KB3Vud2F0Y2gYByABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlVud2F0Y2hIABIvCgdleGVjdXRlGAggASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5FeGVjdXRlSAASNAoKd2F0Y2hfa2V5cxgJIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hLZXlzSABCBQoDYXNrIrUBCgdQcm9wb3NlEg8KB3Nlc3Npb24YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSDAoEa2luZBgDIAEoCRIQCgNrZXkYBCABKAlIAIgBARINCgV2YWx1ZRgFIAEoDBIVCghleHBlY3RlZBgGIAEoDEgBiAEBEgwKBHNlZW4YByABKAkSDwoHcmVwZWF0cxgIIAEoDRINCgVhZnRlchgJIAEoCUIGCgRfa2V5QgsKCV9leHBlY3RlZCIxCgRSZWFkEgsKA2tleRgBIAEoCRINCgVsZXZlbBgCIAEoCRINCgVhZnRlchgDIAEoCSJVCgVXYXRjaBIXCgpmcm9tX2luZGV4GAEgASgESACIAQESEgoKZnJvbV9lcG9jaBgCIAEoBBIQCghjaGVja3N1bRgDIAEoCUINCgtfZnJvbV9pbmRleCIICgZTdGF0dXMiJgoFQWRtaW4SDwoHY29tbWFuZBgBIAEoCRIMCgRib2R5GAIgASgJIgkKB1Vud2F0Y2gi3AIKBkFuc3dlchIKCgJpZBgBIAEoDRIzCgljb21taXR0ZWQYAiABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbW1pdHRlZEgAEi0KBnZhbHVlcxgDIAEoCzIbLmh5cGVyc3luYy5jbGllbnQudjEuVmFsdWVzSAASKQoEbmV3cxgEIAEoCzIZLmh5cGVyc3luYy5jbGllbnQudjEuTmV3c0gAEg4KBGpzb24YBSABKAlIABIxCghyZWplY3RlZBgGIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuUmVqZWN0ZWRIABIxCghleGVjdXRlZBgHIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuRXhlY3V0ZWRIABI2CgtrZXlfY2hhbmdlcxgIIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuS2V5Q2hhbmdlc0gAQgkKB291dGNvbWUijwEKCUNvbW1pdHRlZBIQCghwb3NpdGlvbhgBIAEoCRITCgZyZXN1bHQYAiABKAxIAIgBARITCgtjZXJ0aWZpY2F0ZRgDIAEoDBIMCgRub2RlGAQgASgJEi0KB2N1cnJlbnQYBSABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLkN1cnJlbnRCCQoHX3Jlc3VsdCInCgdDdXJyZW50EhIKBXZhbHVlGAEgASgMSACIAQFCCAoGX3ZhbHVlIjgKBlZhbHVlcxIQCghwb3NpdGlvbhgBIAEoCRIOCgZ2YWx1ZXMYAiADKAwSDAoEbm9kZRgDIAEoCSKDAQoETmV3cxIxCghkZWNpc2lvbhgBIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuRGVjaXNpb25IABIPCgVldmVudBgCIAEoCUgAEi8KB2JlYXJpbmcYAyABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLkJlYXJpbmdIAEIGCgR3aGF0IkkKB0JlYXJpbmcSDQoFZXBvY2gYASABKAQSDQoFaW5kZXgYAiABKAQSDgoGbWlzc2VkGAMgASgIEhAKCGNoZWNrc3VtGAQgASgJIo4BCghEZWNpc2lvbhIQCghwb3NpdGlvbhgBIAEoCRIQCghwcm9wb3NlchgCIAEoCRILCgNrZXkYAyABKAkSEgoFdmFsdWUYBCABKAxIAIgBARITCgtjZXJ0aWZpY2F0ZRgFIAEoDBIMCgR2b2lkGAYgASgIEhAKCGNoZWNrc3VtGAcgASgJQggKBl92YWx1ZSKcAQoIUmVqZWN0ZWQSDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJEhEKCXJldHJ5YWJsZRgDIAEoCBIMCgRoaW50GAQgASgJEg4KBnJlYXNvbhgFIAEoCRIVCghyZXZpc2lvbhgGIAEoBEgAiAEBEhIKBXF1b3RhGAcgASgESAGIAQFCCwoJX3JldmlzaW9uQggKBl9xdW90YSLEBgoHRXhlY3V0ZRIPCgdzZXNzaW9uGAEgASgEEhAKCHNlcXVlbmNlGAIgASgEEg8KB3JlcGVhdHMYAyABKA0SDQoFbGV2ZWwYBCABKAkSDQoFYWZ0ZXIYBSABKAkSMgoFcmFuZ2UYBiABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLlJhbmdlUmVxdWVzdEgAEi4KA3B1dBgHIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuUHV0UmVxdWVzdEgAEjQKBmRlbGV0ZRgIIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuRGVsZXRlUmVxdWVzdEgAEi4KA3R4bhgJIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuVHhuUmVxdWVzdEgAEjIKBWdyYW50GAogASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5HcmFudFJlcXVlc3RIABI7CgprZWVwX2FsaXZlGAsgASgLMiUuaHlwZXJzeW5jLmNsaWVudC52MS5LZWVwQWxpdmVSZXF1ZXN0SAASNAoGcmV2b2tlGAwgASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5SZXZva2VSZXF1ZXN0SAASMgoFbGVhc2UYDSABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlUmVxdWVzdEgAEjQKBmxlYXNlcxgOIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuTGVhc2VzUmVxdWVzdEgAEjYKB2NvbXBhY3QYDyABKAsyIy5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbXBhY3RSZXF1ZXN0SAASQQoNcmVzdG9yZV9iZWdpbhgQIAEoCzIoLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZUJlZ2luUmVxdWVzdEgAEkEKDXJlc3RvcmVfY2h1bmsYESABKAsyKC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVDaHVua1JlcXVlc3RIABJDCg5yZXN0b3JlX2NvbW1pdBgSIAEoCzIpLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZUNvbW1pdFJlcXVlc3RIAEIJCgdyZXF1ZXN0IngKDFJhbmdlUmVxdWVzdBILCgNrZXkYASABKAwSEAoDZW5kGAIgASgMSACIAQESEAoIcmV2aXNpb24YAyABKAQSDQoFbGltaXQYBCABKAQSEQoJa2V5c19vbmx5GAUgASgIEg0KBWNvdW50GAYgASgIQgYKBF9lbmQicQoKUHV0UmVxdWVzdBILCgNrZXkYASABKAwSDQoFdmFsdWUYAiABKAwSDQoFbGVhc2UYAyABKAQSEAoIcHJldmlvdXMYBCABKAgSEgoKa2VlcF92YWx1ZRgFIAEoCBISCgprZWVwX2xlYXNlGAYgASgIIlcKDURlbGV0ZVJlcXVlc3QSCwoDa2V5GAEgASgMEhAKA2VuZBgCIAEoDEgAiAEBEg0KBWxpbWl0GAMgASgEEhAKCHByZXZpb3VzGAQgASgIQgYKBF9lbmQiogEKClR4blJlcXVlc3QSMAoHY29tcGFyZRgBIAMoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuQ29tcGFyaXNvbhIwCgdzdWNjZXNzGAIgAygLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlSZXF1ZXN0EjAKB2ZhaWx1cmUYAyADKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLktleVJlcXVlc3QinwIKCkNvbXBhcmlzb24SCwoDa2V5GAEgASgMEhAKA2VuZBgCIAEoDEgBiAEBEjoKCG9wZXJhdG9yGAMgASgOMiguaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYXJpc29uLk9wZXJhdG9yEg8KBXZhbHVlGAQgASgMSAASEQoHdmVyc2lvbhgFIAEoBEgAEhkKD2NyZWF0ZV9yZXZpc2lvbhgGIAEoBEgAEhYKDG1vZF9yZXZpc2lvbhgHIAEoBEgAEg8KBWxlYXNlGAggASgESAAiOwoIT3BlcmF0b3ISCQoFRVFVQUwQABINCglOT1RfRVFVQUwQARIICgRMRVNTEAISCwoHR1JFQVRFUhADQgkKB29wZXJhbmRCBgoEX2VuZCLhAQoKS2V5UmVxdWVzdBIyCgVyYW5nZRgBIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUmFuZ2VSZXF1ZXN0SAASLgoDcHV0GAIgASgLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5QdXRSZXF1ZXN0SAASNAoGZGVsZXRlGAMgASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5EZWxldGVSZXF1ZXN0SAASLgoDdHhuGAQgASgLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5UeG5SZXF1ZXN0SABCCQoHcmVxdWVzdCJJCgxHcmFudFJlcXVlc3QSDQoFbGVhc2UYASABKAQSEwoLdHRsX3NlY29uZHMYAiABKAQSFQoNaG9sZHNfaGlzdG9yeRgDIAEoCCIhChBLZWVwQWxpdmVSZXF1ZXN0Eg0KBWxlYXNlGAEgASgEIh4KDVJldm9rZVJlcXVlc3QSDQoFbGVhc2UYASABKAQiKwoMTGVhc2VSZXF1ZXN0Eg0KBWxlYXNlGAEgASgEEgwKBGtleXMYAiABKAgiDwoNTGVhc2VzUmVxdWVzdCIiCg5Db21wYWN0UmVxdWVzdBIQCghyZXZpc2lvbhgBIAEoBCJCChNSZXN0b3JlQmVnaW5SZXF1ZXN0EgoKAmlkGAEgASgEEg0KBWV4YWN0GAIgASgIEhAKCHJldmlzaW9uGAMgASgEIj8KE1Jlc3RvcmVDaHVua1JlcXVlc3QSCgoCaWQYASABKAQSDgoGb2Zmc2V0GAIgASgEEgwKBGRhdGEYAyABKAwiMgoUUmVzdG9yZUNvbW1pdFJlcXVlc3QSCgoCaWQYASABKAQSDgoGbGVuZ3RoGAIgASgEIusFCghFeGVjdXRlZBIQCghyZXZpc2lvbhgBIAEoBBIxCgVyYW5nZRgGIAEoCzIgLmh5cGVyc3luYy5jbGllbnQudjEuUmFuZ2VSZXN1bHRIABItCgNwdXQYByABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlc3VsdEgAEjMKBmRlbGV0ZRgIIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuRGVsZXRlUmVzdWx0SAASLQoDdHhuGAkgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5UeG5SZXN1bHRIABIzCgVncmFudBgKIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmVuZXdhbFJlc3VsdEgAEjgKCmtlZXBfYWxpdmUYCyABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLlJlbmV3YWxSZXN1bHRIABIzCgZyZXZva2UYDCABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLlJldm9rZVJlc3VsdEgAEjEKBWxlYXNlGA0gASgLMiAuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZVJlc3VsdEgAEjMKBmxlYXNlcxgOIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuTGVhc2VzUmVzdWx0SAASNQoHY29tcGFjdBgPIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuQ29tcGFjdFJlc3VsdEgAEj0KDXJlc3RvcmVfYmVnaW4YECABKAsyJC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVQcm9ncmVzc0gAEj0KDXJlc3RvcmVfY2h1bmsYESABKAsyJC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVQcm9ncmVzc0gAEjwKDnJlc3RvcmVfY29tbWl0GBIgASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5SZXN0b3JlUmVzdWx0SABCCAoGcmVzdWx0InUKCEtleUVudHJ5EgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDBIXCg9jcmVhdGVfcmV2aXNpb24YAyABKAQSFAoMbW9kX3JldmlzaW9uGAQgASgEEg8KB3ZlcnNpb24YBSABKAQSDQoFbGVhc2UYBiABKAQiaQoLUmFuZ2VSZXN1bHQSLgoHZW50cmllcxgBIAMoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnkSDAoEbW9yZRgCIAEoCBISCgVjb3VudBgDIAEoBEgAiAEBQggKBl9jb3VudCJPCglQdXRSZXN1bHQSLwoIcHJldmlvdXMYASABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLktleUVudHJ5EhEKCXRydW5jYXRlZBgCIAEoCCJeCgxEZWxldGVSZXN1bHQSDwoHZGVsZXRlZBgBIAEoBBIMCgRtb3JlGAIgASgIEi8KCHByZXZpb3VzGAMgAygLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeSJPCglUeG5SZXN1bHQSEQoJc3VjY2VlZGVkGAEgASgIEi8KB3Jlc3VsdHMYAiADKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLktleVJlc3VsdCLbAQoJS2V5UmVzdWx0EjEKBXJhbmdlGAEgASgLMiAuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlc3VsdEgAEi0KA3B1dBgCIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuUHV0UmVzdWx0SAASMwoGZGVsZXRlGAMgASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5EZWxldGVSZXN1bHRIABItCgN0eG4YBCABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlc3VsdEgAQggKBnJlc3VsdCIzCg1SZW5ld2FsUmVzdWx0Eg0KBWxlYXNlGAEgASgEEhMKC3R0bF9zZWNvbmRzGAIgASgEIh8KDFJldm9rZVJlc3VsdBIPCgdkZWxldGVkGAEgASgEIkoKCUxlYXNlSW5mbxINCgVsZWFzZRgBIAEoBBITCgt0dGxfc2Vjb25kcxgCIAEoBBIZChFyZW1haW5pbmdfc2Vjb25kcxgDIAEoBCJXCgtMZWFzZVJlc3VsdBIsCgRpbmZvGAEgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZUluZm8SDAoEa2V5cxgCIAMoDBIMCgRtb3JlGAMgASgIIj4KDExlYXNlc1Jlc3VsdBIuCgZsZWFzZXMYASADKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlSW5mbyIPCg1Db21wYWN0UmVzdWx0IiEKD1Jlc3RvcmVQcm9ncmVzcxIOCgZvZmZzZXQYASABKAQiHQoNUmVzdG9yZVJlc3VsdBIMCgRrZXlzGAEgASgEImsKCVdhdGNoS2V5cxILCgNrZXkYASABKAwSEAoDZW5kGAIgASgMSACIAQESEAoIcmV2aXNpb24YAyABKAQSEAoIcHJldmlvdXMYBCABKAgSEwoLcHJvZ3Jlc3NfbXMYBSABKA1CBgoEX2VuZCJPCgpLZXlDaGFuZ2VzEi8KB2NoYW5nZXMYASADKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLktleUNoYW5nZRIQCghyZXZpc2lvbhgCIAEoBCJ7CglLZXlDaGFuZ2USDwoHZGVsZXRlZBgBIAEoCBIsCgVlbnRyeRgCIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnkSLwoIcHJldmlvdXMYAyABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLktleUVudHJ5MlIKB0NsaWVudHMSRwoEVGFsaxIdLmh5cGVyc3luYy5jbGllbnQudjEuUmVxdWVzdHMaHC5oeXBlcnN5bmMuY2xpZW50LnYxLkFuc3dlcnMoATABYgZwcm90bzM',
   );
 
 /**
- * A batch of at most 16,384 requests. The node closes the connection on a larger one.
+ * A batch of at most 16,384 requests, with at most 65,536 messages at any depth. The node closes the connection on a
+ * larger one.
  *
  * @generated from message hypersync.client.v1.Requests
  */
@@ -110,6 +111,20 @@ export type Request = Message<'hypersync.client.v1.Request'> & {
          */
         value: Unwatch;
         case: 'unwatch';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.Execute execute = 8;
+         */
+        value: Execute;
+        case: 'execute';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.WatchKeys watch_keys = 9;
+         */
+        value: WatchKeys;
+        case: 'watchKeys';
       }
     | { case: undefined; value?: undefined };
 };
@@ -327,7 +342,7 @@ export type Answer = Message<'hypersync.client.v1.Answer'> & {
       }
     | {
         /**
-         * An event of a watch. This is the only outcome that more answers may follow.
+         * An event of a watch. More answers may follow.
          *
          * @generated from field: hypersync.client.v1.News news = 4;
          */
@@ -351,6 +366,22 @@ export type Answer = Message<'hypersync.client.v1.Answer'> & {
          */
         value: Rejected;
         case: 'rejected';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.Executed executed = 7;
+         */
+        value: Executed;
+        case: 'executed';
+      }
+    | {
+        /**
+         * A batch of a key watch. More answers may follow.
+         *
+         * @generated from field: hypersync.client.v1.KeyChanges key_changes = 8;
+         */
+        value: KeyChanges;
+        case: 'keyChanges';
       }
     | { case: undefined; value?: undefined };
 };
@@ -605,6 +636,34 @@ export type Rejected = Message<'hypersync.client.v1.Rejected'> & {
    * @generated from field: bool retryable = 3;
    */
   retryable: boolean;
+
+  /**
+   * The next step, if it differs from the usual one for the code.
+   *
+   * @generated from field: string hint = 4;
+   */
+  hint: string;
+
+  /**
+   * A short name for the cause, such as "compacted" or "lease-missing". May be empty.
+   *
+   * @generated from field: string reason = 5;
+   */
+  reason: string;
+
+  /**
+   * For HS-2401, the oldest revision that is available. For HS-2402, the current one.
+   *
+   * @generated from field: optional uint64 revision = 6;
+   */
+  revision?: bigint | undefined;
+
+  /**
+   * For HS-2060, the quota in bytes.
+   *
+   * @generated from field: optional uint64 quota = 7;
+   */
+  quota?: bigint | undefined;
 };
 
 /**
@@ -612,6 +671,1238 @@ export type Rejected = Message<'hypersync.client.v1.Rejected'> & {
  * Use `create(RejectedSchema)` to create a new message.
  */
 export const RejectedSchema: GenMessage<Rejected> = /*@__PURE__*/ messageDesc(file_client, 16);
+
+/**
+ * A request to the built-in store. Keys are ordered bytewise. Revisions, lease IDs and other numbers are below 2^53.
+ * Queries (range, lease, leases) need the read role. Compactions, restores and grants that hold history need the admin
+ * role, and all other commands need the write role.
+ *
+ * @generated from message hypersync.client.v1.Execute
+ */
+export type Execute = Message<'hypersync.client.v1.Execute'> & {
+  /**
+   * For a command, as in Propose.
+   *
+   * @generated from field: uint64 session = 1;
+   */
+  session: bigint;
+
+  /**
+   * @generated from field: uint64 sequence = 2;
+   */
+  sequence: bigint;
+
+  /**
+   * @generated from field: uint32 repeats = 3;
+   */
+  repeats: number;
+
+  /**
+   * For a query, as in Read.
+   *
+   * @generated from field: string level = 4;
+   */
+  level: string;
+
+  /**
+   * Session token, as in Propose.
+   *
+   * @generated from field: string after = 5;
+   */
+  after: string;
+
+  /**
+   * @generated from oneof hypersync.client.v1.Execute.request
+   */
+  request:
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RangeRequest range = 6;
+         */
+        value: RangeRequest;
+        case: 'range';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.PutRequest put = 7;
+         */
+        value: PutRequest;
+        case: 'put';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.DeleteRequest delete = 8;
+         */
+        value: DeleteRequest;
+        case: 'delete';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.TxnRequest txn = 9;
+         */
+        value: TxnRequest;
+        case: 'txn';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.GrantRequest grant = 10;
+         */
+        value: GrantRequest;
+        case: 'grant';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.KeepAliveRequest keep_alive = 11;
+         */
+        value: KeepAliveRequest;
+        case: 'keepAlive';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RevokeRequest revoke = 12;
+         */
+        value: RevokeRequest;
+        case: 'revoke';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.LeaseRequest lease = 13;
+         */
+        value: LeaseRequest;
+        case: 'lease';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.LeasesRequest leases = 14;
+         */
+        value: LeasesRequest;
+        case: 'leases';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.CompactRequest compact = 15;
+         */
+        value: CompactRequest;
+        case: 'compact';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RestoreBeginRequest restore_begin = 16;
+         */
+        value: RestoreBeginRequest;
+        case: 'restoreBegin';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RestoreChunkRequest restore_chunk = 17;
+         */
+        value: RestoreChunkRequest;
+        case: 'restoreChunk';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RestoreCommitRequest restore_commit = 18;
+         */
+        value: RestoreCommitRequest;
+        case: 'restoreCommit';
+      }
+    | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message hypersync.client.v1.Execute.
+ * Use `create(ExecuteSchema)` to create a new message.
+ */
+export const ExecuteSchema: GenMessage<Execute> = /*@__PURE__*/ messageDesc(file_client, 17);
+
+/**
+ * Reads one key, or with `end` the keys from `key` up to but excluding `end`.
+ *
+ * @generated from message hypersync.client.v1.RangeRequest
+ */
+export type RangeRequest = Message<'hypersync.client.v1.RangeRequest'> & {
+  /**
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * If present but empty, the range has no upper bound.
+   *
+   * @generated from field: optional bytes end = 2;
+   */
+  end?: Uint8Array | undefined;
+
+  /**
+   * Reads the keys as they were at this revision. 0 means the current one.
+   *
+   * @generated from field: uint64 revision = 3;
+   */
+  revision: bigint;
+
+  /**
+   * The most entries to return. The node's limits on a response apply as well.
+   *
+   * @generated from field: uint64 limit = 4;
+   */
+  limit: bigint;
+
+  /**
+   * @generated from field: bool keys_only = 5;
+   */
+  keysOnly: boolean;
+
+  /**
+   * Also counts all keys in the range, whatever the limit. Not available inside a transaction.
+   *
+   * @generated from field: bool count = 6;
+   */
+  count: boolean;
+};
+
+/**
+ * Describes the message hypersync.client.v1.RangeRequest.
+ * Use `create(RangeRequestSchema)` to create a new message.
+ */
+export const RangeRequestSchema: GenMessage<RangeRequest> = /*@__PURE__*/ messageDesc(file_client, 18);
+
+/**
+ * @generated from message hypersync.client.v1.PutRequest
+ */
+export type PutRequest = Message<'hypersync.client.v1.PutRequest'> & {
+  /**
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * @generated from field: bytes value = 2;
+   */
+  value: Uint8Array;
+
+  /**
+   * The lease to attach the key to. 0 detaches it.
+   *
+   * @generated from field: uint64 lease = 3;
+   */
+  lease: bigint;
+
+  /**
+   * Returns the entry that was replaced.
+   *
+   * @generated from field: bool previous = 4;
+   */
+  previous: boolean;
+
+  /**
+   * Ignores `value` and keeps that of the key, which must exist.
+   *
+   * @generated from field: bool keep_value = 5;
+   */
+  keepValue: boolean;
+
+  /**
+   * Ignores `lease` and keeps that of the key, which must exist.
+   *
+   * @generated from field: bool keep_lease = 6;
+   */
+  keepLease: boolean;
+};
+
+/**
+ * Describes the message hypersync.client.v1.PutRequest.
+ * Use `create(PutRequestSchema)` to create a new message.
+ */
+export const PutRequestSchema: GenMessage<PutRequest> = /*@__PURE__*/ messageDesc(file_client, 19);
+
+/**
+ * @generated from message hypersync.client.v1.DeleteRequest
+ */
+export type DeleteRequest = Message<'hypersync.client.v1.DeleteRequest'> & {
+  /**
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * As in RangeRequest.
+   *
+   * @generated from field: optional bytes end = 2;
+   */
+  end?: Uint8Array | undefined;
+
+  /**
+   * Deletes at most this many keys, in order. If 0, a range of more than 50,000 keys is refused.
+   *
+   * @generated from field: uint64 limit = 3;
+   */
+  limit: bigint;
+
+  /**
+   * Returns the entries that were deleted.
+   *
+   * @generated from field: bool previous = 4;
+   */
+  previous: boolean;
+};
+
+/**
+ * Describes the message hypersync.client.v1.DeleteRequest.
+ * Use `create(DeleteRequestSchema)` to create a new message.
+ */
+export const DeleteRequestSchema: GenMessage<DeleteRequest> = /*@__PURE__*/ messageDesc(file_client, 20);
+
+/**
+ * Runs `success` if all comparisons hold, and otherwise `failure`, atomically and under one revision.
+ *
+ * @generated from message hypersync.client.v1.TxnRequest
+ */
+export type TxnRequest = Message<'hypersync.client.v1.TxnRequest'> & {
+  /**
+   * @generated from field: repeated hypersync.client.v1.Comparison compare = 1;
+   */
+  compare: Comparison[];
+
+  /**
+   * @generated from field: repeated hypersync.client.v1.KeyRequest success = 2;
+   */
+  success: KeyRequest[];
+
+  /**
+   * @generated from field: repeated hypersync.client.v1.KeyRequest failure = 3;
+   */
+  failure: KeyRequest[];
+};
+
+/**
+ * Describes the message hypersync.client.v1.TxnRequest.
+ * Use `create(TxnRequestSchema)` to create a new message.
+ */
+export const TxnRequestSchema: GenMessage<TxnRequest> = /*@__PURE__*/ messageDesc(file_client, 21);
+
+/**
+ * A condition that every key in a range must meet. If there is none, numbers compare as 0, and a comparison of the
+ * value fails.
+ *
+ * @generated from message hypersync.client.v1.Comparison
+ */
+export type Comparison = Message<'hypersync.client.v1.Comparison'> & {
+  /**
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * As in RangeRequest.
+   *
+   * @generated from field: optional bytes end = 2;
+   */
+  end?: Uint8Array | undefined;
+
+  /**
+   * @generated from field: hypersync.client.v1.Comparison.Operator operator = 3;
+   */
+  operator: Comparison_Operator;
+
+  /**
+   * @generated from oneof hypersync.client.v1.Comparison.operand
+   */
+  operand:
+    | {
+        /**
+         * @generated from field: bytes value = 4;
+         */
+        value: Uint8Array;
+        case: 'value';
+      }
+    | {
+        /**
+         * @generated from field: uint64 version = 5;
+         */
+        value: bigint;
+        case: 'version';
+      }
+    | {
+        /**
+         * @generated from field: uint64 create_revision = 6;
+         */
+        value: bigint;
+        case: 'createRevision';
+      }
+    | {
+        /**
+         * @generated from field: uint64 mod_revision = 7;
+         */
+        value: bigint;
+        case: 'modRevision';
+      }
+    | {
+        /**
+         * @generated from field: uint64 lease = 8;
+         */
+        value: bigint;
+        case: 'lease';
+      }
+    | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message hypersync.client.v1.Comparison.
+ * Use `create(ComparisonSchema)` to create a new message.
+ */
+export const ComparisonSchema: GenMessage<Comparison> = /*@__PURE__*/ messageDesc(file_client, 22);
+
+/**
+ * @generated from enum hypersync.client.v1.Comparison.Operator
+ */
+export const Comparison_Operator = {
+  /**
+   * @generated from enum value: EQUAL = 0;
+   */
+  EQUAL: 0,
+
+  /**
+   * @generated from enum value: NOT_EQUAL = 1;
+   */
+  NOT_EQUAL: 1,
+
+  /**
+   * @generated from enum value: LESS = 2;
+   */
+  LESS: 2,
+
+  /**
+   * @generated from enum value: GREATER = 3;
+   */
+  GREATER: 3,
+} as const;
+
+/**
+ * @generated from enum hypersync.client.v1.Comparison.Operator
+ */
+export type Comparison_Operator = (typeof Comparison_Operator)[keyof typeof Comparison_Operator] | UnknownEnum;
+
+/**
+ * Describes the enum hypersync.client.v1.Comparison.Operator.
+ */
+export const Comparison_OperatorSchema: GenEnum<Comparison_Operator> = /*@__PURE__*/ enumDesc(file_client, 22, 0);
+
+/**
+ * An operation of a transaction.
+ *
+ * @generated from message hypersync.client.v1.KeyRequest
+ */
+export type KeyRequest = Message<'hypersync.client.v1.KeyRequest'> & {
+  /**
+   * @generated from oneof hypersync.client.v1.KeyRequest.request
+   */
+  request:
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RangeRequest range = 1;
+         */
+        value: RangeRequest;
+        case: 'range';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.PutRequest put = 2;
+         */
+        value: PutRequest;
+        case: 'put';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.DeleteRequest delete = 3;
+         */
+        value: DeleteRequest;
+        case: 'delete';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.TxnRequest txn = 4;
+         */
+        value: TxnRequest;
+        case: 'txn';
+      }
+    | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message hypersync.client.v1.KeyRequest.
+ * Use `create(KeyRequestSchema)` to create a new message.
+ */
+export const KeyRequestSchema: GenMessage<KeyRequest> = /*@__PURE__*/ messageDesc(file_client, 23);
+
+/**
+ * @generated from message hypersync.client.v1.GrantRequest
+ */
+export type GrantRequest = Message<'hypersync.client.v1.GrantRequest'> & {
+  /**
+   * A positive ID that the client chooses, normally at random.
+   *
+   * @generated from field: uint64 lease = 1;
+   */
+  lease: bigint;
+
+  /**
+   * @generated from field: uint64 ttl_seconds = 2;
+   */
+  ttlSeconds: bigint;
+
+  /**
+   * Defers compaction past the revision of the response while the lease lives.
+   *
+   * @generated from field: bool holds_history = 3;
+   */
+  holdsHistory: boolean;
+};
+
+/**
+ * Describes the message hypersync.client.v1.GrantRequest.
+ * Use `create(GrantRequestSchema)` to create a new message.
+ */
+export const GrantRequestSchema: GenMessage<GrantRequest> = /*@__PURE__*/ messageDesc(file_client, 24);
+
+/**
+ * @generated from message hypersync.client.v1.KeepAliveRequest
+ */
+export type KeepAliveRequest = Message<'hypersync.client.v1.KeepAliveRequest'> & {
+  /**
+   * @generated from field: uint64 lease = 1;
+   */
+  lease: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.KeepAliveRequest.
+ * Use `create(KeepAliveRequestSchema)` to create a new message.
+ */
+export const KeepAliveRequestSchema: GenMessage<KeepAliveRequest> = /*@__PURE__*/ messageDesc(file_client, 25);
+
+/**
+ * Ends a lease and deletes its keys.
+ *
+ * @generated from message hypersync.client.v1.RevokeRequest
+ */
+export type RevokeRequest = Message<'hypersync.client.v1.RevokeRequest'> & {
+  /**
+   * @generated from field: uint64 lease = 1;
+   */
+  lease: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.RevokeRequest.
+ * Use `create(RevokeRequestSchema)` to create a new message.
+ */
+export const RevokeRequestSchema: GenMessage<RevokeRequest> = /*@__PURE__*/ messageDesc(file_client, 26);
+
+/**
+ * Describes a lease.
+ *
+ * @generated from message hypersync.client.v1.LeaseRequest
+ */
+export type LeaseRequest = Message<'hypersync.client.v1.LeaseRequest'> & {
+  /**
+   * @generated from field: uint64 lease = 1;
+   */
+  lease: bigint;
+
+  /**
+   * Also returns its keys.
+   *
+   * @generated from field: bool keys = 2;
+   */
+  keys: boolean;
+};
+
+/**
+ * Describes the message hypersync.client.v1.LeaseRequest.
+ * Use `create(LeaseRequestSchema)` to create a new message.
+ */
+export const LeaseRequestSchema: GenMessage<LeaseRequest> = /*@__PURE__*/ messageDesc(file_client, 27);
+
+/**
+ * Lists all leases.
+ *
+ * @generated from message hypersync.client.v1.LeasesRequest
+ */
+export type LeasesRequest = Message<'hypersync.client.v1.LeasesRequest'> & {};
+
+/**
+ * Describes the message hypersync.client.v1.LeasesRequest.
+ * Use `create(LeasesRequestSchema)` to create a new message.
+ */
+export const LeasesRequestSchema: GenMessage<LeasesRequest> = /*@__PURE__*/ messageDesc(file_client, 28);
+
+/**
+ * Discards the history before a revision.
+ *
+ * @generated from message hypersync.client.v1.CompactRequest
+ */
+export type CompactRequest = Message<'hypersync.client.v1.CompactRequest'> & {
+  /**
+   * @generated from field: uint64 revision = 1;
+   */
+  revision: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.CompactRequest.
+ * Use `create(CompactRequestSchema)` to create a new message.
+ */
+export const CompactRequestSchema: GenMessage<CompactRequest> = /*@__PURE__*/ messageDesc(file_client, 29);
+
+/**
+ * Starts a restore, or resumes the one with the same ID and mode. Nothing is visible before it is committed.
+ *
+ * @generated from message hypersync.client.v1.RestoreBeginRequest
+ */
+export type RestoreBeginRequest = Message<'hypersync.client.v1.RestoreBeginRequest'> & {
+  /**
+   * @generated from field: uint64 id = 1;
+   */
+  id: bigint;
+
+  /**
+   * Replaces all keys and leases, and keeps the saved revisions. Otherwise the entries are merged.
+   *
+   * @generated from field: bool exact = 2;
+   */
+  exact: boolean;
+
+  /**
+   * The revision of the backup, or 0 if it has none.
+   *
+   * @generated from field: uint64 revision = 3;
+   */
+  revision: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.RestoreBeginRequest.
+ * Use `create(RestoreBeginRequestSchema)` to create a new message.
+ */
+export const RestoreBeginRequestSchema: GenMessage<RestoreBeginRequest> = /*@__PURE__*/ messageDesc(file_client, 30);
+
+/**
+ * Continues the data of a restore. A chunk at any other offset is ignored.
+ *
+ * @generated from message hypersync.client.v1.RestoreChunkRequest
+ */
+export type RestoreChunkRequest = Message<'hypersync.client.v1.RestoreChunkRequest'> & {
+  /**
+   * @generated from field: uint64 id = 1;
+   */
+  id: bigint;
+
+  /**
+   * @generated from field: uint64 offset = 2;
+   */
+  offset: bigint;
+
+  /**
+   * @generated from field: bytes data = 3;
+   */
+  data: Uint8Array;
+};
+
+/**
+ * Describes the message hypersync.client.v1.RestoreChunkRequest.
+ * Use `create(RestoreChunkRequestSchema)` to create a new message.
+ */
+export const RestoreChunkRequestSchema: GenMessage<RestoreChunkRequest> = /*@__PURE__*/ messageDesc(file_client, 31);
+
+/**
+ * Makes a restore take effect, if `length` bytes have arrived.
+ *
+ * @generated from message hypersync.client.v1.RestoreCommitRequest
+ */
+export type RestoreCommitRequest = Message<'hypersync.client.v1.RestoreCommitRequest'> & {
+  /**
+   * @generated from field: uint64 id = 1;
+   */
+  id: bigint;
+
+  /**
+   * @generated from field: uint64 length = 2;
+   */
+  length: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.RestoreCommitRequest.
+ * Use `create(RestoreCommitRequestSchema)` to create a new message.
+ */
+export const RestoreCommitRequestSchema: GenMessage<RestoreCommitRequest> = /*@__PURE__*/ messageDesc(file_client, 32);
+
+/**
+ * The response to Execute. Its result has the same name as the request.
+ *
+ * @generated from message hypersync.client.v1.Executed
+ */
+export type Executed = Message<'hypersync.client.v1.Executed'> & {
+  /**
+   * The store's revision after the request. 0 if the mechanism or the feature version has no revisions.
+   *
+   * @generated from field: uint64 revision = 1;
+   */
+  revision: bigint;
+
+  /**
+   * @generated from oneof hypersync.client.v1.Executed.result
+   */
+  result:
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RangeResult range = 6;
+         */
+        value: RangeResult;
+        case: 'range';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.PutResult put = 7;
+         */
+        value: PutResult;
+        case: 'put';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.DeleteResult delete = 8;
+         */
+        value: DeleteResult;
+        case: 'delete';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.TxnResult txn = 9;
+         */
+        value: TxnResult;
+        case: 'txn';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RenewalResult grant = 10;
+         */
+        value: RenewalResult;
+        case: 'grant';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RenewalResult keep_alive = 11;
+         */
+        value: RenewalResult;
+        case: 'keepAlive';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RevokeResult revoke = 12;
+         */
+        value: RevokeResult;
+        case: 'revoke';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.LeaseResult lease = 13;
+         */
+        value: LeaseResult;
+        case: 'lease';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.LeasesResult leases = 14;
+         */
+        value: LeasesResult;
+        case: 'leases';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.CompactResult compact = 15;
+         */
+        value: CompactResult;
+        case: 'compact';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RestoreProgress restore_begin = 16;
+         */
+        value: RestoreProgress;
+        case: 'restoreBegin';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RestoreProgress restore_chunk = 17;
+         */
+        value: RestoreProgress;
+        case: 'restoreChunk';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RestoreResult restore_commit = 18;
+         */
+        value: RestoreResult;
+        case: 'restoreCommit';
+      }
+    | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message hypersync.client.v1.Executed.
+ * Use `create(ExecutedSchema)` to create a new message.
+ */
+export const ExecutedSchema: GenMessage<Executed> = /*@__PURE__*/ messageDesc(file_client, 33);
+
+/**
+ * @generated from message hypersync.client.v1.KeyEntry
+ */
+export type KeyEntry = Message<'hypersync.client.v1.KeyEntry'> & {
+  /**
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * @generated from field: bytes value = 2;
+   */
+  value: Uint8Array;
+
+  /**
+   * The revision that created the key.
+   *
+   * @generated from field: uint64 create_revision = 3;
+   */
+  createRevision: bigint;
+
+  /**
+   * The revision that last changed the key.
+   *
+   * @generated from field: uint64 mod_revision = 4;
+   */
+  modRevision: bigint;
+
+  /**
+   * The number of writes since the key was created, starting at 1.
+   *
+   * @generated from field: uint64 version = 5;
+   */
+  version: bigint;
+
+  /**
+   * 0 if the key has no lease.
+   *
+   * @generated from field: uint64 lease = 6;
+   */
+  lease: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.KeyEntry.
+ * Use `create(KeyEntrySchema)` to create a new message.
+ */
+export const KeyEntrySchema: GenMessage<KeyEntry> = /*@__PURE__*/ messageDesc(file_client, 34);
+
+/**
+ * @generated from message hypersync.client.v1.RangeResult
+ */
+export type RangeResult = Message<'hypersync.client.v1.RangeResult'> & {
+  /**
+   * @generated from field: repeated hypersync.client.v1.KeyEntry entries = 1;
+   */
+  entries: KeyEntry[];
+
+  /**
+   * Whether the range has further keys. To continue, append a zero byte to the last key.
+   *
+   * @generated from field: bool more = 2;
+   */
+  more: boolean;
+
+  /**
+   * @generated from field: optional uint64 count = 3;
+   */
+  count?: bigint | undefined;
+};
+
+/**
+ * Describes the message hypersync.client.v1.RangeResult.
+ * Use `create(RangeResultSchema)` to create a new message.
+ */
+export const RangeResultSchema: GenMessage<RangeResult> = /*@__PURE__*/ messageDesc(file_client, 35);
+
+/**
+ * @generated from message hypersync.client.v1.PutResult
+ */
+export type PutResult = Message<'hypersync.client.v1.PutResult'> & {
+  /**
+   * @generated from field: hypersync.client.v1.KeyEntry previous = 1;
+   */
+  previous?: KeyEntry | undefined;
+
+  /**
+   * True if `previous` is missing because the response reached its size limit.
+   *
+   * @generated from field: bool truncated = 2;
+   */
+  truncated: boolean;
+};
+
+/**
+ * Describes the message hypersync.client.v1.PutResult.
+ * Use `create(PutResultSchema)` to create a new message.
+ */
+export const PutResultSchema: GenMessage<PutResult> = /*@__PURE__*/ messageDesc(file_client, 36);
+
+/**
+ * @generated from message hypersync.client.v1.DeleteResult
+ */
+export type DeleteResult = Message<'hypersync.client.v1.DeleteResult'> & {
+  /**
+   * @generated from field: uint64 deleted = 1;
+   */
+  deleted: bigint;
+
+  /**
+   * Whether `limit` left keys in the range.
+   *
+   * @generated from field: bool more = 2;
+   */
+  more: boolean;
+
+  /**
+   * Fewer than `deleted` if they were not requested, or the response reached its size limit.
+   *
+   * @generated from field: repeated hypersync.client.v1.KeyEntry previous = 3;
+   */
+  previous: KeyEntry[];
+};
+
+/**
+ * Describes the message hypersync.client.v1.DeleteResult.
+ * Use `create(DeleteResultSchema)` to create a new message.
+ */
+export const DeleteResultSchema: GenMessage<DeleteResult> = /*@__PURE__*/ messageDesc(file_client, 37);
+
+/**
+ * @generated from message hypersync.client.v1.TxnResult
+ */
+export type TxnResult = Message<'hypersync.client.v1.TxnResult'> & {
+  /**
+   * @generated from field: bool succeeded = 1;
+   */
+  succeeded: boolean;
+
+  /**
+   * @generated from field: repeated hypersync.client.v1.KeyResult results = 2;
+   */
+  results: KeyResult[];
+};
+
+/**
+ * Describes the message hypersync.client.v1.TxnResult.
+ * Use `create(TxnResultSchema)` to create a new message.
+ */
+export const TxnResultSchema: GenMessage<TxnResult> = /*@__PURE__*/ messageDesc(file_client, 38);
+
+/**
+ * @generated from message hypersync.client.v1.KeyResult
+ */
+export type KeyResult = Message<'hypersync.client.v1.KeyResult'> & {
+  /**
+   * @generated from oneof hypersync.client.v1.KeyResult.result
+   */
+  result:
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.RangeResult range = 1;
+         */
+        value: RangeResult;
+        case: 'range';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.PutResult put = 2;
+         */
+        value: PutResult;
+        case: 'put';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.DeleteResult delete = 3;
+         */
+        value: DeleteResult;
+        case: 'delete';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.TxnResult txn = 4;
+         */
+        value: TxnResult;
+        case: 'txn';
+      }
+    | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message hypersync.client.v1.KeyResult.
+ * Use `create(KeyResultSchema)` to create a new message.
+ */
+export const KeyResultSchema: GenMessage<KeyResult> = /*@__PURE__*/ messageDesc(file_client, 39);
+
+/**
+ * @generated from message hypersync.client.v1.RenewalResult
+ */
+export type RenewalResult = Message<'hypersync.client.v1.RenewalResult'> & {
+  /**
+   * @generated from field: uint64 lease = 1;
+   */
+  lease: bigint;
+
+  /**
+   * @generated from field: uint64 ttl_seconds = 2;
+   */
+  ttlSeconds: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.RenewalResult.
+ * Use `create(RenewalResultSchema)` to create a new message.
+ */
+export const RenewalResultSchema: GenMessage<RenewalResult> = /*@__PURE__*/ messageDesc(file_client, 40);
+
+/**
+ * @generated from message hypersync.client.v1.RevokeResult
+ */
+export type RevokeResult = Message<'hypersync.client.v1.RevokeResult'> & {
+  /**
+   * @generated from field: uint64 deleted = 1;
+   */
+  deleted: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.RevokeResult.
+ * Use `create(RevokeResultSchema)` to create a new message.
+ */
+export const RevokeResultSchema: GenMessage<RevokeResult> = /*@__PURE__*/ messageDesc(file_client, 41);
+
+/**
+ * @generated from message hypersync.client.v1.LeaseInfo
+ */
+export type LeaseInfo = Message<'hypersync.client.v1.LeaseInfo'> & {
+  /**
+   * @generated from field: uint64 lease = 1;
+   */
+  lease: bigint;
+
+  /**
+   * @generated from field: uint64 ttl_seconds = 2;
+   */
+  ttlSeconds: bigint;
+
+  /**
+   * The time left as the answering node measures it.
+   *
+   * @generated from field: uint64 remaining_seconds = 3;
+   */
+  remainingSeconds: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.LeaseInfo.
+ * Use `create(LeaseInfoSchema)` to create a new message.
+ */
+export const LeaseInfoSchema: GenMessage<LeaseInfo> = /*@__PURE__*/ messageDesc(file_client, 42);
+
+/**
+ * @generated from message hypersync.client.v1.LeaseResult
+ */
+export type LeaseResult = Message<'hypersync.client.v1.LeaseResult'> & {
+  /**
+   * @generated from field: hypersync.client.v1.LeaseInfo info = 1;
+   */
+  info?: LeaseInfo | undefined;
+
+  /**
+   * @generated from field: repeated bytes keys = 2;
+   */
+  keys: Uint8Array[];
+
+  /**
+   * Whether `keys` reached the size limit of a response.
+   *
+   * @generated from field: bool more = 3;
+   */
+  more: boolean;
+};
+
+/**
+ * Describes the message hypersync.client.v1.LeaseResult.
+ * Use `create(LeaseResultSchema)` to create a new message.
+ */
+export const LeaseResultSchema: GenMessage<LeaseResult> = /*@__PURE__*/ messageDesc(file_client, 43);
+
+/**
+ * @generated from message hypersync.client.v1.LeasesResult
+ */
+export type LeasesResult = Message<'hypersync.client.v1.LeasesResult'> & {
+  /**
+   * @generated from field: repeated hypersync.client.v1.LeaseInfo leases = 1;
+   */
+  leases: LeaseInfo[];
+};
+
+/**
+ * Describes the message hypersync.client.v1.LeasesResult.
+ * Use `create(LeasesResultSchema)` to create a new message.
+ */
+export const LeasesResultSchema: GenMessage<LeasesResult> = /*@__PURE__*/ messageDesc(file_client, 44);
+
+/**
+ * @generated from message hypersync.client.v1.CompactResult
+ */
+export type CompactResult = Message<'hypersync.client.v1.CompactResult'> & {};
+
+/**
+ * Describes the message hypersync.client.v1.CompactResult.
+ * Use `create(CompactResultSchema)` to create a new message.
+ */
+export const CompactResultSchema: GenMessage<CompactResult> = /*@__PURE__*/ messageDesc(file_client, 45);
+
+/**
+ * @generated from message hypersync.client.v1.RestoreProgress
+ */
+export type RestoreProgress = Message<'hypersync.client.v1.RestoreProgress'> & {
+  /**
+   * The number of bytes received so far, from which the sender continues.
+   *
+   * @generated from field: uint64 offset = 1;
+   */
+  offset: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.RestoreProgress.
+ * Use `create(RestoreProgressSchema)` to create a new message.
+ */
+export const RestoreProgressSchema: GenMessage<RestoreProgress> = /*@__PURE__*/ messageDesc(file_client, 46);
+
+/**
+ * @generated from message hypersync.client.v1.RestoreResult
+ */
+export type RestoreResult = Message<'hypersync.client.v1.RestoreResult'> & {
+  /**
+   * @generated from field: uint64 keys = 1;
+   */
+  keys: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.RestoreResult.
+ * Use `create(RestoreResultSchema)` to create a new message.
+ */
+export const RestoreResultSchema: GenMessage<RestoreResult> = /*@__PURE__*/ messageDesc(file_client, 47);
+
+/**
+ * Watches a key or a range of keys. Unwatch cancels it.
+ *
+ * @generated from message hypersync.client.v1.WatchKeys
+ */
+export type WatchKeys = Message<'hypersync.client.v1.WatchKeys'> & {
+  /**
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * As in RangeRequest.
+   *
+   * @generated from field: optional bytes end = 2;
+   */
+  end?: Uint8Array | undefined;
+
+  /**
+   * The first revision to report. 0 means the next one.
+   *
+   * @generated from field: uint64 revision = 3;
+   */
+  revision: bigint;
+
+  /**
+   * Includes the entry that each change replaced.
+   *
+   * @generated from field: bool previous = 4;
+   */
+  previous: boolean;
+
+  /**
+   * Sends a batch without changes after this many milliseconds without one. 0 sends none.
+   *
+   * @generated from field: uint32 progress_ms = 5;
+   */
+  progressMs: number;
+};
+
+/**
+ * Describes the message hypersync.client.v1.WatchKeys.
+ * Use `create(WatchKeysSchema)` to create a new message.
+ */
+export const WatchKeysSchema: GenMessage<WatchKeys> = /*@__PURE__*/ messageDesc(file_client, 48);
+
+/**
+ * Changes in the order in which they happened. The first batch of a watch is empty, and confirms that it has started.
+ *
+ * @generated from message hypersync.client.v1.KeyChanges
+ */
+export type KeyChanges = Message<'hypersync.client.v1.KeyChanges'> & {
+  /**
+   * @generated from field: repeated hypersync.client.v1.KeyChange changes = 1;
+   */
+  changes: KeyChange[];
+
+  /**
+   * All changes up to this revision have been sent, so a watch resumes at the next one. Changes of a later revision are
+   * the start of one that is too large for a batch.
+   *
+   * @generated from field: uint64 revision = 2;
+   */
+  revision: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.KeyChanges.
+ * Use `create(KeyChangesSchema)` to create a new message.
+ */
+export const KeyChangesSchema: GenMessage<KeyChanges> = /*@__PURE__*/ messageDesc(file_client, 49);
+
+/**
+ * @generated from message hypersync.client.v1.KeyChange
+ */
+export type KeyChange = Message<'hypersync.client.v1.KeyChange'> & {
+  /**
+   * If true, only `key` and `mod_revision` of the entry are meaningful.
+   *
+   * @generated from field: bool deleted = 1;
+   */
+  deleted: boolean;
+
+  /**
+   * @generated from field: hypersync.client.v1.KeyEntry entry = 2;
+   */
+  entry?: KeyEntry | undefined;
+
+  /**
+   * @generated from field: hypersync.client.v1.KeyEntry previous = 3;
+   */
+  previous?: KeyEntry | undefined;
+};
+
+/**
+ * Describes the message hypersync.client.v1.KeyChange.
+ * Use `create(KeyChangeSchema)` to create a new message.
+ */
+export const KeyChangeSchema: GenMessage<KeyChange> = /*@__PURE__*/ messageDesc(file_client, 50);
 
 /**
  * @generated from service hypersync.client.v1.Clients

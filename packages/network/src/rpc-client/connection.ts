@@ -1,18 +1,22 @@
 import type { SecureContextOptions } from 'node:tls';
-import { fromBinary } from '@bufbuild/protobuf';
 import { codes, HyperSyncError, LIMITS, type JsonValue, type Random } from '@hypersync/base';
 import * as codec from '../rpc/codec.ts';
 import { ClientLink } from './link.ts';
+import { MAX_REQUEST_BYTES } from '../rpc/messages.ts';
 import type {
   ClientWatchEvent,
   CommittedAnswer,
+  ExecuteOptions,
   ResumePosition,
   ProposeRequest,
   ReadRequest,
   ValuesAnswer,
 } from '../rpc/messages.ts';
-import { ClientWatch } from './watch.ts';
-import { AnswersSchema, type Answer } from '../generated/client_pb.ts';
+import { executeAsk, watchKeysAsk } from '../rpc/store-requests.ts';
+import { keyWatchBatch, storeResponse } from '../rpc/store-responses.ts';
+import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '../store/model.ts';
+import { ClientWatch, sizeOfBatch, sizeOfEvent } from './watch.ts';
+import type { Answer, Rejected } from '../generated/client_pb.ts';
 import { tlsOptions, type ClientCredentials } from '../tls/credentials.ts';
 import { PendingCalls } from '../primitives/pending-calls.ts';
 import { encodeProposal, encodeRead } from '../rpc/fast-codec.ts';
@@ -50,6 +54,15 @@ export interface ClientConnection {
   close(): void;
 }
 
+/**
+ * A client connection that also carries requests to the built-in store. The caller validates them first, with
+ * `checkStoreRequest` or `checkKeyWatch`. A node of version 0.1 rejects them with HS-2019.
+ */
+export interface StoreConnection extends ClientConnection {
+  execute(request: StoreRequest, options?: ExecuteOptions): Promise<StoreResponse>;
+  watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch>;
+}
+
 /** A client connection that also reports which node it has authenticated. */
 export interface NodeConnection extends ClientConnection {
   /** Node ID in the most recent server certificate; null for plaintext or a certificate without one. */
@@ -61,7 +74,7 @@ export interface NodeConnection extends ClientConnection {
  * @throws HS-1007 for an empty address list or a malformed token.
  * @throws HS-2202 for invalid credentials, HS-2203 if there are neither credentials nor `insecure`.
  */
-export function connectClient(options: ClientOptions): NodeConnection {
+export function connectClient(options: ClientOptions): NodeConnection & StoreConnection {
   const { credentials, addresses } = options;
   // A token read from a file ends with a newline.
   const token = options.token?.trim();
@@ -103,10 +116,29 @@ type ReplyHandler = (answer: Answer | HyperSyncError) => void;
 type Encode = (id: number) => Uint8Array;
 
 function encoderOf(ask: codec.Ask): Encode {
-  return (id) => codec.encodeRequest(id, ask);
+  return (id) => {
+    const bytes = codec.encodeRequest(id, ask);
+    // A node closes the connection on an oversized message, which would fail every other request in flight.
+    if (bytes.length <= MAX_REQUEST_BYTES) return bytes;
+    const message = `The request is ${bytes.length} bytes long; the limit is ${LIMITS.proposalBytes}.`;
+    throw new HyperSyncError(codes.limitExceeded, message);
+  };
 }
 
-class Connection implements NodeConnection {
+/** Decodes a reply. Returns undefined, or throws, if it does not match the request. */
+type Decode<T> = (answer: Answer) => T | undefined;
+
+/** Converts the rejection of a store request. Only a node that does not know such requests answers with HS-2207. */
+function storeRejectionOf(rejected: Rejected): HyperSyncError {
+  if (rejected.code !== codes.protocolViolation) return codec.rejectionOf(rejected);
+  const message = 'The node runs a version without key ranges, transactions, leases and key watches.';
+  return new HyperSyncError(codes.unsupportedOperation, message, {
+    hint: 'Upgrade every member, and then raise the feature version.',
+    details: { retryable: false },
+  });
+}
+
+class Connection implements NodeConnection, StoreConnection {
   readonly #link: ClientLink;
   readonly #pending = new PendingCalls<ReplyHandler>();
   /** Encoded requests that are waiting for a connection. */
@@ -121,7 +153,7 @@ class Connection implements NodeConnection {
         this.#unsent.clear();
       },
       received: (frame) => {
-        for (const answer of fromBinary(AnswersSchema, frame).answers) this.#pending.get(answer.id)?.(answer);
+        for (const answer of codec.decodeAnswers(frame)) this.#pending.get(answer.id)?.(answer);
       },
       lost: ({ code, message }) => {
         const error = new HyperSyncError(code, message, { details: { sent: true } });
@@ -159,21 +191,26 @@ class Connection implements NodeConnection {
   }
 
   watch(from?: ResumePosition): AsyncIterableIterator<ClientWatchEvent> {
-    const watch = new ClientWatch(() => {
-      this.#pending.take(id);
-      if (!this.#unsent.delete(id)) this.#link.writer?.add(codec.encodeRequest(id, { case: 'unwatch', value: {} }));
-    });
     const value =
       from === undefined
         ? {}
         : { fromEpoch: BigInt(from.epoch), fromIndex: BigInt(from.index), checksum: from.checksum ?? '' };
-    const id = this.#send(encoderOf({ case: 'watch', value }), (answer) => {
-      const event = take(answer, codec.watchEvent);
-      if (!(event instanceof HyperSyncError)) return watch.push(event);
-      this.#pending.take(id);
-      watch.fail(event);
-    });
-    return watch;
+    return this.#watch({ case: 'watch', value }, codec.watchEvent, sizeOfEvent);
+  }
+
+  execute(request: StoreRequest, options: ExecuteOptions = {}): Promise<StoreResponse> {
+    return this.#request(
+      encoderOf(executeAsk(request, options)),
+      (answer) => {
+        const response = storeResponse(answer);
+        return response?.type === request.type ? response : undefined;
+      },
+      storeRejectionOf,
+    );
+  }
+
+  watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
+    return this.#watch(watchKeysAsk(request), keyWatchBatch, sizeOfBatch, storeRejectionOf);
   }
 
   leave(): void {
@@ -186,11 +223,30 @@ class Connection implements NodeConnection {
     this.#fail(() => true, closedError());
   }
 
-  #request<T>(encode: Encode, read: (answer: Answer) => T | undefined): Promise<T> {
+  #watch<T>(
+    ask: codec.Ask,
+    read: Decode<T>,
+    sizeOf: (event: T) => number,
+    errorOf = codec.rejectionOf,
+  ): ClientWatch<T> {
+    const watch = new ClientWatch(() => {
+      this.#pending.take(id);
+      if (!this.#unsent.delete(id)) this.#link.writer?.add(codec.encodeRequest(id, { case: 'unwatch', value: {} }));
+    }, sizeOf);
+    const id = this.#send(encoderOf(ask), (answer) => {
+      const event = take(answer, read, errorOf);
+      if (!(event instanceof HyperSyncError)) return watch.push(event);
+      this.#pending.take(id);
+      watch.fail(event);
+    });
+    return watch;
+  }
+
+  #request<T>(encode: Encode, read: Decode<T>, errorOf = codec.rejectionOf): Promise<T> {
     return new Promise((resolve, reject) => {
       const id = this.#send(encode, (answer) => {
         this.#pending.take(id);
-        const value = take(answer, read);
+        const value = take(answer, read, errorOf);
         if (value instanceof HyperSyncError) reject(value);
         else resolve(value);
       });
@@ -230,14 +286,18 @@ class Connection implements NodeConnection {
 }
 
 /** Decodes a reply into its value or an error. */
-function take<T>(answer: Answer | HyperSyncError, read: (answer: Answer) => T | undefined): T | HyperSyncError {
+function take<T>(
+  answer: Answer | HyperSyncError,
+  read: Decode<T>,
+  errorOf: (rejected: Rejected) => HyperSyncError,
+): T | HyperSyncError {
   if (answer instanceof HyperSyncError) return answer;
-  if (answer.outcome.case === 'rejected') return codec.rejectionOf(answer.outcome.value);
+  if (answer.outcome.case === 'rejected') return errorOf(answer.outcome.value);
   try {
     const value = read(answer);
     if (value !== undefined) return value;
   } catch {
-    // Invalid JSON is reported below.
+    // A malformed reply is reported below.
   }
   return new HyperSyncError(
     codes.protocolViolation,

@@ -1,4 +1,5 @@
 import { codes, isHyperSyncError, type Random } from '@hypersync/base';
+import { isStoreRefusal } from '../rpc/store-refusal.ts';
 
 /**
  * Pool of client sessions for proposals in flight. Mechanisms remember the last result of each session, so a session
@@ -25,7 +26,8 @@ export class SessionPool {
       this.#free.push(slot);
       return result;
     } catch (error) {
-      if (isHyperSyncError(error) && error.code === codes.operationRejected) this.#free.push(slot);
+      if (isStoreRefusal(error) || (isHyperSyncError(error) && error.code === codes.operationRejected))
+        this.#free.push(slot);
       throw error;
     }
   }

@@ -1,22 +1,26 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { ClientWatchEvent } from '../rpc/messages.ts';
+import type { KeyEntry, KeyWatchBatch } from '../store/model.ts';
 
 /** Maximum bytes buffered for a slow consumer. */
 const MAX_BUFFERED_BYTES = 16 * 1024 * 1024;
 
 /** Buffers the events of a watch for a single consumer. Leaving the consumer's loop ends the watch. */
-export class ClientWatch implements AsyncIterableIterator<ClientWatchEvent> {
+export class ClientWatch<Event> implements AsyncIterableIterator<Event> {
   readonly #stop: () => void;
-  #buffer: ClientWatchEvent[] = [];
+  readonly #sizeOf: (event: Event) => number;
+  #buffer: Event[] = [];
   #bytes = 0;
   #end: { readonly error: HyperSyncError | null } | null = null;
-  #waiting: PromiseWithResolvers<IteratorResult<ClientWatchEvent>> | null = null;
+  #waiting: PromiseWithResolvers<IteratorResult<Event>> | null = null;
 
-  constructor(stop: () => void) {
+  /** @param sizeOf Estimates the memory that an event holds, in bytes. */
+  constructor(stop: () => void, sizeOf: (event: Event) => number) {
     this.#stop = stop;
+    this.#sizeOf = sizeOf;
   }
 
-  push(event: ClientWatchEvent): void {
+  push(event: Event): void {
     if (this.#end !== null) return;
     if (this.#waiting !== null) {
       this.#waiting.resolve({ done: false, value: event });
@@ -24,13 +28,14 @@ export class ClientWatch implements AsyncIterableIterator<ClientWatchEvent> {
       return;
     }
     this.#buffer.push(event);
-    this.#bytes += costOf(event);
+    this.#bytes += this.#sizeOf(event);
     if (this.#bytes <= MAX_BUFFERED_BYTES) return;
     this.#stop();
     this.fail(
       new HyperSyncError(
         codes.inFlightLimitReached,
         'The watch was closed because its events were consumed too slowly.',
+        { details: { retryable: true } },
       ),
     );
   }
@@ -47,10 +52,10 @@ export class ClientWatch implements AsyncIterableIterator<ClientWatchEvent> {
     return this;
   }
 
-  next(): Promise<IteratorResult<ClientWatchEvent>> {
+  next(): Promise<IteratorResult<Event>> {
     const event = this.#buffer.shift();
     if (event !== undefined) {
-      this.#bytes -= costOf(event);
+      this.#bytes -= this.#sizeOf(event);
       return Promise.resolve({ done: false, value: event });
     }
     if (this.#end?.error != null) return Promise.reject(this.#end.error);
@@ -59,7 +64,7 @@ export class ClientWatch implements AsyncIterableIterator<ClientWatchEvent> {
     return this.#waiting.promise;
   }
 
-  return(): Promise<IteratorResult<ClientWatchEvent>> {
+  return(): Promise<IteratorResult<Event>> {
     if (this.#end === null) this.#stop();
     this.fail(null);
     [this.#buffer, this.#bytes] = [[], 0];
@@ -67,6 +72,17 @@ export class ClientWatch implements AsyncIterableIterator<ClientWatchEvent> {
   }
 }
 
-function costOf(event: ClientWatchEvent): number {
-  return 200 + (event.type === 'decision' ? (event.value?.length ?? 0) + event.certificate.length : 0);
+/** The estimated size of an object, without the bytes that it refers to. */
+const OBJECT_BYTES = 200;
+
+export function sizeOfEvent(event: ClientWatchEvent): number {
+  return OBJECT_BYTES + (event.type === 'decision' ? (event.value?.length ?? 0) + event.certificate.length : 0);
+}
+
+export function sizeOfBatch({ changes }: KeyWatchBatch): number {
+  return changes.reduce((sum, { entry, previous }) => sum + sizeOfEntry(entry) + sizeOfEntry(previous), OBJECT_BYTES);
+}
+
+function sizeOfEntry(entry: KeyEntry | undefined): number {
+  return entry === undefined ? 0 : OBJECT_BYTES + entry.key.length + entry.value.length;
 }

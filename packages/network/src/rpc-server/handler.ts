@@ -3,11 +3,13 @@ import type { JsonValue } from '@hypersync/base';
 import type {
   ClientWatchEvent,
   CommittedAnswer,
+  ExecuteOptions,
   ResumePosition,
   ProposeRequest,
   ReadRequest,
   ValuesAnswer,
 } from '../rpc/messages.ts';
+import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '../store/model.ts';
 import type { ClientIdentity } from '../tls/identity.ts';
 
 /**
@@ -22,6 +24,10 @@ export interface ClientHandler {
    * settle a pending `next`.
    */
   watch(from: ResumePosition | null, client: ClientIdentity): AsyncIterable<ClientWatchEvent>;
+  /** Validates and carries out a request to the built-in store. If absent, such requests fail with HS-2019. */
+  execute?(request: StoreRequest, options: ExecuteOptions, client: ClientIdentity): Promise<StoreResponse>;
+  /** Streams the changes to a range of keys. It ends like `watch`, and may be absent like `execute`. */
+  watchKeys?(request: KeyWatchRequest, client: ClientIdentity): AsyncIterable<KeyWatchBatch>;
   status(client: ClientIdentity): Promise<JsonValue>;
   admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
   /** Whether the node can serve requests, for the gRPC health service. If absent, it always can. */

@@ -11,11 +11,10 @@ import { tlsOptions, type Credentials } from '../tls/credentials.ts';
 import type { ClientIdentity } from '../tls/identity.ts';
 import { failCall, listen, type Call, type Method } from '../grpc/listener.ts';
 import type { Roster } from '../tls/member-identity.ts';
-import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import { TokenBucket } from '../primitives/token-bucket.ts';
-import { CLIENT_METHOD } from '../rpc/messages.ts';
+import { CLIENT_METHOD, MAX_REQUEST_BYTES } from '../rpc/messages.ts';
 
 export interface ClientServiceOptions {
   /** `host:port` to listen on. Port 0 picks a free port. */
@@ -145,7 +144,7 @@ export async function openClientService(options: ClientServiceOptions): Promise<
     tls: credentials === undefined ? null : tlsOptions(credentials),
     certificateNeeded: false,
     path: CLIENT_METHOD,
-    frameBytes: LIMITS.proposalBytes + FRAME_PAYLOAD,
+    frameBytes: MAX_REQUEST_BYTES,
     connections: LIMITS.connections,
     keepalive: true,
     refused: (reason, from) => refusals.add(codes.handshakeFailed, reason, from),

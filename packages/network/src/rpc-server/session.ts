@@ -9,12 +9,17 @@ import {
   readRequest,
   rejectedOutcome,
   watchedFrom,
+  type Outcome,
 } from '../rpc/codec.ts';
 import { MAX_REPLY_BYTES } from '../rpc/messages.ts';
+import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
+import { executedOutcome, keyChangesOutcome } from '../rpc/store-responses.ts';
+import { isStoreQuery, type StoreResponse } from '../store/model.ts';
+import { roleFor } from './store-role.ts';
 import type { ClientIdentity, Role } from '../tls/identity.ts';
 import type { ClientHandler } from './handler.ts';
 import type { Reader, Quota, QuotaLimits } from './quota.ts';
-import type { Request, Watch } from '../generated/client_pb.ts';
+import type { Execute, Request } from '../generated/client_pb.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import type { Call } from '../grpc/listener.ts';
 import { encodeCommitted, encodeValues } from '../rpc/fast-codec.ts';
@@ -159,17 +164,22 @@ export class ClientSession implements Reader {
   }
 
   #dispatch({ id, ask }: Request, bytes: number): void {
-    const { handler, client, proposals } = this.#deps;
+    const { handler, client } = this.#deps;
     if (this.#idle !== null) throw new HyperSyncError(codes.connectionLost, 'The node is shutting down.');
     switch (ask.case) {
       case 'propose':
-        this.#requireRole('write');
-        if (!proposals.take()) throw limitReached(`client "${client.name}" exceeded its proposals per second`);
+        this.#admitProposal('write');
         return this.#reply(id, bytes, handler.propose(proposeRequest(ask.value), client), encodeCommitted);
       case 'read':
         return this.#reply(id, bytes, handler.read(readRequest(ask.value), client), encodeValues);
       case 'watch':
-        return this.#reply(id, bytes, this.#watch(id, ask.value), () => null);
+        return this.#watch(id, bytes, handler.watch(watchedFrom(ask.value), client), watchEventOutcome);
+      case 'execute':
+        return this.#reply(id, bytes, this.#execute(ask.value), executed);
+      case 'watchKeys': {
+        const batches = handler.watchKeys?.(decodeKeyWatch(ask.value), client) ?? noStore();
+        return this.#watch(id, bytes, batches, keyChangesOutcome);
+      }
       case 'status':
         return this.#reply(id, bytes, handler.status(client), json);
       case 'admin': {
@@ -185,6 +195,20 @@ export class ClientSession implements Reader {
           'This node does not support the request type; the client may be newer than the node.',
         );
     }
+  }
+
+  #execute(message: Execute): Promise<StoreResponse> {
+    const { handler, client } = this.#deps;
+    const request = decodeStoreRequest(message);
+    if (!isStoreQuery(request)) this.#admitProposal(roleFor(request));
+    return handler.execute?.(request, decodeExecuteOptions(message), client) ?? noStore();
+  }
+
+  /** @throws HS-2211 if the client lacks the role, HS-2212 if it exceeds its rate. */
+  #admitProposal(role: Role): void {
+    const { client, proposals } = this.#deps;
+    this.#requireRole(role);
+    if (!proposals.take()) throw limitReached(`client "${client.name}" exceeded its proposals per second`);
   }
 
   #reply<T>(id: number, bytes: number, result: Promise<T>, encode: (id: number, result: T) => Uint8Array | null): void {
@@ -218,17 +242,19 @@ export class ClientSession implements Reader {
     }
   }
 
+  #watch<T>(id: number, bytes: number, source: AsyncIterable<T>, encode: (event: T) => Outcome): void {
+    this.#reply(id, bytes, this.#stream(id, source[Symbol.asyncIterator](), encode), () => null);
+  }
+
   /** Streams a watch with backpressure: the next event is fetched only while the client keeps reading. */
-  async #watch(id: number, request: Watch): Promise<void> {
-    const { handler, client } = this.#deps;
-    const events = handler.watch(watchedFrom(request), client)[Symbol.asyncIterator]();
+  async #stream<T>(id: number, events: AsyncIterator<T>, encode: (event: T) => Outcome): Promise<void> {
     let stopped = false;
     this.#open.set(id, () => {
       stopped = true;
       void events.return?.();
     });
     for (let next = await events.next(); next.done !== true; next = await events.next()) {
-      this.#answer(id, encodeAnswer(id, watchEventOutcome(next.value)));
+      this.#answer(id, encodeAnswer(id, encode(next.value)));
       await this.#writer.drained();
     }
     if (stopped && this.#idle === null) return;
@@ -262,10 +288,15 @@ function orRejection<T>(
   }
 }
 
+function noStore(): never {
+  throw new HyperSyncError(codes.unsupportedOperation, 'This service does not offer the built-in store.');
+}
+
 const limitReached = (what: string): HyperSyncError =>
   new HyperSyncError(codes.inFlightLimitReached, `Limit reached: ${what}.`);
 const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
   new HyperSyncError(codes.limitExceeded, `The reply is ${length} bytes long; the limit is ${MAX_REPLY_BYTES}.`);
 const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
+const executed = (id: number, response: StoreResponse): Uint8Array => encodeAnswer(id, executedOutcome(response));
 const json = (id: number, value: JsonValue): Uint8Array =>
   encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });

@@ -1,5 +1,5 @@
 /** @file Converts between the messages of client.proto and the types in messages.ts. */
-import { create, fromBinary, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
+import { create, fromBinary, toBinary, type DescMessage, type MessageInitShape } from '@bufbuild/protobuf';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import {
   codes,
@@ -22,6 +22,7 @@ import type {
   ResumePosition,
   ValuesAnswer,
 } from './messages.ts';
+import { isStoreRefusal } from './store-refusal.ts';
 import {
   AnswersSchema,
   RequestSchema,
@@ -60,11 +61,20 @@ const KINDS: readonly string[] = [
   'input',
 ] satisfies ProposalKind[];
 
+/** Each level of a nested transaction takes two levels of messages. */
+const DECODING = { readUnknownFields: false, recursionLimit: 2 * LIMITS.txnOperations + 8 };
+
+/** Decodes a frame of answers, and throws if it is malformed. */
+export function decodeAnswers(frame: Uint8Array): readonly Answer[] {
+  return fromBinary(AnswersSchema, frame, DECODING).answers;
+}
+
 /**
  * Decodes a frame of requests, and throws if it is malformed. Unknown fields are dropped, because they would pin the
  * whole frame in memory.
  */
 export function decodeRequests(frame: Uint8Array): readonly Request[] {
+  if (frame.length > 2 * MAX_MESSAGES) countMessages(RequestsSchema, frame, 0);
   const reader = new BinaryReader(frame);
   const requests: Request[] = [];
   // The list is decoded by hand, so that the count is checked before each request is allocated.
@@ -72,7 +82,7 @@ export function decodeRequests(frame: Uint8Array): readonly Request[] {
     if (count > MAX_REQUESTS) throw new RangeError(`more than ${MAX_REQUESTS} requests in a frame`);
     const [field, type] = reader.tag();
     if (field !== RequestsSchema.field.requests.number) reader.skip(type, field);
-    else requests.push(fromBinary(RequestSchema, reader.bytes(), { readUnknownFields: false }));
+    else requests.push(fromBinary(RequestSchema, reader.bytes(), DECODING));
   }
   return requests;
 }
@@ -82,6 +92,22 @@ export function decodeRequests(frame: Uint8Array): readonly Request[] {
  * hold half a million, which is seconds of work.
  */
 const MAX_REQUESTS = 16_384;
+
+/** Limit on the messages of a frame at any depth, for the same reason. A message takes at least two bytes. */
+const MAX_MESSAGES = 4 * MAX_REQUESTS;
+
+/** Adds the messages inside an encoded one to `count` without decoding them, and throws if there are too many. */
+function countMessages(schema: DescMessage, bytes: Uint8Array, count: number): number {
+  const reader = new BinaryReader(bytes);
+  while (reader.pos < reader.len) {
+    const [number, type] = reader.tag();
+    const inner = schema.fields.find((field) => field.number === number)?.message;
+    if (inner === undefined) reader.skip(type, number);
+    else if (count >= MAX_MESSAGES) throw new RangeError(`more than ${MAX_MESSAGES} messages in a frame`);
+    else count = countMessages(inner, reader.bytes(), count + 1);
+  }
+  return count;
+}
 
 /**
  * Validates and converts a `Propose` message.
@@ -108,7 +134,7 @@ export function proposeRequest(request: Propose): ProposeRequest {
 }
 
 /** Copies a small view of a frame, which would otherwise pin the frame while the request is in flight. */
-function ownBytes(bytes: Uint8Array): Uint8Array {
+export function ownBytes(bytes: Uint8Array): Uint8Array {
   return 2 * bytes.length < bytes.buffer.byteLength ? bytes.slice() : bytes;
 }
 
@@ -123,11 +149,12 @@ function seenPosition(json: string): Position {
   throw new HyperSyncError(codes.protocolViolation, 'Invalid proposal: `seen` is not a valid position.');
 }
 
-function sessionToken(json: string): SessionToken {
+/** @throws An error with `code` if the token is malformed. */
+export function sessionToken(json: string, code: ErrorCode = codes.protocolViolation): SessionToken {
   const token = parseClientJson(json) as Partial<SessionToken> | null;
   if (Number.isSafeInteger(token?.epoch) && typeof token?.seen === 'object' && token.seen !== null)
     return token as SessionToken;
-  throw new HyperSyncError(codes.protocolViolation, 'Invalid request: `after` is not a valid session token.');
+  throw new HyperSyncError(code, 'Invalid request: `after` is not a valid session token.');
 }
 
 /** Parses JSON from a client; null if it is invalid. The mechanism validates the contents. */
@@ -174,15 +201,30 @@ const TRANSIENT_EXIT_CODES: readonly number[] = [69, 75, 83];
 /** Encodes an error as a rejection. `details.retryable` overrides the default that follows from the code. */
 export function rejectedOutcome(thrown: unknown): Outcome {
   const error = errorFrom(thrown);
-  const { retryable = TRANSIENT_EXIT_CODES.includes(error.exitCode) } = error.details;
-  const { code, message } = error;
-  return { case: 'rejected', value: { code, message, retryable: retryable === true } };
+  const isTransient = TRANSIENT_EXIT_CODES.includes(error.exitCode) && !isStoreRefusal(error);
+  const { retryable = isTransient, reason, revision, quota } = error.details;
+  const { code, message, hint } = error;
+  const details = {
+    ...(hint !== describeError(code)?.hint && { hint }),
+    ...(typeof reason === 'string' && { reason }),
+    ...(isCount(revision) && { revision: BigInt(revision) }),
+    ...(isCount(quota) && { quota: BigInt(quota) }),
+  };
+  return { case: 'rejected', value: { code, message, retryable: retryable === true, ...details } };
 }
 
-/** Converts a node's rejection to an error with `details.retryable`. */
-export function rejectionOf({ code, message, retryable }: Rejected): HyperSyncError {
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
+
+/** Converts a node's rejection to an error with `details.retryable`, and the other details that the node gave. */
+export function rejectionOf({ code, message, retryable, hint, reason, revision, quota }: Rejected): HyperSyncError {
   const known: ErrorCode = describeError(code) === null ? codes.unexpected : (code as ErrorCode);
-  return new HyperSyncError(known, message, { details: { retryable } });
+  const details = {
+    retryable,
+    ...(reason !== '' && { reason }),
+    ...(revision !== undefined && { revision: Number(revision) }),
+    ...(quota !== undefined && { quota: Number(quota) }),
+  };
+  return new HyperSyncError(known, message, { details, ...(hint !== '' && { hint }) });
 }
 
 const positionOf = (json: string): Position => JSON.parse(json) as Position;

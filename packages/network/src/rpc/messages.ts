@@ -1,8 +1,12 @@
 import { LIMITS, type JsonValue } from '@hypersync/base';
 import type { NodeId, Position, SessionToken } from '@hypersync/interface';
+import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 
 /** gRPC method path of the client stream. */
 export const CLIENT_METHOD = '/hypersync.client.v1.Clients/Talk';
+
+/** Maximum size of a frame of requests, in bytes. A node closes the connection on a larger one. */
+export const MAX_REQUEST_BYTES = LIMITS.proposalBytes + FRAME_PAYLOAD;
 
 /** Maximum size of an encoded reply that a client accepts, in bytes. */
 export const MAX_REPLY_BYTES = 2 * LIMITS.messageBytes;
@@ -43,6 +47,9 @@ export interface ReadRequest {
   /** Causal session token, as in `ProposeRequest`. */
   readonly after?: SessionToken;
 }
+
+/** What accompanies a store request: the operation ID of a command, or the consistency level of a query. */
+export type ExecuteOptions = Pick<ProposeRequest, 'session' | 'repeats' | 'after'> & Pick<ReadRequest, 'level'>;
 
 /** Reply to a proposal. */
 export interface CommittedAnswer {

@@ -1,0 +1,92 @@
+/** @file Which errors a client retries, and what they say about a write. */
+import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
+import { isStoreRefusal, withDeadline } from '@hypersync/network';
+
+/** Delay before retrying after a transient error. */
+export const RETRY_MS = 50;
+/**
+ * Errors from a node that accepted the operation but has no result. As after a lost connection, the write may have
+ * taken effect.
+ */
+const UNCERTAIN: readonly ErrorCode[] = [
+  codes.requestTimeout,
+  codes.nodeNotRunning,
+  codes.clusterStopped,
+  codes.noQuorum,
+];
+/** Errors after which a retry may succeed. */
+const TRANSIENT: readonly ErrorCode[] = [codes.connectionLost, ...UNCERTAIN];
+/** Errors that are documented to mean that a write may have taken effect. */
+const INDETERMINATE = [...TRANSIENT, codes.writeOutcomeUnknown, codes.repliesDisagree];
+const NODE_FAILURES: readonly ErrorCode[] = [codes.noQuorum, codes.nodeNotInCluster, codes.storageCorrupt];
+
+/**
+ * Whether the error is specific to this node (no quorum, removed, or corrupt storage), so that another node may
+ * succeed.
+ */
+export function isNodeFailure(error: unknown): error is HyperSyncError {
+  return isHyperSyncError(error) && NODE_FAILURES.includes(error.code);
+}
+
+/** Whether a call failed because its client was closed. */
+export function isClosed(error: unknown): boolean {
+  return isHyperSyncError(error) && error.details['closed'] === true;
+}
+
+/** Whether the same call may succeed later. */
+export function isTransient(error: unknown): error is HyperSyncError {
+  if (!isHyperSyncError(error) || isClosed(error) || isStoreRefusal(error)) return false;
+  return error.details['retryable'] === true || TRANSIENT.includes(error.code);
+}
+
+/** Wraps an error, if needed, in one whose code means that the write may have taken effect. */
+export function asIndeterminate(error: HyperSyncError): HyperSyncError {
+  if (INDETERMINATE.includes(error.code)) return error;
+  const message = `The cluster did not answer in time. The last error was: ${error.message}`;
+  return new HyperSyncError(codes.requestTimeout, message, { cause: error });
+}
+
+/** Retries the calls of one client, and fails over when a node cannot serve them. */
+export class Retrier {
+  /** The default timeout of a call. */
+  readonly timeoutMs: number;
+  readonly #leave: (() => void) | null;
+
+  /** @param leave Moves on to another node. Null if there is none. */
+  constructor(timeoutMs: number, leave: (() => void) | null) {
+    this.timeoutMs = timeoutMs;
+    this.#leave = leave;
+  }
+
+  /** Returns whether a call that failed with `error` is worth repeating. If its node is to blame, leaves that node. */
+  recovers(error: unknown): error is HyperSyncError {
+    if (this.#leave === null || !isNodeFailure(error)) return isTransient(error);
+    this.#leave();
+    return true;
+  }
+
+  /**
+   * Retries `call` until it succeeds or the timeout expires. `call` receives the retry age: the ms since the first
+   * attempt that may have taken effect, or 0 if there was none.
+   */
+  async run<T>(timeoutMs: number = this.timeoutMs, call: (repeats: number) => Promise<T>): Promise<T> {
+    const deadline = performance.now() + timeoutMs;
+    let since: number | null = null;
+    let reason: HyperSyncError | null = null;
+    // Created lazily, because capturing a stack trace costs more than a request.
+    const late = (): Promise<never> =>
+      Promise.reject(reason ?? new HyperSyncError(codes.requestTimeout, 'The cluster did not answer in time.'));
+    for (;;) {
+      const now = performance.now();
+      const left = deadline - now;
+      try {
+        return await withDeadline(call(since === null ? 0 : Math.ceil(now - since)), left, late);
+      } catch (error) {
+        if (deadline - performance.now() <= RETRY_MS || !this.recovers(error)) throw error;
+        reason = asIndeterminate(error);
+        if (error.details['sent'] === true || UNCERTAIN.includes(error.code)) since ??= now;
+      }
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    }
+  }
+}

@@ -1,0 +1,196 @@
+/** @file Converts store requests to and from the messages of client.proto. `checkStoreRequest` validates the numbers. */
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import { codes, HyperSyncError } from '@hypersync/base';
+import type * as pb from '../generated/client_pb.ts';
+import {
+  COMPARISON_OPERATORS,
+  type Comparison,
+  type KeyRange,
+  type KeyRequest,
+  type KeyWatchRequest,
+  type StoreRequest,
+} from '../store/model.ts';
+import { ownBytes, sessionToken, type Ask } from './codec.ts';
+import type { ExecuteOptions } from './messages.ts';
+
+type RequestInit = NonNullable<MessageInitShape<typeof pb.ExecuteSchema>['request']>;
+type KeyRequestInit = NonNullable<MessageInitShape<typeof pb.KeyRequestSchema>['request']>;
+
+export function executeAsk(request: StoreRequest, { session, repeats = 0, level = '', after }: ExecuteOptions): Ask {
+  const operation = { session: BigInt(session?.id ?? 0), sequence: BigInt(session?.sequence ?? 0), repeats };
+  const token = after === undefined ? '' : JSON.stringify(after);
+  return { case: 'execute', value: { ...operation, level, after: token, request: encodeStoreRequest(request) } };
+}
+
+function encodeStoreRequest(request: StoreRequest): RequestInit {
+  switch (request.type) {
+    case 'range':
+    case 'put':
+    case 'delete':
+    case 'txn':
+      return encodeKeyRequest(request);
+    case 'grant': {
+      const { lease, ttlSeconds, holdsHistory = false } = request;
+      return { case: 'grant', value: { lease: BigInt(lease), ttlSeconds: BigInt(ttlSeconds), holdsHistory } };
+    }
+    case 'keep-alive':
+      return { case: 'keepAlive', value: { lease: BigInt(request.lease) } };
+    case 'revoke':
+      return { case: 'revoke', value: { lease: BigInt(request.lease) } };
+    case 'lease':
+      return { case: 'lease', value: { lease: BigInt(request.lease), keys: request.keys === true } };
+    case 'leases':
+      return { case: 'leases', value: {} };
+    case 'compact':
+      return { case: 'compact', value: { revision: BigInt(request.revision) } };
+    case 'restore-begin': {
+      const { id, exact, revision } = request;
+      return { case: 'restoreBegin', value: { id: BigInt(id), exact, revision: BigInt(revision) } };
+    }
+    case 'restore-chunk': {
+      const { id, offset, bytes } = request;
+      return { case: 'restoreChunk', value: { id: BigInt(id), offset: BigInt(offset), data: bytes } };
+    }
+    case 'restore-commit':
+      return { case: 'restoreCommit', value: { id: BigInt(request.id), length: BigInt(request.length) } };
+  }
+}
+
+function encodeKeyRequest(request: KeyRequest): KeyRequestInit {
+  switch (request.type) {
+    case 'range': {
+      const { revision = 0, limit = 0, keysOnly = false, count = false } = request;
+      const numbers = { revision: BigInt(revision), limit: BigInt(limit) };
+      return { case: 'range', value: { ...rangeOf(request), ...numbers, keysOnly, count } };
+    }
+    case 'put': {
+      const { key, value, lease = 0, previous = false } = request;
+      const written = value === undefined ? { keepValue: true } : { value };
+      const attached = lease === 'keep' ? { keepLease: true } : { lease: BigInt(lease) };
+      return { case: 'put', value: { key, ...written, ...attached, previous } };
+    }
+    case 'delete': {
+      const { limit = 0, previous = false } = request;
+      return { case: 'delete', value: { ...rangeOf(request), limit: BigInt(limit), previous } };
+    }
+    case 'txn': {
+      const encodeAll = (requests: readonly KeyRequest[]) =>
+        requests.map((one) => ({ request: encodeKeyRequest(one) }));
+      const compare = request.compare.map(encodeComparison);
+      return {
+        case: 'txn',
+        value: { compare, success: encodeAll(request.success), failure: encodeAll(request.failure) },
+      };
+    }
+  }
+}
+
+function encodeComparison(comparison: Comparison): MessageInitShape<typeof pb.ComparisonSchema> {
+  const operator = COMPARISON_OPERATORS.indexOf(comparison.operator) as pb.Comparison_Operator;
+  const operand: pb.Comparison['operand'] =
+    comparison.target === 'value'
+      ? { case: 'value', value: comparison.operand }
+      : { case: comparison.target, value: BigInt(comparison.operand) };
+  return { ...rangeOf(comparison), operator, operand };
+}
+
+/** @throws HS-2400 for a session or sequence above 2^53, or a malformed session token. */
+export function decodeExecuteOptions({ session, sequence, repeats, level, after }: pb.Execute): ExecuteOptions {
+  const operation = { id: Number(session), sequence: Number(sequence) };
+  if (!Number.isSafeInteger(operation.id) || !Number.isSafeInteger(operation.sequence))
+    throw invalid('The session or the sequence is out of range.');
+  return {
+    ...(operation.id !== 0 && { session: operation }),
+    ...(repeats > 0 && { repeats }),
+    ...(level !== '' && { level }),
+    ...(after !== '' && { after: sessionToken(after, codes.invalidStoreRequest) }),
+  };
+}
+
+/** @throws HS-2400 if the request, or a part of a transaction, is of an unknown kind. */
+export function decodeStoreRequest({ request }: pb.Execute): StoreRequest {
+  switch (request.case) {
+    case 'range':
+    case 'put':
+    case 'delete':
+    case 'txn':
+    case undefined:
+      return decodeKeyRequest({ request });
+    case 'grant': {
+      const { lease, ttlSeconds, holdsHistory } = request.value;
+      return { type: 'grant', lease: Number(lease), ttlSeconds: Number(ttlSeconds), holdsHistory };
+    }
+    case 'keepAlive':
+      return { type: 'keep-alive', lease: Number(request.value.lease) };
+    case 'revoke':
+      return { type: 'revoke', lease: Number(request.value.lease) };
+    case 'lease':
+      return { type: 'lease', lease: Number(request.value.lease), keys: request.value.keys };
+    case 'leases':
+      return { type: 'leases' };
+    case 'compact':
+      return { type: 'compact', revision: Number(request.value.revision) };
+    case 'restoreBegin': {
+      const { id, exact, revision } = request.value;
+      return { type: 'restore-begin', id: Number(id), exact, revision: Number(revision) };
+    }
+    case 'restoreChunk': {
+      const { id, offset, data } = request.value;
+      return { type: 'restore-chunk', id: Number(id), offset: Number(offset), bytes: ownBytes(data) };
+    }
+    case 'restoreCommit':
+      return { type: 'restore-commit', id: Number(request.value.id), length: Number(request.value.length) };
+  }
+}
+
+function decodeKeyRequest({ request }: Pick<pb.KeyRequest, 'request'>): KeyRequest {
+  switch (request.case) {
+    case 'range': {
+      const { revision, limit, keysOnly, count } = request.value;
+      const numbers = { revision: Number(revision), limit: Number(limit) };
+      return { type: 'range', ...rangeOf(request.value), ...numbers, keysOnly, count };
+    }
+    case 'put': {
+      const { key, value, lease, previous, keepValue, keepLease } = request.value;
+      const written = keepValue ? {} : { value: ownBytes(value) };
+      return { type: 'put', key: ownBytes(key), ...written, lease: keepLease ? 'keep' : Number(lease), previous };
+    }
+    case 'delete': {
+      const { limit, previous } = request.value;
+      return { type: 'delete', ...rangeOf(request.value), ...(limit > 0n && { limit: Number(limit) }), previous };
+    }
+    case 'txn': {
+      const { compare, success, failure } = request.value;
+      const branches = { success: success.map(decodeKeyRequest), failure: failure.map(decodeKeyRequest) };
+      return { type: 'txn', compare: compare.map(decodeComparison), ...branches };
+    }
+    case undefined:
+      throw invalid('The type of the request is missing or unknown.');
+  }
+}
+
+function decodeComparison(comparison: pb.Comparison): Comparison {
+  const { operand } = comparison;
+  const operator = COMPARISON_OPERATORS.at(comparison.operator);
+  if (comparison.operator < 0 || operator === undefined || operand.case === undefined)
+    throw invalid('The operator or the operand of a comparison is missing or unknown.');
+  return operand.case === 'value'
+    ? { ...rangeOf(comparison), operator, target: 'value', operand: ownBytes(operand.value) }
+    : { ...rangeOf(comparison), operator, target: operand.case, operand: Number(operand.value) };
+}
+
+export function watchKeysAsk(request: KeyWatchRequest): Ask {
+  const { revision = 0, previous = false, progressMs = 0 } = request;
+  return { case: 'watchKeys', value: { ...rangeOf(request), revision: BigInt(revision), previous, progressMs } };
+}
+
+export function decodeKeyWatch(request: pb.WatchKeys): KeyWatchRequest {
+  const { revision, previous, progressMs } = request;
+  return { ...rangeOf(request), revision: Number(revision), previous, progressMs };
+}
+
+function rangeOf({ key, end }: KeyRange): { readonly key: Uint8Array; readonly end?: Uint8Array } {
+  return { key: ownBytes(key), ...(end !== undefined && { end: ownBytes(end) }) };
+}
+
+const invalid = (message: string): HyperSyncError => new HyperSyncError(codes.invalidStoreRequest, message);

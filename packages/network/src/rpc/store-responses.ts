@@ -1,0 +1,187 @@
+/** @file Converts the responses of the store and the batches of key watches to and from the messages of client.proto. */
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import type * as pb from '../generated/client_pb.ts';
+import type { KeyChange, KeyEntry, KeyResult, KeyWatchBatch, LeaseInfo } from '../store/model.ts';
+import type { StoreResponse, StoreResult } from '../store/model.ts';
+import type { Outcome } from './codec.ts';
+
+type ResultInit = NonNullable<MessageInitShape<typeof pb.ExecutedSchema>['result']>;
+type KeyResultInit = NonNullable<MessageInitShape<typeof pb.KeyResultSchema>['result']>;
+
+export function executedOutcome(response: StoreResponse): Outcome {
+  return { case: 'executed', value: { revision: BigInt(response.revision), result: encodeResult(response) } };
+}
+
+function encodeResult(result: StoreResult): ResultInit {
+  switch (result.type) {
+    case 'range':
+    case 'put':
+    case 'delete':
+    case 'txn':
+      return encodeKeyResult(result);
+    case 'grant':
+      return { case: 'grant', value: encodeRenewal(result) };
+    case 'keep-alive':
+      return { case: 'keepAlive', value: encodeRenewal(result) };
+    case 'revoke':
+      return { case: 'revoke', value: { deleted: BigInt(result.deleted) } };
+    case 'lease':
+      return { case: 'lease', value: { info: encodeLease(result), keys: [...result.keys], more: result.more } };
+    case 'leases':
+      return { case: 'leases', value: { leases: result.leases.map(encodeLease) } };
+    case 'compact':
+      return { case: 'compact', value: {} };
+    case 'restore-begin':
+      return { case: 'restoreBegin', value: { offset: BigInt(result.offset) } };
+    case 'restore-chunk':
+      return { case: 'restoreChunk', value: { offset: BigInt(result.offset) } };
+    case 'restore-commit':
+      return { case: 'restoreCommit', value: { keys: BigInt(result.keys) } };
+  }
+}
+
+function encodeKeyResult(result: KeyResult): KeyResultInit {
+  switch (result.type) {
+    case 'range': {
+      const { entries, more, count } = result;
+      const counted = count === undefined ? {} : { count: BigInt(count) };
+      return { case: 'range', value: { entries: entries.map(encodeEntry), more, ...counted } };
+    }
+    case 'put': {
+      const { previous, truncated = false } = result;
+      return { case: 'put', value: { ...(previous && { previous: encodeEntry(previous) }), truncated } };
+    }
+    case 'delete': {
+      const { deleted, more, previous } = result;
+      return { case: 'delete', value: { deleted: BigInt(deleted), more, previous: previous.map(encodeEntry) } };
+    }
+    case 'txn': {
+      const results = result.results.map((one) => ({ result: encodeKeyResult(one) }));
+      return { case: 'txn', value: { succeeded: result.succeeded, results } };
+    }
+  }
+}
+
+function encodeEntry(entry: KeyEntry): MessageInitShape<typeof pb.KeyEntrySchema> {
+  return {
+    key: entry.key,
+    value: entry.value,
+    createRevision: BigInt(entry.createRevision),
+    modRevision: BigInt(entry.modRevision),
+    version: BigInt(entry.version),
+    lease: BigInt(entry.lease),
+  };
+}
+
+function encodeRenewal({ lease, ttlSeconds }: Omit<LeaseInfo, 'remainingSeconds'>) {
+  return { lease: BigInt(lease), ttlSeconds: BigInt(ttlSeconds) };
+}
+
+function encodeLease(info: LeaseInfo): MessageInitShape<typeof pb.LeaseInfoSchema> {
+  return { ...encodeRenewal(info), remainingSeconds: BigInt(info.remainingSeconds) };
+}
+
+/**
+ * Returns undefined if the reply is of another kind.
+ * @throws RangeError if a part of it is missing.
+ */
+export function storeResponse({ outcome }: pb.Answer): StoreResponse | undefined {
+  if (outcome.case !== 'executed') return undefined;
+  return { ...decodeResult(outcome.value), revision: Number(outcome.value.revision) };
+}
+
+function decodeResult({ result }: pb.Executed): StoreResult {
+  switch (result.case) {
+    case 'range':
+    case 'put':
+    case 'delete':
+    case 'txn':
+    case undefined:
+      return decodeKeyResult({ result });
+    case 'grant':
+      return { type: 'grant', ...decodeRenewal(result.value) };
+    case 'keepAlive':
+      return { type: 'keep-alive', ...decodeRenewal(result.value) };
+    case 'revoke':
+      return { type: 'revoke', deleted: Number(result.value.deleted) };
+    case 'lease': {
+      const { info, keys, more } = result.value;
+      return { type: 'lease', ...decodeLease(info ?? missing()), keys, more };
+    }
+    case 'leases':
+      return { type: 'leases', leases: result.value.leases.map(decodeLease) };
+    case 'compact':
+      return { type: 'compact' };
+    case 'restoreBegin':
+      return { type: 'restore-begin', offset: Number(result.value.offset) };
+    case 'restoreChunk':
+      return { type: 'restore-chunk', offset: Number(result.value.offset) };
+    case 'restoreCommit':
+      return { type: 'restore-commit', keys: Number(result.value.keys) };
+  }
+}
+
+function decodeKeyResult({ result }: Pick<pb.KeyResult, 'result'>): KeyResult {
+  switch (result.case) {
+    case 'range': {
+      const { entries, more, count } = result.value;
+      const counted = count === undefined ? {} : { count: Number(count) };
+      return { type: 'range', entries: entries.map(decodeEntry), more, ...counted };
+    }
+    case 'put': {
+      const { previous, truncated } = result.value;
+      return { type: 'put', ...(previous && { previous: decodeEntry(previous) }), ...(truncated && { truncated }) };
+    }
+    case 'delete': {
+      const { deleted, more, previous } = result.value;
+      return { type: 'delete', deleted: Number(deleted), more, previous: previous.map(decodeEntry) };
+    }
+    case 'txn':
+      return { type: 'txn', succeeded: result.value.succeeded, results: result.value.results.map(decodeKeyResult) };
+    case undefined:
+      return missing();
+  }
+}
+
+function decodeEntry(entry: pb.KeyEntry): KeyEntry {
+  return {
+    key: entry.key,
+    value: entry.value,
+    createRevision: Number(entry.createRevision),
+    modRevision: Number(entry.modRevision),
+    version: Number(entry.version),
+    lease: Number(entry.lease),
+  };
+}
+
+function decodeRenewal({ lease, ttlSeconds }: pb.RenewalResult | pb.LeaseInfo): Omit<LeaseInfo, 'remainingSeconds'> {
+  return { lease: Number(lease), ttlSeconds: Number(ttlSeconds) };
+}
+
+function decodeLease(info: pb.LeaseInfo): LeaseInfo {
+  return { ...decodeRenewal(info), remainingSeconds: Number(info.remainingSeconds) };
+}
+
+export function keyChangesOutcome(batch: KeyWatchBatch): Outcome {
+  const changes = batch.changes.map(({ type, entry, previous }) => ({
+    deleted: type === 'delete',
+    entry: encodeEntry(entry),
+    ...(previous && { previous: encodeEntry(previous) }),
+  }));
+  return { case: 'keyChanges', value: { changes, revision: BigInt(batch.revision) } };
+}
+
+/** Returns and throws like {@link storeResponse}. */
+export function keyWatchBatch({ outcome }: pb.Answer): KeyWatchBatch | undefined {
+  if (outcome.case !== 'keyChanges') return undefined;
+  const changes = outcome.value.changes.map(({ deleted, entry, previous }): KeyChange => ({
+    type: deleted ? 'delete' : 'put',
+    entry: decodeEntry(entry ?? missing()),
+    ...(previous && { previous: decodeEntry(previous) }),
+  }));
+  return { changes, revision: Number(outcome.value.revision) };
+}
+
+function missing(): never {
+  throw new RangeError('a part of the reply is missing');
+}
