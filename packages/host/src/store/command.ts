@@ -5,7 +5,7 @@ import type { Comparison, KeyRange, KeyRequest, RangeRequest, StoreCommand } fro
 
 /** A command that only a node proposes. */
 export type InternalCommand =
-  /** The proposer's vote that these leases, with these numbers of renewals, have expired. */
+  /** The proposer's vote that these leases have expired, unless their `renewals` have changed since. */
   | { readonly type: 'expire'; readonly leases: readonly { readonly id: number; readonly renewals: number }[] }
   /** Advances a merge or the cleaning of the log. */
   | { readonly type: 'maintain' };

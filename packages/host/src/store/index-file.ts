@@ -2,6 +2,8 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { Worker } from 'node:worker_threads';
+import type { HyperSyncError } from '@hypersync/base';
+import { storageError } from '../storage/storage-error.ts';
 import type { Bounds, IndexEntry } from './memtable.ts';
 import { bytesOfKey, keyOf, type Key, type Version } from './record.ts';
 
@@ -50,22 +52,28 @@ const CHECKPOINTER = `
   const database = new (process.getBuiltinModule('node:sqlite').DatabaseSync)(workerData, { timeout: 10000 });
   parentPort.on('message', () => parentPort.postMessage(database.exec('PRAGMA wal_checkpoint(PASSIVE)')));`;
 
+/** SQLITE_CORRUPT and SQLITE_NOTADB. */
+const DAMAGE_CODES = [11, 26];
+
 type Row = readonly [number, number, number, number, number, number, Uint8Array];
 
 /**
  * The SQLite file that maps each key to its latest record. It is derived from the segments, so it need not be durable:
- * after a power loss it is consistent but may be behind.
+ * after a power loss it is consistent but may be behind. All methods throw HS-2027 if SQLite fails.
  */
 export class IndexFile {
   readonly #path: string;
   readonly #database: DatabaseSync;
   readonly #sql: Readonly<Record<keyof typeof STATEMENTS, StatementSync>>;
   #checkpointer: Worker | null = null;
+  /** Set once SQLite has found the file corrupt. */
+  #damage: HyperSyncError | null = null;
 
   constructor(path: string) {
     this.#path = path;
     // Loaded here, so that commands which run no node do not pay for it.
-    this.#database = new (process.getBuiltinModule('node:sqlite').DatabaseSync)(path, { timeout: 10_000 });
+    const sqlite = process.getBuiltinModule('node:sqlite');
+    this.#database = this.#run(() => new sqlite.DatabaseSync(path, { timeout: 10_000 }));
     try {
       this.#database.exec(SCHEMA);
       const prepared = Object.entries(STATEMENTS).map(([name, sql]) => [name, this.#database.prepare(sql)] as const);
@@ -73,22 +81,26 @@ export class IndexFile {
       this.#sql = Object.fromEntries(prepared) as Record<keyof typeof STATEMENTS, StatementSync>;
     } catch (thrown) {
       this.#database.close();
-      throw thrown;
+      throw this.#failure(thrown);
     }
   }
 
-  /** Deletes a file that is not open. The database goes first, because SQLite ignores a log without one. */
+  /** Deletes the files. The database goes first, because SQLite ignores a log without one. */
   static remove(path: string): void {
     if (path !== ':memory:') for (const suffix of ['', '-wal', '-shm']) rmSync(path + suffix, { force: true });
   }
 
+  get isDamaged(): boolean {
+    return this.#damage !== null;
+  }
+
   get progress(): IndexProgress | null {
-    const row = this.#sql.getProgress.get() as unknown as [number, number, string] | undefined;
+    const row = this.#run(() => this.#sql.getProgress.get()) as unknown as [number, number, string] | undefined;
     return row === undefined ? null : { through: row[0], upTo: row[1], hash: row[2] };
   }
 
   get(space: number, key: Key): Version | undefined {
-    const row = this.#sql.get.get(space, blobOf(key)) as unknown as Row | undefined;
+    const row = this.#run(() => this.#sql.get.get(space, blobOf(key))) as unknown as Row | undefined;
     return row === undefined ? undefined : versionIn(space, row);
   }
 
@@ -96,7 +108,7 @@ export class IndexFile {
     const end = to === null ? NO_BOUND : blobOf(to);
     // Most scans are short, so the batches start small.
     for (let [next, count] = [from, 8]; ; count = Math.min(4 * count, 512)) {
-      const rows = this.#sql.scan.all(space, blobOf(next), end, count) as unknown as Row[];
+      const rows = this.#run(() => this.#sql.scan.all(space, blobOf(next), end, count)) as unknown as Row[];
       for (const row of rows) yield [keyOf(row[6]), versionIn(space, row)];
       if (rows.length < count) return;
       next = `${keyOf(rows.at(-1)![6])}\0`;
@@ -104,17 +116,19 @@ export class IndexFile {
   }
 
   leased(lease: number): Key[] {
-    return (this.#sql.leased.all(lease) as unknown as [Uint8Array][]).map(([key]) => keyOf(key));
+    return (this.#run(() => this.#sql.leased.all(lease)) as unknown as [Uint8Array][]).map(([key]) => keyOf(key));
   }
 
   /** Writes entries and the progress in one transaction. */
   write(entries: readonly IndexEntry[], { through, upTo, hash }: IndexProgress): void {
-    this.#database.exec('BEGIN');
+    this.#run(() => this.#database.exec('BEGIN'));
     try {
       for (const [key, { space, locator, createRevision, modRevision, version, lease, size }] of entries)
         this.#sql.put.run(space, blobOf(key), locator, createRevision, modRevision, version, lease, size);
       this.#sql.setProgress.run(through, upTo, hash);
       this.#database.exec('COMMIT');
+    } catch (thrown) {
+      throw this.#failure(thrown);
     } finally {
       if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
     }
@@ -122,12 +136,12 @@ export class IndexFile {
 
   /** Removes up to `limit` keys that were deleted before a revision. Returns how many. */
   removeDeleted(before: number, limit: number): number {
-    return Number(this.#sql.removeDeleted.run(before, limit).changes);
+    return Number(this.#run(() => this.#sql.removeDeleted.run(before, limit)).changes);
   }
 
   /** Removes up to `limit` keys of the spaces from `from` up to but excluding `to`. Returns how many. */
   removeSpaces(from: number, to: number, limit: number): number {
-    return Number(this.#sql.removeSpaces.run(from, to, limit).changes);
+    return Number(this.#run(() => this.#sql.removeSpaces.run(from, to, limit)).changes);
   }
 
   /** Empties the write-ahead log. Calls must not overlap. */
@@ -145,13 +159,30 @@ export class IndexFile {
       worker.unref();
     } catch (thrown) {
       this.#checkpointer = null;
-      throw thrown;
+      throw this.#failure(thrown);
     }
   }
 
   async close(): Promise<void> {
     await this.#checkpointer?.terminate();
     this.#database.close();
+  }
+
+  #run<T>(statement: () => T): T {
+    if (this.#damage !== null) throw this.#damage;
+    try {
+      return statement();
+    } catch (thrown) {
+      throw this.#failure(thrown);
+    }
+  }
+
+  /** Deletes a corrupt file at once. Otherwise every restart would open it and fail in the same way. */
+  #failure(thrown: unknown): HyperSyncError {
+    const { errcode = 0 } = thrown as { errcode?: number };
+    if (!DAMAGE_CODES.includes(errcode & 0xff)) return storageError(thrown, `Cannot use ${this.#path}`);
+    IndexFile.remove(this.#path);
+    return (this.#damage = storageError(thrown, `The key index ${this.#path} is corrupt and will be rebuilt`));
   }
 }
 

@@ -74,16 +74,13 @@ export class KeyIndex {
    * history, or has missed segments that no longer exist.
    */
   async open(log: SegmentLog): Promise<void> {
-    const { segments } = log;
-    if (segments.length === 0) return;
-    const through = await this.#resume(log);
-    let [table, first] = [new Memtable(), through + 1];
-    for (const segment of segments.filter(({ number }) => number > through)) {
-      for (const record of log.records(segment.number)) table.set(record.key, versionOf(record, record.locator));
-      await endOfTurn();
-      if (table.size < REBUILD_ENTRIES && segment !== segments.at(-1)) continue;
-      await this.#write(table, first, segment);
-      [table, first] = [new Memtable(), segment.number + 1];
+    if (log.segments.length === 0) return;
+    try {
+      await this.#catchUp(log);
+    } catch (thrown) {
+      if (this.#file?.isDamaged !== true) throw thrown;
+      await this.close();
+      await this.#catchUp(log);
     }
   }
 
@@ -95,6 +92,19 @@ export class KeyIndex {
 
   get #sources(): readonly (Memtable | IndexFile)[] {
     return [this.#active, ...this.#frozen.map(({ table }) => table), ...(this.#file === null ? [] : [this.#file])];
+  }
+
+  async #catchUp(log: SegmentLog): Promise<void> {
+    const { segments } = log;
+    const through = await this.#resume(log);
+    let [table, first] = [new Memtable(), through + 1];
+    for (const segment of segments.filter(({ number }) => number > through)) {
+      for (const record of log.records(segment.number)) table.set(record.key, versionOf(record, record.locator));
+      await endOfTurn();
+      if (table.size < REBUILD_ENTRIES && segment !== segments.at(-1)) continue;
+      await this.#write(table, first, segment);
+      [table, first] = [new Memtable(), segment.number + 1];
+    }
   }
 
   /** Returns the number of the last segment that need not be indexed. */

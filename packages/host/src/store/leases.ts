@@ -7,7 +7,10 @@ export interface Lease {
   readonly ttlSeconds: number;
   /** The revision that compaction must not pass while the lease lives; 0 if there is none. */
   readonly holds: number;
-  /** The number of renewals. A vote to expire the lease counts only if there has been none since. */
+  /**
+   * The table's count of grants and renewals at this lease's last one. A vote to expire the lease must name it, so a
+   * late vote affects neither a renewed lease nor a new one with the same ID.
+   */
   renewals: number;
   /** The members that have found it expired since the last renewal. */
   votes: readonly NodeId[];
@@ -22,6 +25,7 @@ export class LeaseTable {
   readonly #leases = new Map<number, Lease>();
   readonly #holding = new Set<Lease>();
   readonly #now: () => number;
+  #renewals = 0;
 
   constructor(now: () => number) {
     this.#now = now;
@@ -55,19 +59,16 @@ export class LeaseTable {
   grant(id: number, ttlSeconds: number, holds = 0): Lease {
     if (this.#leases.has(id)) throw new Refusal('lease-exists', id);
     if (this.size >= LIMITS.leases) throw new Refusal('too-many-leases');
-    return this.add({ id, ttlSeconds, holds, renewals: 0, votes: [], keys: 0 });
+    return this.add({ id, ttlSeconds, holds, keys: 0 });
   }
 
   /** Adds a lease without any check. Its TTL starts now. */
-  add(fields: Omit<Lease, 'renewedAt'>): Lease {
-    const lease = { ...fields, renewedAt: this.#now() };
-    this.#leases.set(lease.id, lease);
-    if (lease.holds !== 0) this.#holding.add(lease);
-    return lease;
+  add({ id, ttlSeconds, holds, keys }: Pick<Lease, 'id' | 'ttlSeconds' | 'holds' | 'keys'>): Lease {
+    return this.#insert({ id, ttlSeconds, holds, renewals: ++this.#renewals, keys, votes: [] });
   }
 
   renew(lease: Lease): void {
-    lease.renewals++;
+    lease.renewals = ++this.#renewals;
     lease.votes = [];
     lease.renewedAt = this.#now();
   }
@@ -86,6 +87,7 @@ export class LeaseTable {
   }
 
   write(writer: AbiWriter): void {
+    writer.uint(this.#renewals);
     writer.list([...this.#leases.values()], ({ id, ttlSeconds, holds, renewals, keys, votes }) => {
       for (const number of [id, ttlSeconds, holds, renewals, keys]) writer.uint(number);
       writer.list(votes, (member) => writer.text(member));
@@ -94,8 +96,9 @@ export class LeaseTable {
 
   static read(reader: AbiReader, now: () => number): LeaseTable {
     const table = new LeaseTable(now);
+    table.#renewals = reader.uint();
     reader.list(() =>
-      table.add({
+      table.#insert({
         id: reader.uint(),
         ttlSeconds: reader.uint(),
         holds: reader.uint(),
@@ -105,5 +108,12 @@ export class LeaseTable {
       }),
     );
     return table;
+  }
+
+  #insert(fields: Omit<Lease, 'renewedAt'>): Lease {
+    const lease = { ...fields, renewedAt: this.#now() };
+    this.#leases.set(lease.id, lease);
+    if (lease.holds !== 0) this.#holding.add(lease);
+    return lease;
   }
 }

@@ -104,19 +104,21 @@ export class StoreState {
 
   /** @throws Refusal */
   execute(command: Command, proposer: NodeId, rules: EpochRules): StoreResult<Locator> | null {
-    const result = this.#execute(command, proposer, rules);
-    this.#compact(rules);
-    return result;
+    try {
+      return this.#execute(command, proposer, rules);
+    } finally {
+      // A refusal that abandons a restore ends its lease, and may thereby delete keys.
+      this.#compact(rules);
+    }
   }
 
   /** Prepares for a checkpoint: bounds the history, cleans the log and seals the open segment. */
-  seal({ quotaBytes }: EpochRules): void {
+  seal(rules: EpochRules): void {
     const { keyspace } = this;
     const { state } = keyspace;
-    const least = 4 * this.#geometry.bytes;
-    this.#compactTo = Math.max(this.#compactTo, this.#startOfLast(Math.max(least, quotaBytes / 8)));
+    this.#compactTo = Math.max(this.#compactTo, this.#startOfLast(this.#historyBytes(rules)));
     // A held history may grow larger, but not without bound.
-    const forced = this.#startOfLast(Math.max(16 * least, quotaBytes));
+    const forced = this.#startOfLast(Math.max(64 * this.#geometry.bytes, rules.quotaBytes));
     state.compactRevision = Math.max(state.compactRevision, Math.min(this.#compactTo, this.leases.oldestHold), forced);
     clean(keyspace, this.#geometry);
     keyspace.seal();
@@ -170,7 +172,7 @@ export class StoreState {
         this.#compactTo = Math.max(this.#compactTo, command.revision);
         return { type: 'compact' };
       case 'restore-begin':
-        return { type: 'restore-begin', offset: this.#beginRestore(command).offset };
+        return { type: 'restore-begin', offset: this.#beginRestore(command, rules).offset };
       case 'restore-chunk':
         return this.#continueRestore(command.id, (restore) => {
           if (command.offset === restore.offset) restore.add(keyspace, command.bytes, rules.quotaBytes);
@@ -198,6 +200,11 @@ export class StoreState {
     this.#compactTo = Math.max(this.#compactTo, state.revision - historyRevisions);
     if (this.#compactTo > state.compactRevision)
       state.compactRevision = Math.max(state.compactRevision, Math.min(this.#compactTo, this.leases.oldestHold));
+  }
+
+  /** Returns the size to which a checkpoint compacts the history. */
+  #historyBytes({ quotaBytes }: EpochRules): number {
+    return Math.max(4 * this.#geometry.bytes, quotaBytes / 8);
   }
 
   /** Returns the oldest revision of a history that has about this many bytes. */
@@ -231,12 +238,16 @@ export class StoreState {
     return keys.length;
   }
 
-  #beginRestore(request: RestoreBeginRequest): Restore {
+  #beginRestore(request: RestoreBeginRequest, rules: EpochRules): Restore {
     const current = this.#restore;
     if (current?.id === request.id && current.exact === request.exact) return current;
     if (this.isMerging) throw new Refusal('restore-merging');
+    if (request.id !== current?.id && this.leases.find(request.id)) throw new Refusal('lease-exists', request.id);
     if (current !== null) this.#endLease(this.leases.require(current.id));
     this.leases.grant(request.id, RESTORE_SECONDS);
+    // Only the records of past revisions are reclaimed, so without writes those of abandoned restores would pile up.
+    const { state } = this.keyspace;
+    if (this.#startOfLast(this.#historyBytes(rules)) === state.revision) state.revision++;
     this.#restore = new Restore(request);
     this.#restore.begin(this.keyspace);
     return this.#restore;

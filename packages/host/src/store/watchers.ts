@@ -40,7 +40,8 @@ export class Watcher {
   }
 
   changed(locator: Locator, revision: number): void {
-    if (this.#scanFrom !== null || revision <= this.#revision) return;
+    // After a restart of the mechanism, the store makes the changes since its last checkpoint again.
+    if (this.#scanFrom !== null || revision <= this.#revision || locator <= this.#returned) return;
     if (this.#queue.length >= MAX_QUEUED) {
       this.#scanFrom = locator;
       this.#scanRevision = revision;
@@ -64,18 +65,36 @@ export class Watcher {
   next(keyspace: Keyspace): KeyWatchBatch {
     const { historyStart, state } = keyspace;
     if (this.#pendingRevision(state.revision + 1) < historyStart) throw new Refusal('compacted', historyStart);
-    if (this.#queue.length === 0 && this.#scanFrom !== null) this.#scan(keyspace, this.#scanFrom);
-    const changes: KeyChange[] = [];
-    for (let bytes = 0; changes.length < Math.min(this.#queue.length, BATCH_CHANGES) && bytes < BATCH_BYTES;) {
-      this.#returned = this.#queue[changes.length]!.locator;
-      const change = this.#changeOf(keyspace, keyspace.recordAt(this.#returned)!);
-      bytes += 2 * change.entry.key.length + change.entry.value.length + (change.previous?.value.length ?? 0);
-      changes.push(change);
-    }
-    this.#queue.splice(0, changes.length);
+    if (this.#scanFrom !== null && this.#ready === 0) this.#scan(keyspace, this.#scanFrom);
+    const changes = this.#read(keyspace, Math.min(this.#ready, BATCH_CHANGES));
+    this.#returned = this.#queue.splice(0, changes.length).at(-1)?.locator ?? this.#returned;
     this.#revision = Math.max(this.#revision, this.#pendingRevision(state.revision + 1) - 1);
     if ((changes.at(-1)?.entry.modRevision ?? Infinity) <= this.#revision) this.#returned = 0;
     return { changes, revision: this.#revision };
+  }
+
+  /**
+   * The number of queued changes that may be returned. The revision at which a scan has stopped is held back, at least
+   * in part, because it may have no further change, and then no batch would report it as complete.
+   */
+  get #ready(): number {
+    const { length } = this.#queue;
+    if (this.#scanFrom === null) return length;
+    const complete = this.#queue.findLastIndex(({ revision }) => revision < this.#scanRevision) + 1;
+    return length - complete > BATCH_CHANGES ? length - 1 : complete;
+  }
+
+  /** Reads up to `limit` queued changes. It splits a revision only if that is too large for a batch. */
+  #read(keyspace: Keyspace, limit: number): KeyChange[] {
+    const changes: KeyChange[] = [];
+    for (let bytes = 0; changes.length < limit && bytes < BATCH_BYTES;) {
+      const change = this.#changeOf(keyspace, keyspace.recordAt(this.#queue[changes.length]!.locator)!);
+      bytes += 2 * change.entry.key.length + change.entry.value.length + (change.previous?.value.length ?? 0);
+      changes.push(change);
+    }
+    const following = this.#queue[changes.length]?.revision;
+    const split = changes.findIndex(({ entry }) => entry.modRevision === following);
+    return split > 0 ? changes.slice(0, split) : changes;
   }
 
   /** Returns the oldest revision that may have a change still to be returned. */
