@@ -62,3 +62,4 @@ export { featureVersionOf, storeSettingsOf } from './epoch/features.ts';
 export type { StoreSettings } from './store/settings.ts';
 export { STORE_SETTING_RANGES } from './store/settings.ts';
 export type { StateUsage } from './node/state-usage.ts';
+export { executeFor } from './service/execute-for.ts';
