@@ -189,6 +189,23 @@ tests:
               summary: "The mechanism plugin of n2 is failing"
               description: "Find the error code in the node.failed log event and look it up with hypersync explain. The node restarts the plugin automatically, with backoff."
 
+  - name: HyperSyncStateNearlyFull
+    interval: 1m
+    input_series:
+      - { series: 'hypersync_state_size_bytes{job="hypersync",instance="n1"}', values: "900x5" }
+      - { series: 'hypersync_state_quota_bytes{job="hypersync",instance="n1"}', values: "1000x5" }
+      - { series: 'hypersync_state_size_bytes{job="hypersync",instance="near"}', values: "800x5" }
+      - { series: 'hypersync_state_quota_bytes{job="hypersync",instance="near"}', values: "1000x5" }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: HyperSyncStateNearlyFull, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: HyperSyncStateNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "The state of n1 uses 90% of its quota"
+              description: "Writes that grow the state are refused at the quota. Delete keys, or raise the quota with hypersync quota."
+
   - name: HyperSyncAuditNotWritten
     interval: 15s
     input_series:

@@ -104,6 +104,14 @@ groups:
           summary: "A member provably sent conflicting messages ({{ $labels.instance }})"
           description: "The member.misbehaved event identifies the member. Remove it from the cluster, preserve its disk, and investigate who had access to its key."
 
+      - alert: HyperSyncStateNearlyFull
+        expr: hypersync_state_size_bytes / hypersync_state_quota_bytes > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The state of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota"
+          description: "Writes that grow the state are refused at the quota. Delete keys, or raise the quota with hypersync quota."
+
       - alert: HyperSyncAuditNotWritten
         expr: hypersync_audit_failing == 1
         for: 1m

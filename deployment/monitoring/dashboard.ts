@@ -73,6 +73,20 @@ const CLUSTER: readonly Line[] = [
       series('Read latency', quantiles('hypersync_read_duration_seconds'), { unit: 's' }),
     ],
   },
+  {
+    height: 7,
+    panels: [
+      series(
+        'State size and quota',
+        [
+          [of('hypersync_state_size_bytes'), NODE],
+          [`min(${of('hypersync_state_quota_bytes')})`, 'quota'],
+        ],
+        { unit: 'bytes', description: 'Writes that would grow the state beyond the quota are refused.' },
+      ),
+      stat('Feature version', [`min(${of('hypersync_feature_version')})`, 'version']),
+    ],
+  },
   'Leadership and epochs',
   {
     height: 7,

@@ -11,6 +11,7 @@ import { loadGeneration } from '@hypersync/store';
 import { anchorOf, type Context } from './context.ts';
 import type { Origin } from './origin.ts';
 import { preflight, throwFirstFailure } from './preflight.ts';
+import { featureVersionWarning } from './runtime-downgrade.ts';
 import { describeWithdrawal, findWithdrawals, withoutLeftOut, type Withdrawal } from './withdrawals.ts';
 
 /**
@@ -68,6 +69,7 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
   const damage = differs ? null : await damageOf(context);
   const pending = differs || damage !== null;
   const untested = !pending && current?.health !== 'healthy';
+  const downgrade = featureVersionWarning(lock?.runtime.version ?? null, manifest.runtime.version);
   return {
     lock,
     plan: {
@@ -86,6 +88,7 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
       warnings: [
         ...withdrawn.filter((one) => isNoteworthy(one, changes)).map(describeWithdrawal),
         ...checks.filter((check) => check.status === 'warn').map((check) => check.message),
+        ...(downgrade === null ? [] : [downgrade]),
         ...(untested ? ['the installed generation has not passed its self-test yet'] : []),
         ...(origin.decision.state === 'grace' ? [origin.decision.reason] : []),
       ],

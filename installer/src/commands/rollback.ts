@@ -3,6 +3,7 @@ import { tierName } from '@hypersync/manifest';
 import type { StoreState, VerifiedGeneration } from '@hypersync/store';
 import { selfTestOrRollBack } from '../apply.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
+import { featureVersionWarning } from '../runtime-downgrade.ts';
 import { verifyGeneration } from './verify.ts';
 
 /**
@@ -22,6 +23,9 @@ export async function rollback(context: Context, to: number | null): Promise<num
       const before = session.state;
       const verified = await verifyFirst(context, targetsIn(before));
       const target = verified.id;
+      const active = before.generations.find(({ current }) => current)?.lock?.runtime.version ?? null;
+      const warning = featureVersionWarning(active, verified.lock.runtime.version);
+      if (warning !== null) report.progress({ event: 'warning', message: warning });
       checkInterrupted(context);
       const changed = before.current !== target;
       if (changed) await session.switchTo(target);

@@ -17,3 +17,4 @@ export { systemClock, fixedClock, systemRandom, seededRandom, type Clock, type R
 export { bytesEqual, bytesToJson, concatBytes, fromHex, fromUtf8, toHex, toUtf8, type JsonBytes } from './bytes.ts';
 export { containsJwt, redact } from './redact.ts';
 export { decodeUserText, readUserFile, readUserText, tokenIn } from './user-file.ts';
+export { formatSize, parseSize } from './size.ts';

@@ -63,3 +63,4 @@ export type { StoreSettings } from './store/settings.ts';
 export { STORE_SETTING_RANGES } from './store/settings.ts';
 export type { StateUsage } from './node/state-usage.ts';
 export { executeFor } from './service/execute-for.ts';
+export type { StateUsage } from './lifecycle/state-usage.ts';

@@ -56,7 +56,7 @@ export {
 } from './node-configuration.ts';
 export type { NodeSettingSources } from './node-settings.ts';
 export { interfaceAccepts, newestVersion } from './compatibility.ts';
-export { planChanges, type PlanChange, type PlanChanges } from './plan-changes.ts';
+export { isOlderVersion, planChanges, type PlanChange, type PlanChanges } from './plan-changes.ts';
 export { SCHEMA_IDS, validateDocument } from './validate.ts';
 export { explainProblem } from './explain-problem.ts';
 export type { Documents, SchemaId } from './documents.ts';

@@ -4,6 +4,7 @@ import type { Config } from './documents.ts';
 import { nearestOf } from './explain-problem.ts';
 import { canonicalSetting, canonicalSettings } from './mechanism-settings.ts';
 import { defaultMechanismIn, isLoopback, loopbackBeside, PORT_OFFSETS } from './node-defaults.ts';
+import { featuresOf, type FeatureConfiguration } from './node-features.ts';
 import { NodeSettings, type NodeSettingSources } from './node-settings.ts';
 import { configurationProblems, type Rules } from './rules.ts';
 
@@ -22,6 +23,8 @@ export interface NodeConfigurationFile {
     readonly traces_endpoint?: string;
     readonly record: boolean;
     readonly join: boolean;
+    readonly feature_version?: number;
+    readonly state?: { readonly quota?: string | number; readonly history?: number };
     readonly discovery?: string;
     readonly peers: readonly {
       readonly address?: string;
@@ -68,6 +71,8 @@ export interface NodeConfiguration {
   readonly tracesEndpoint: string | null;
   readonly records: boolean;
   readonly joins: boolean;
+  /** The feature version and the settings of the built-in store with which to bootstrap, as far as they are set. */
+  readonly features?: FeatureConfiguration;
   readonly weight: number;
   /** This node's public key according to the member list. */
   readonly publicKey: string | null;
@@ -138,6 +143,7 @@ export function readNodeConfiguration(sources: NodeSettingSources, offer: Mechan
     return path === undefined ? null : settings.absolute(['consensus', 'security', key], path);
   };
   const { data_dir: dataDir } = consensus;
+  const hasFeatures = consensus.feature_version !== undefined || consensus.state !== undefined;
   return {
     nodeId,
     clusterName: consensus.cluster_name,
@@ -154,6 +160,7 @@ export function readNodeConfiguration(sources: NodeSettingSources, offer: Mechan
     tracesEndpoint: consensus.traces_endpoint ?? null,
     records: consensus.record,
     joins: consensus.join,
+    ...(hasFeatures && { features: featuresOf(settings) }),
     weight: own?.weight ?? 1,
     publicKey: own?.publicKey ?? null,
     peers: members.filter(({ id }) => id !== nodeId),

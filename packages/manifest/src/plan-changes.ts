@@ -53,3 +53,6 @@ function changeOf(id: string, held: Held | null, wanted: Wanted | null): PlanCha
   const action = order > 0 ? 'upgrade' : order < 0 ? 'downgrade' : 'replace';
   return { ...base, action, bytes: wanted.tarball.size };
 }
+
+/** Whether one semantic version precedes another. */
+export const isOlderVersion = (version: string, than: string): boolean => compare(version, than) < 0;

@@ -80,9 +80,8 @@ export const NODE_ERRORS = {
   },
   'HS-2060': {
     title: 'State size limit reached',
-    cause:
-      'The write would bring the state close to the largest snapshot that can be sent to a lagging member. It did not take effect.',
-    hint: 'Delete keys or overwrite them with smaller values. With raft or paxos, you can also migrate to a larger maxSnapshotBytes.',
+    cause: 'The write would grow the state beyond its quota. It did not take effect. Reads and deletes still work.',
+    hint: 'Delete keys, or raise the quota with hypersync quota SIZE. That needs a total-order mechanism and feature version 2; see hypersync feature-version.',
     exit: 73,
     http: 507,
   },

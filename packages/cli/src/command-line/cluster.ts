@@ -1,5 +1,7 @@
 import type { Command } from 'commander';
 import type { MembersFlags, MigrateFlags } from '../commands/cluster.ts';
+import type { FeatureVersionFlags } from '../commands/feature-version.ts';
+import type { QuotaFlags } from '../commands/quota.ts';
 import type { SelectFlags } from '../commands/select.ts';
 import type { StatusFlags } from '../commands/status.ts';
 import type { Add } from './add.ts';
@@ -15,6 +17,7 @@ export function addCluster(add: Add): void {
   addStatus(add);
   addValues(add);
   addAdministration(add);
+  addStateSettings(add);
 }
 
 function addStatus(add: Add): void {
@@ -53,6 +56,27 @@ function addAdministration(add: Add): void {
       .option('--to <mechanism>', 'target mechanism')
       .option('--protocol-config <json>', 'overrides for the default configuration of the mechanism')
       .option('--allow-weaker', 'accept the losses that migrate plan lists')
+      .option('--partial', PARTIAL),
+  );
+}
+
+function addStateSettings(add: Add): void {
+  viaApi(
+    add<FeatureVersionFlags>(
+      'feature-version [action]',
+      'show the cluster feature version, or raise it after upgrading every member: raise',
+      async (context, flags, [action]) => (await online()).featureVersion(context, flags, action),
+    )
+      .option('--yes', 'confirm the raise, which cannot be undone')
+      .option('--partial', PARTIAL),
+  );
+  viaApi(
+    add<QuotaFlags>(
+      'quota [size]',
+      'show the size and the quota of the state, or set the quota to a size such as 4GiB',
+      async (context, flags, [size]) => (await online()).quota(context, flags, size),
+    )
+      .option('--history <revisions>', 'set the number of revisions that automatic compaction keeps')
       .option('--partial', PARTIAL),
   );
 }

@@ -1,8 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { survives } from '@hypersync/manifest';
-import { authorizersOf, type AuthorizerFlags, type EpochChange } from '../authorizers.ts';
+import type { AuthorizerFlags, EpochChange } from '../authorizers.ts';
 import { integerFlag, jsonObjectFlag, usageError, type Context } from '../context.ts';
 import { remoteOf } from '../endpoints.ts';
+import { changeEpoch } from '../epoch-change.ts';
 import type { Remote } from '../remote.ts';
 import { moreFailures, plain, quotedList, table } from '../report.ts';
 import { shellCommand } from '../shell-command.ts';
@@ -145,20 +146,10 @@ export async function migrate(context: Context, flags: MigrateFlags, action: str
   return plan.possible ? 0 : new HyperSyncError(codes.migrationNotPossible, '').exitCode;
 }
 
-interface Migrated {
-  readonly epoch: number;
-  readonly mechanism: string;
-  readonly effect: string;
-}
-
-/** Starts a migration while the cluster keeps serving. Resolves when the contacted nodes are in the next epoch. */
 async function migrateTo(context: Context, flags: MigrateFlags, change: EpochChange, wanted: object): Promise<number> {
   const { report } = context;
-  const remotes = await authorizersOf(context, flags, change);
   const target = flags.allowWeaker === true ? { ...wanted, allowWeaker: true } : wanted;
-  report.note('Checking that every member is ready, then switching to the next epoch.');
-  const asked = remotes.map((remote) => remote.request<Migrated>('POST', '/v1/cluster/migration', target));
-  const { epoch, mechanism, effect } = (await Promise.all(asked))[0]!;
+  const { epoch, mechanism, effect } = await changeEpoch(context, flags, change, target);
   const summary = effect === 'unchanged' ? 'The cluster already matches the target' : 'The migration is complete';
   report.result(
     { schemaVersion: 1, kind: 'migrated', epoch, mechanism, effect },

@@ -1,5 +1,7 @@
 /** @file Commands that work with a node or its data directory, bundled as one chunk. */
 export { members, migrate } from './cluster.ts';
+export { featureVersion } from './feature-version.ts';
+export { quota } from './quota.ts';
 export { select } from './select.ts';
 export { propose, read } from './data.ts';
 export { watch } from './watch.ts';

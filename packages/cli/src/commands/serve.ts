@@ -191,6 +191,7 @@ function nodeOptions(
     ...(discovery === null ? {} : { discovery }),
     record: configuration.records,
     joins: configuration.joins,
+    ...configuration.features,
     clockErrorMs: configuration.maxClockErrorMs,
     heartbeatIntervalMs: configuration.heartbeatIntervalMs,
     suspectThreshold: configuration.suspectThreshold,

@@ -1,11 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { describeQuarantine, type Health, type Quarantine, type Unreadiness } from '@hypersync/host';
+import { describeQuarantine, type Health, type Quarantine, type StateUsage, type Unreadiness } from '@hypersync/host';
 import { integerFlag, type Context } from '../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../endpoints.ts';
 import { withInstallation } from '../installation.ts';
 import type { Remote } from '../remote.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../report.ts';
+import { usageText } from '../state-text.ts';
 
 export interface StatusFlags extends NodeFlags {
   readonly wait?: string;
@@ -47,6 +48,9 @@ interface Running {
   readonly members: readonly RunningMember[];
   readonly fault: string | null;
   readonly quarantined: readonly Quarantine[];
+  readonly featureVersion: number;
+  readonly availableFeatureVersion: number;
+  readonly state: StateUsage | null;
 }
 
 /** Shows the desired, installed and running state side by side. Exits with an error if the node is not ready. */
@@ -135,8 +139,11 @@ interface ClusterAnswer {
   readonly migration: string;
   readonly fault: { readonly code: string; readonly message: string } | null;
   readonly members: readonly { readonly id: string; readonly peer: Omit<RunningMember, 'id'> | null }[];
-  /** Nodes of release 0.1.0 do not report it. */
+  /** Nodes of release 0.1.0 do not report this and the following fields. */
   readonly health?: Health;
+  readonly featureVersion?: number;
+  readonly availableFeatureVersion?: number;
+  readonly state?: StateUsage | null;
 }
 
 async function runningOf(remote: Remote): Promise<Running> {
@@ -164,6 +171,9 @@ async function runningOf(remote: Remote): Promise<Running> {
     })),
     fault: fault === null ? null : `${fault.code}: ${fault.message}`,
     quarantined: installation.quarantined ?? [],
+    featureVersion: cluster.featureVersion ?? 1,
+    availableFeatureVersion: cluster.availableFeatureVersion ?? 1,
+    state: cluster.state ?? null,
   };
 }
 
@@ -240,8 +250,26 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     mayStillFail < 0
       ? style.red('The cluster has lost its quorum and makes no decisions.')
       : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
+    ...stateLines(running, style),
     ...migrationLines(running),
     ...quarantineLines(running, style),
+  ];
+}
+
+/** The share of the quota from which the size is highlighted. The alert rules use the same. */
+const NEARLY_FULL = 0.8;
+
+function stateLines({ state, featureVersion, availableFeatureVersion }: Running, style: Style): readonly string[] {
+  const current = `The cluster is at feature version ${featureVersion}.`;
+  const version =
+    availableFeatureVersion > featureVersion
+      ? `${current} Every member supports version ${availableFeatureVersion}; see hypersync feature-version.`
+      : current;
+  if (state === null) return [version];
+  const isNearlyFull = state.bytes > NEARLY_FULL * state.quotaBytes;
+  return [
+    isNearlyFull ? style.yellow(`${usageText(state)} Delete keys, or see hypersync quota.`) : usageText(state),
+    version,
   ];
 }
 

@@ -6,6 +6,7 @@ import { AbiReader, AbiWriter, encodeEntries, readEntries, type NodeId } from '@
 import { nodeLockFiles } from '@hypersync/store';
 import { DirectoryBlobs } from '../checkpoint/directory-blobs.ts';
 import { decodeGenesis, encodeGenesis, type EpochEntry } from '../epoch/epoch.ts';
+import { featureVersionOf } from '../epoch/features.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import type { Disk } from '../storage/disk.ts';
@@ -16,6 +17,7 @@ import { parseFileName } from '../storage/wal/log-format.ts';
 import { openDisk } from '../storage/wal/open-disk.ts';
 import type { Recovery } from '../storage/wal/recover.ts';
 import type { NodeStorage } from './node-storage.ts';
+import { claimDirectory } from './owner-file.ts';
 import { durableStorageIds, type StorageIds } from './storage-ids.ts';
 
 const RECOVERY_ARCHIVE = 'before-recovery';
@@ -27,7 +29,7 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
  * Opens a node's data directory, which has this layout:
  *
  * ```text
- * node                the ID of the node that owns the directory
+ * node                the node that owns the directory, and its feature version (see owner-file.ts)
  * application         marker: the state belongs to a custom state machine, not the built-in key-value store
  * lives               the storage IDs of this directory and of the other members (see storage-ids.ts)
  * epochs/<k>/begin    the genesis of epoch k and this member's state offer (see encodeEntry)
@@ -35,6 +37,7 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
  * epochs/<k>/log/     the mechanism's write-ahead log and checkpoints (see storage/wal/log-format.ts)
  * epochs/<k>/record/  the mechanism's recorded inputs, for replay; kept until the next epoch has ended too
  * epochs/<k>/keep     marker: a recovery replaces this epoch, so it is moved instead of deleted
+ * epochs/<k>/state/   the checkpoints at the time of that recovery (see keep-state.ts)
  * state/              the checkpoints of the application state (see checkpoint/directory-blobs.ts)
  * before-recovery/    epochs that a recovery has replaced; they are never read or deleted
  * audit/              the audit log
@@ -44,6 +47,7 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
  * `node`, `lives`, `begin` and the markers are durable files (see storage/durable-file.ts).
  *
  * @throws HS-2051 if the directory belongs to another node.
+ * @throws HS-2025 if its feature version is too new.
  */
 export async function durableStorage(
   directory: string,
@@ -52,7 +56,7 @@ export async function durableStorage(
 ): Promise<NodeStorage> {
   const epochs = join(directory, 'epochs');
   await mkdir(epochs, { recursive: true });
-  await claim(join(directory, 'node'), self);
+  const setFeatureVersion = await claimDirectory(join(directory, 'node'), self);
   const storageIds = await durableStorageIds(join(directory, 'lives'), random);
   return {
     storageIds,
@@ -73,6 +77,7 @@ export async function durableStorage(
     },
     async begin(entry) {
       const folder = join(epochs, String(entry.genesis.epoch.number));
+      await setFeatureVersion(featureVersionOf(entry.genesis.epoch));
       await writeDurably(join(folder, 'begin'), encodeEntry(entry));
     },
     openDisk: (epoch) => openLog(join(epochs, String(epoch)), storageIds, onCut),
@@ -188,16 +193,6 @@ async function openLog(epoch: string, storageIds: StorageIds, onCut: OnCut): Pro
   const disk = await openDisk({ directory, onRecovery, beforeWrite: () => storageIds.flush() });
   if (!used) await writeDurably(marker, Buffer.of(1));
   return disk;
-}
-
-async function claim(file: string, self: NodeId): Promise<void> {
-  const owner = await readDurable(file, 256);
-  if (owner === null) return writeDurably(file, Buffer.from(self));
-  if (Buffer.from(owner).toString() !== self)
-    throw new HyperSyncError(
-      codes.dataDirectoryMismatch,
-      `According to ${file}, this data directory belongs to node "${Buffer.from(owner).toString()}", not to node "${self}".`,
-    );
 }
 
 async function numbersIn(folder: string): Promise<number[]> {

@@ -8,6 +8,7 @@ import { storesOwnState } from '../epoch/state-import.ts';
 import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';
 import { exportState } from './state-export.ts';
+import { exportedEntries, exportProblem, quotaProblem } from './state-fit.ts';
 import { checkTransferSupport } from './state-transfer.ts';
 
 /**
@@ -32,9 +33,16 @@ export async function preflight(
       codes.memberCannotSign,
       `Mechanism "${epoch.mechanism}" signs its messages, but the public key of node "${self}" does not match its signing key.`,
     );
+  if (current !== null) await checkStateFits(current, epoch, descriptor);
   const entries = current === null ? null : await entriesToImport(current, epoch, descriptor);
   await preloader.preload(plugin, epoch);
   if (entries !== null) await preloader.requireImport(plugin, epoch, entries);
+}
+
+/** @throws HS-2053 if the state is too large for the next epoch, or has a key that its mechanism cannot hold. */
+async function checkStateFits(member: EpochMember, next: Epoch, to: Descriptor): Promise<void> {
+  const problem = (await quotaProblem(member, next, to)) ?? exportProblem(member.state.machine, next, to);
+  if (problem !== null) throw new HyperSyncError(codes.migrationNotPossible, problem);
 }
 
 /**
@@ -48,7 +56,7 @@ async function entriesToImport(
 ): Promise<readonly KeyedValues[] | null> {
   const { descriptor, genesis, state } = member;
   if (!storesOwnState(to)) return null;
-  if (descriptor.guarantee === 'total-order') return state.machine.entries?.() ?? [];
+  if (descriptor.guarantee === 'total-order') return exportedEntries(state.machine, to);
   const isUnchanged = descriptor.id === to.id && JSON.stringify(next.config) === JSON.stringify(genesis.epoch.config);
   return needsAllToSeal(descriptor) && !isUnchanged ? (await exportState(member)).entries : null;
 }

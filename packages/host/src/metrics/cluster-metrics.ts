@@ -49,6 +49,7 @@ export function clusterMetrics(node: Node, report: Required<NodeReport>): readon
       'Number of decisions of the current epoch applied to the state machine.',
       report.applied,
     ),
+    ...stateMetrics(report),
     ...requestMetrics(node),
     single('gauge', 'hypersync_migration_active', 'Whether a migration is in progress.', report.migration !== 'idle'),
     single(
@@ -60,6 +61,24 @@ export function clusterMetrics(node: Node, report: Required<NodeReport>): readon
     ...faultMetrics(node, report),
     ...memberMetrics(health),
     ...peerMetrics(node),
+  ];
+}
+
+function stateMetrics({ featureVersion, state }: Required<NodeReport>): readonly Family[] {
+  return [
+    single('gauge', 'hypersync_feature_version', 'The cluster feature version.', featureVersion),
+    single(
+      'gauge',
+      'hypersync_state_size_bytes',
+      'Size of the replicated state that counts against the quota.',
+      state?.bytes ?? null,
+    ),
+    single(
+      'gauge',
+      'hypersync_state_quota_bytes',
+      'Size of the state beyond which writes that grow it are refused.',
+      state?.quotaBytes ?? null,
+    ),
   ];
 }
 

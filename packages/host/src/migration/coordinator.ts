@@ -4,12 +4,13 @@ import { canonicalSettings } from '@hypersync/manifest';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { faultyStores, includesHonestMember, needsAllToSeal, sealsSameState } from '../epoch/fault-model.ts';
-import { featureVersionOf, nextFeatures } from '../epoch/features.ts';
+import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
+import { featureVersionOf, hasCheckpoints, nextFeatures } from '../epoch/features.ts';
 import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
+import { lostInTransfer, lostOperations, lostWithMembers, withLosses } from './losses.ts';
 
 /** The mechanism, settings and members that the next epoch should have. */
 export interface MigrationTarget {
@@ -176,7 +177,7 @@ export class Migration {
   }
 
   async #plan(target: MigrationTarget, until: number): Promise<MigrationPlan> {
-    const { genesis, descriptor } = this.#deps.member();
+    const { genesis, descriptor, state } = this.#deps.member();
     const current = genesis.epoch;
     const { mechanism, members: wanted = current.members } = target;
     const base = mechanism === current.mechanism ? current.config : this.#deps.defaultsOf(mechanism);
@@ -188,6 +189,7 @@ export class Migration {
     const next = this.#deps.descriptorOf(to.mechanism);
     const returning = readmitted(genesis.convictions ?? [], current.members, to.members);
     const move = withLosses(assessMigration(descriptor, next), [
+      ...lostOperations(state.machine, next),
       ...lostWithMembers(lost, descriptor),
       ...lostInTransfer(descriptor, current.config, next),
       ...returning.map((convicted) => `the exclusion of ${describeConviction(convicted)}`),
@@ -314,7 +316,7 @@ export class Migration {
     // Do not wait for members that have disconnected: they did not get the request or cannot answer it.
     const silent = (): NodeId[] => others.filter((other) => !answers.has(other) && presence(other) === 'connected');
     await this.#waitFor(silent, PREPARE_MS, until).finally(() => this.#requests.delete(id));
-    return Object.fromEntries(all.map((member) => [member, answers.get(member) ?? UNREACHABLE]));
+    return Object.fromEntries(all.map((member) => [member, explained(answers.get(member) ?? UNREACHABLE, to)]));
   }
 
   /**
@@ -444,23 +446,9 @@ export class Migration {
 /** Returns an error's message without its final period, to be embedded in a longer sentence. */
 const asClause = ({ message }: Error): string => message.replace(/\.$/, '');
 
-function withLosses(move: MigrationAssessment, more: readonly string[]): MigrationAssessment {
-  if (more.length === 0 || move.kind === 'refused') return move;
-  return { kind: 'consent', losses: [...(move.kind === 'consent' ? move.losses : []), ...more] };
-}
-
-/** Under causal or eventual consistency, writes that only the lost members had received are lost with them. */
-function lostWithMembers(lost: readonly NodeId[], from: Descriptor): readonly string[] {
-  return lost.length === 0 || !needsAllToSeal(from)
-    ? []
-    : [`writes known only to the removed members (${lost.join(', ')})`];
-}
-
-/**
- * Byzantine stores are outvoted within an epoch, but the next epoch adopts the first complete offer, which comes from a
- * single member.
- */
-function lostInTransfer(from: Descriptor, config: Epoch['config'], to: Descriptor): readonly string[] {
-  const trustsOneOffer = faultyStores(config) > 0 && !sealsSameState(from) && to.guarantee === 'total-order';
-  return trustsOneOffer ? ['protection against Byzantine stores during the state transfer'] : [];
+/** Rewords the answer of release 0.1.0 to an epoch record with a feature version. */
+function explained(answer: string, to: Epoch): string {
+  return hasCheckpoints(to) && answer.includes('describes no epoch')
+    ? `runs a release that does not support feature version ${featureVersionOf(to)}`
+    : answer;
 }

@@ -1,7 +1,10 @@
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
+import { FEATURE_VERSION } from '../epoch/epoch.ts';
+import { featureVersionOf } from '../epoch/features.ts';
 import type { Health, MemberHealth } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
+import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { Node } from './node.ts';
 
@@ -39,11 +42,18 @@ export interface NodeReport {
   readonly health?: Health;
   /** The target of the migration in progress; null if there is none. */
   readonly migrationTarget?: MigrationReadiness | null;
+  /** The cluster feature version. */
+  readonly featureVersion?: number;
+  /** The highest feature version that every member is known to support. */
+  readonly availableFeatureVersion?: number;
+  /** The size of the state and its quota; null if they are not known. */
+  readonly state?: StateUsage | null;
 }
 
 /** Builds a node's status report. It also works for a node whose mechanism has failed. */
 export async function reportOf(node: Node): Promise<Required<NodeReport>> {
   const status = (node.ended ?? node.fault) === null ? await node.status().catch(() => null) : null;
+  const state = (node.ended ?? node.fault) === null ? await stateUsageOf(node.member) : null;
   const { descriptor, epoch, member, leader, health } = node;
   const fault = node.ended ?? node.fault;
   const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
@@ -64,8 +74,14 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     migration: node.migration.phase,
     health,
     migrationTarget: node.migrationTarget,
+    featureVersion: featureVersionOf(epoch),
+    availableFeatureVersion: health.members.every(isUpgraded) ? FEATURE_VERSION : featureVersionOf(epoch),
+    state,
   };
 }
+
+/** Runtimes report their versions since the release that introduced feature version 2. */
+const isUpgraded = ({ state, versions }: MemberHealth): boolean => state === 'up' && versions !== null;
 
 function withCondition(peer: PeerState, { state, problem }: MemberHealth): PeerState {
   return state === 'up' ? peer : { ...peer, connected: false, problem };

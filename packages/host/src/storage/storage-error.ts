@@ -1,9 +1,10 @@
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 
 /** Returns the error for durable data that is missing or corrupt. */
-export function corruptionError(file: string, offset: number, what: string): HyperSyncError {
+export function corruptionError(file: string, offset: number, what: string, hint?: string): HyperSyncError {
   return new HyperSyncError(codes.storageCorrupt, `${file} is corrupt at byte ${offset}: ${what}.`, {
     details: { file, offset },
+    ...(hint !== undefined && { hint }),
   });
 }
 

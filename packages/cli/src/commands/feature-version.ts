@@ -1,0 +1,78 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { FEATURE_VERSION } from '@hypersync/host';
+import type { AuthorizerFlags } from '../authorizers.ts';
+import { usageError, type Context } from '../context.ts';
+import { remoteOf } from '../endpoints.ts';
+import { changeEpoch } from '../epoch-change.ts';
+import type { Remote } from '../remote.ts';
+import { plain } from '../report.ts';
+
+export interface FeatureVersionFlags extends AuthorizerFlags {
+  readonly yes?: boolean;
+}
+
+interface InUse {
+  readonly mechanism: string;
+  readonly epoch: number;
+  /** Nodes of release 0.1.0 do not report it. */
+  readonly featureVersion?: number;
+}
+
+interface Readiness {
+  /** Why each member is not ready, worded to follow its name. */
+  readonly problems: Readonly<Record<string, string>>;
+  /** What prevents the raise; null if nothing does. */
+  readonly reason: string | null;
+}
+
+const READY: Readiness = { problems: {}, reason: null };
+const CONSEQUENCE = 'This cannot be undone: afterwards, no member can be rolled back to release 0.1.0.';
+
+/** Shows the cluster feature version and whether it can be raised. The action `raise` raises it to the newest. */
+export async function featureVersion(context: Context, flags: FeatureVersionFlags, action?: string): Promise<number> {
+  if (action !== undefined && action !== 'raise')
+    throw usageError('The command must be one of: feature-version, feature-version raise.');
+  const remote = remoteOf(context, flags);
+  const inUse = await remote.request<InUse>('GET', '/v1/cluster/mechanism');
+  const { mechanism, epoch, featureVersion: current = 1 } = inUse;
+  const print = (version: number, { problems, reason }: Readiness, text: string): number => {
+    const facts = { featureVersion: version, newest: FEATURE_VERSION, changed: version !== current, problems, reason };
+    context.report.result({ schemaVersion: 1, kind: 'feature-version', ...facts }, text);
+    return 0;
+  };
+  if (current >= FEATURE_VERSION)
+    return print(current, READY, `The cluster is at feature version ${current}, the newest.`);
+  const readiness = await readinessOf(remote, inUse);
+  if (action === undefined) return print(current, readiness, readinessText(current, readiness));
+  if (readiness.reason !== null)
+    throw new HyperSyncError(codes.migrationNotPossible, `The feature version cannot be raised: ${readiness.reason}.`, {
+      hint: 'Upgrade and start every member, and remove those that are permanently lost. Nothing has changed.',
+    });
+  if (flags.yes !== true)
+    throw new HyperSyncError(
+      codes.confirmationRequired,
+      `Every member is ready for feature version ${FEATURE_VERSION}. ${CONSEQUENCE} Nothing has changed yet.`,
+      { hint: 'Save a backup with hypersync snapshot save FILE, then repeat this command with --yes.' },
+    );
+  const change = { words: ['feature-version', 'raise'], flags: { yes: true } };
+  await changeEpoch(context, flags, change, { mechanism, fromEpoch: epoch, featureVersion: FEATURE_VERSION });
+  return print(FEATURE_VERSION, READY, `The cluster is now at feature version ${FEATURE_VERSION}.`);
+}
+
+/** Has every member run its preflight checks for the newest feature version. */
+async function readinessOf(remote: Remote, { mechanism, featureVersion: current }: InUse): Promise<Readiness> {
+  if (current !== undefined)
+    return remote.request('POST', '/v1/cluster/migration/plan', { mechanism, featureVersion: FEATURE_VERSION });
+  const { node } = await remote.request<{ readonly node: string }>('GET', '/v1/cluster');
+  const problem = 'runs a release without feature versions, and cannot check the other members';
+  return { problems: { [node]: problem }, reason: `Node "${node}" ${problem}` };
+}
+
+function readinessText(current: number, { problems, reason }: Readiness): string {
+  const head = `The cluster is at feature version ${current}. Version ${FEATURE_VERSION} keeps the state on disk, and adds revisions, transactions, leases and key watches.`;
+  if (reason === null)
+    return `${head}\nEvery member is ready. ${CONSEQUENCE}\nTo raise it, run: hypersync feature-version raise --yes`;
+  const members = Object.entries(problems).map(([id, why]) => plain(`  node "${id}" ${why}`));
+  const obstacle = members.length === 0 ? [plain(`${reason}.`)] : ['These members are not ready:', ...members];
+  return [head, 'It cannot be raised yet.', ...obstacle].join('\n');
+}

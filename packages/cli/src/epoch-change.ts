@@ -1,0 +1,21 @@
+import { authorizersOf, type AuthorizerFlags, type EpochChange } from './authorizers.ts';
+import type { Context } from './context.ts';
+
+export interface Migrated {
+  readonly epoch: number;
+  readonly mechanism: string;
+  readonly effect: string;
+}
+
+/** Starts a migration while the cluster keeps serving. Resolves when the contacted nodes are in the next epoch. */
+export async function changeEpoch(
+  context: Context,
+  flags: AuthorizerFlags,
+  change: EpochChange,
+  target: object,
+): Promise<Migrated> {
+  const remotes = await authorizersOf(context, flags, change);
+  context.report.note('Checking that every member is ready, then switching to the next epoch.');
+  const asked = remotes.map((remote) => remote.request<Migrated>('POST', '/v1/cluster/migration', target));
+  return (await Promise.all(asked))[0]!;
+}

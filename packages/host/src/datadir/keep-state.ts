@@ -1,0 +1,40 @@
+import { existsSync } from 'node:fs';
+import { copyFile, link, open, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { nodeLogFiles } from '../storage/node-log-files.ts';
+import { storageError } from '../storage/storage-error.ts';
+
+/** The files of `state/` that are never changed in place. The key index is left out, because it can be rebuilt. */
+const IMMUTABLE = /^(checkpoint|[0-9a-f]{64})$/;
+
+/**
+ * Links the checkpoints into the directory of an epoch that a recovery replaces, so that they are kept with it. The
+ * epoch's log holds only their descriptors, and the recovered node deletes the blobs that it no longer needs.
+ *
+ * @throws HS-2027 on an I/O error.
+ */
+export async function keepState(dataDir: string, epoch: number): Promise<void> {
+  const [state, kept] = [join(dataDir, 'state'), join(dataDir, 'epochs', String(epoch), 'state')];
+  if (!existsSync(state)) return;
+  try {
+    // An interrupted recovery may have left an older copy.
+    await rm(kept, { recursive: true, force: true });
+    await nodeLogFiles.makeFolder(kept);
+    for (const name of await readdir(state))
+      if (IMMUTABLE.test(name)) await linkOrCopy(join(state, name), join(kept, name));
+    await nodeLogFiles.syncFolder(kept);
+  } catch (thrown) {
+    throw storageError(thrown, `Cannot keep the state in ${kept}`);
+  }
+}
+
+/** Some file systems have no hard links, and `state/` may be a volume of its own. */
+async function linkOrCopy(from: string, to: string): Promise<void> {
+  try {
+    await link(from, to);
+  } catch {
+    await copyFile(from, to);
+    await using file = await open(to, 'r+');
+    await file.sync();
+  }
+}

@@ -1,0 +1,60 @@
+/** @file Decides whether the state fits into the next epoch, without loading it. */
+import { isUtf8 } from 'node:buffer';
+import { formatSize, LIMITS } from '@hypersync/base';
+import type { Descriptor, KeyedValues } from '@hypersync/interface';
+import type { Epoch } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { hasCheckpoints, inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
+import { storesOwnState } from '../epoch/state-import.ts';
+import { DEFAULT_KEY } from '../state/operations.ts';
+import type { StateMachine } from '../state/state-machine.ts';
+import { bytesOfKey } from '../store/record.ts';
+import { Store } from '../store/store.ts';
+import { stateUsageOf } from './state-usage.ts';
+
+/** The most that leaves the built-in store for a mechanism with its own state. It passes through memory at once. */
+const MAX_EXPORT_BYTES = 256 * 1024 * 1024;
+
+/**
+ * Returns why the quota of a next total-order epoch is too small, as a sentence, or null. A quota that does not shrink
+ * is always accepted, so that a full cluster can still change its members.
+ */
+export async function quotaProblem(member: EpochMember, next: Epoch, to: Descriptor): Promise<string | null> {
+  const usage = to.guarantee === 'total-order' ? await stateUsageOf(member) : null;
+  const quota = hasCheckpoints(next) ? storeSettingsOf(next).quotaBytes : inlineQuotaOf(next);
+  if (usage === null || quota >= Math.min(usage.bytes, usage.quotaBytes)) return null;
+  const remedy = hasCheckpoints(next)
+    ? 'choose a larger quota with hypersync quota'
+    : 'set a larger maxSnapshotBytes, or run hypersync feature-version raise';
+  return `The state has ${formatSize(usage.bytes)}, which exceeds the new quota of ${formatSize(quota)}. Delete keys, or ${remedy}.`;
+}
+
+/**
+ * Returns why the built-in store cannot move into a mechanism with its own state, as a sentence, or null. The result
+ * depends only on the replicated state and the epoch record. The mechanism may still refuse the import.
+ */
+export function exportProblem(machine: StateMachine, { config }: Epoch, to: Descriptor): string | null {
+  if (!(machine instanceof Store) || !storesOwnState(to)) return null;
+  const { keyspace } = machine.state;
+  const { keys, bytes } = keyspace.usage;
+  const maxBytes = Math.min(MAX_EXPORT_BYTES, Number(config['maxStateBytes'] ?? config['maxBytes'] ?? Infinity));
+  const maxKeys = Number(config['maxKeys'] ?? Infinity);
+  const refusal = (found: string, most: string): string =>
+    `The state has ${found}, but mechanism "${to.id}" can import only ${most}. Delete keys first.`;
+  if (bytes > maxBytes) return refusal(formatSize(bytes), formatSize(maxBytes));
+  if (keys > maxKeys) return refusal(`${keys} keys`, String(maxKeys));
+  for (const [name] of keyspace.scan({ from: '', to: null })) {
+    const key = bytesOfKey(name);
+    if (key.length <= LIMITS.keyBytes && isUtf8(key)) continue;
+    const found = `a key of ${key.length} bytes that starts with ${JSON.stringify(key.toString('utf8', 0, 40))}`;
+    return refusal(found, `keys of up to ${LIMITS.keyBytes} bytes of UTF-8`);
+  }
+  return null;
+}
+
+/** Returns the entries that a mechanism without total order takes over. Check {@link exportProblem} first. */
+export function exportedEntries(machine: StateMachine, to: Descriptor): readonly KeyedValues[] {
+  if (!(machine instanceof Store) || storesOwnState(to)) return machine.entries?.() ?? [];
+  const values = machine.read(DEFAULT_KEY);
+  return values.length === 0 ? [] : [{ key: DEFAULT_KEY, values }];
+}

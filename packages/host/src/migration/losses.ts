@@ -1,0 +1,43 @@
+/** @file What a migration loses beyond the difference between the two mechanisms. */
+import { LIMITS } from '@hypersync/base';
+import type { Descriptor, NodeId } from '@hypersync/interface';
+import type { Epoch } from '../epoch/epoch.ts';
+import { faultyStores, needsAllToSeal, sealsSameState } from '../epoch/fault-model.ts';
+import type { StateMachine } from '../state/state-machine.ts';
+import { Store } from '../store/store.ts';
+import type { MigrationAssessment } from './compatibility.ts';
+
+export function withLosses(move: MigrationAssessment, more: readonly string[]): MigrationAssessment {
+  if (more.length === 0 || move.kind === 'refused') return move;
+  return { kind: 'consent', losses: [...(move.kind === 'consent' ? move.losses : []), ...more] };
+}
+
+/** Under causal or eventual consistency, writes that only the lost members had received are lost with them. */
+export function lostWithMembers(lost: readonly NodeId[], from: Descriptor): readonly string[] {
+  return lost.length === 0 || !needsAllToSeal(from)
+    ? []
+    : [`writes known only to the removed members (${lost.join(', ')})`];
+}
+
+/**
+ * Byzantine stores are outvoted within an epoch, but the next epoch adopts the first complete offer, which comes from a
+ * single member.
+ */
+export function lostInTransfer(from: Descriptor, config: Epoch['config'], to: Descriptor): readonly string[] {
+  const trustsOneOffer = faultyStores(config) > 0 && !sealsSameState(from) && to.guarantee === 'total-order';
+  return trustsOneOffer ? ['protection against Byzantine stores during the state transfer'] : [];
+}
+
+/** The operations of the built-in store that need a total order. */
+export function lostOperations(machine: StateMachine, to: Descriptor): readonly string[] {
+  if (!(machine instanceof Store) || to.guarantee === 'total-order') return [];
+  const leases = machine.isUsable ? machine.state.leases.size : 0;
+  return [
+    'transactions and range deletes',
+    `leases (${leases === 0 ? 'none exists now' : `${leases} now; their keys become permanent`})`,
+    'revisions and history',
+    'watches of a key or prefix from a revision',
+    'locks and leader election',
+    `keys longer than ${LIMITS.keyBytes} bytes`,
+  ];
+}
