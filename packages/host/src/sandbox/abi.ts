@@ -43,10 +43,10 @@ export const REPLY = {
 } as const;
 
 /**
- * Limit on the size of a reply; exceeding it violates the interface. The reply that ends an epoch may contain the whole
- * state.
+ * Limit on the size of a reply; exceeding it violates the interface. At feature version 1, a reply may contain a whole
+ * snapshot, for which mechanisms allow up to 1 GiB.
  */
-export const MAX_REPLY_BYTES = 512 * 1024 * 1024;
+export const MAX_REPLY_BYTES = 1280 * 1024 * 1024;
 
 /** Bytes that a plugin may allocate in ArrayBuffers during one call. A worker's `resourceLimits` do not cover them. */
 export const MAX_BUFFERS_PER_CALL = 512 * 1024 * 1024;
@@ -56,6 +56,15 @@ export const MAX_BUFFERS_PER_CALL = 512 * 1024 * 1024;
  */
 export const BUFFERS_PER_BYTE = 8;
 export const MAX_SAVED_BUFFERS = 2048 * 1024 * 1024;
+
+/**
+ * Raises a limit on ArrayBuffer memory so that it covers the copies of the largest request. The host passes in the
+ * whole log at a start, and a fixed limit would refuse a state that the cluster has accepted.
+ */
+export function limitFor(limit: number, largestRequest: number): number {
+  const needed = BUFFERS_PER_BYTE * largestRequest;
+  return needed > limit ? needed : limit;
+}
 
 /**
  * The prelude's exports. The host passes only numbers and the plugin's own values, and reads only numbers and the two

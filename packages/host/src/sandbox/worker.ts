@@ -4,6 +4,7 @@
  */
 import { getHeapStatistics, queryObjects } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
+import { limitFor } from './abi.ts';
 import { serveCalls, type WorkerHandlers } from './serve-calls.ts';
 import { Sandbox } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerSetup } from './worker-protocol.ts';
@@ -15,10 +16,14 @@ process.on('uncaughtException', () => process.exit(WORKER_EXIT.surfaced));
 
 const setup = workerData as WorkerSetup;
 const realms = new Map<number, Sandbox>();
+let maxExternalBytes = setup.externalBytes;
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 serveCalls(parentPort!, setup.hatch, {
-  call: ({ slot, operation, bytes }) => withinMemory(realms.get(slot)?.call(operation, bytes) ?? null),
+  call({ slot, operation, bytes }) {
+    maxExternalBytes = limitFor(maxExternalBytes, bytes.length);
+    return withinMemory(realms.get(slot)?.call(operation, bytes) ?? null);
+  },
   manage: (request) => withinMemory(manage(request)),
 });
 
@@ -32,7 +37,7 @@ function withinMemory<T>(reply: T): T {
  * behind.
  */
 function holdsTooMuch(): boolean {
-  const isOver = (): boolean => getHeapStatistics().external_memory > setup.externalBytes;
+  const isOver = (): boolean => getHeapStatistics().external_memory > maxExternalBytes;
   if (!isOver()) return false;
   // `queryObjects` forces a full garbage collection.
   queryObjects(Sandbox, { format: 'count' });

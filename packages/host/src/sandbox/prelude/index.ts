@@ -5,7 +5,7 @@
  * created.
  */
 import { AbiWriter, type MechanismPlugin } from '@hypersync/interface';
-import { BUFFERS_PER_BYTE, MAX_BUFFERS_PER_CALL, MAX_REPLY_BYTES, MAX_SAVED_BUFFERS, REPLY } from '../abi.ts';
+import { BUFFERS_PER_BYTE, limitFor, MAX_BUFFERS_PER_CALL, MAX_REPLY_BYTES, MAX_SAVED_BUFFERS, REPLY } from '../abi.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { harden } from './harden.ts';
 import { refill, unused } from './metered-memory.ts';
@@ -19,6 +19,7 @@ let request = new NativeBytes(DEFAULT_INBOX_BYTES);
 let dispatcher: Dispatcher | null = null;
 /** Allocation credit carried over from earlier calls, in bytes. */
 let credit = 0;
+let maxCredit = MAX_SAVED_BUFFERS;
 
 export let inbox: ArrayBuffer = request.buffer;
 export let outbox: ArrayBuffer = writer.buffer;
@@ -55,7 +56,8 @@ export function call(operation: number, length: number): number {
   try {
     writer.reset();
     writer.byte(REPLY.ok);
-    credit = Math.min(MAX_SAVED_BUFFERS, credit + BUFFERS_PER_BYTE * length);
+    maxCredit = limitFor(maxCredit, length);
+    credit = Math.min(maxCredit, credit + BUFFERS_PER_BYTE * length);
     refill(MAX_BUFFERS_PER_CALL + credit);
     if (dispatcher === null) throw new TypeError('no plugin is loaded');
     const answer = dispatcher.dispatch(operation, new NativeBytes(request.buffer, 0, length));
