@@ -28,6 +28,11 @@ import {
 } from '@hypersync/network';
 import { FollowLeader } from './follow-leader.ts';
 import { ByzantineConnection } from './byzantine-connection.ts';
+import { Election } from './election.ts';
+import { KeyValueStore } from './key-value-store.ts';
+import { Leases } from './leases.ts';
+import { Lock, type LockDeps, type LockOptions } from './lock.ts';
+import { LockQueue } from './lock-queue.ts';
 import { ResumableKeyWatch } from './resumable-key-watch.ts';
 import { asIndeterminate, Retrier } from './retry.ts';
 import type { RequestOptions } from './store-access.ts';
@@ -102,6 +107,9 @@ const DEFAULT_TIMEOUT_MS = 30_000;
  * may have taken effect fails with HS-2058 instead of being retried.
  */
 export class Client {
+  /** Ranges, transactions and watches of keys, with revisions. */
+  readonly kv: KeyValueStore;
+  readonly leases: Leases;
   readonly #connection: StoreConnection;
   readonly #retrier: Retrier;
   readonly #sessions: SessionPool;
@@ -113,6 +121,8 @@ export class Client {
     this.#retrier = new Retrier(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, leave);
     this.#sessions = new SessionPool(options.random ?? systemRandom);
     this.#session = options.session ?? NEW_SESSION;
+    this.kv = new KeyValueStore(this);
+    this.leases = new Leases(this, options.random ?? systemRandom);
   }
 
   /**
@@ -253,6 +263,20 @@ export class Client {
     return new ResumableKeyWatch((next) => this.#connection.watchKeys(next), request, this.#retrier);
   }
 
+  /**
+   * Waits for a lock. Contenders get it in the order in which they asked. It is not reentrant.
+   * @throws HS-2403 if the lease is lost during the wait.
+   * @throws The errors of `execute`.
+   */
+  async lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    return Lock.acquire(this.#lockDeps(name), '', options);
+  }
+
+  /** Returns the leader election with this name. */
+  election(name: string): Election {
+    return new Election(this.#lockDeps(name));
+  }
+
   /** Returns the node's status: mechanism, leader, members and remaining fault tolerance. */
   status(): Promise<JsonValue> {
     return this.#retrier.run(undefined, () => this.#connection.status());
@@ -263,8 +287,14 @@ export class Client {
     return this.#connection.admin(command, body);
   }
 
+  /** Closes the connections. Leases and locks are no longer renewed, and expire. */
   close(): void {
+    this.leases.stopAll();
     this.#connection.close();
+  }
+
+  #lockDeps(name: string): LockDeps {
+    return { kv: this.kv, leases: this.leases, queue: new LockQueue(this.kv, name) };
   }
 
   async #write(request: Omit<ProposeRequest, 'session'>, { timeoutMs }: WriteOptions): Promise<CommittedAnswer> {

@@ -1,4 +1,4 @@
-/** @file Cluster client: write, read and watch, with failover and deduplicated retries. */
+/** @file Cluster client: keys, transactions, leases, locks and watches, with failover and deduplicated retries. */
 import { Client, type ConnectOptions } from './client.ts';
 
 export { Client, type ConnectOptions, type Found, type WriteOptions, type Written } from './client.ts';
@@ -7,7 +7,22 @@ export { HyperSyncError, isHyperSyncError } from '@hypersync/base';
 export type { LogPosition, ResumePosition } from '@hypersync/network';
 export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';
 export { asDecided, Value, type Writable } from './value.ts';
-export type { RequestOptions } from './store-access.ts';
+export type { CommandOptions, RequestOptions } from './store-access.ts';
+export type { Entry, Key, Keys } from './keys.ts';
+export type {
+  Change,
+  Changes,
+  GetOptions,
+  KeyValueStore,
+  KeyWatchOptions,
+  Listing,
+  ListOptions,
+} from './key-value-store.ts';
+export { compare, op, type PutOptions, type Transaction, type TransactionResult } from './transaction.ts';
+export { LEASE_MARGIN, type Lease } from './lease.ts';
+export type { LeaseDetails, Leases } from './leases.ts';
+export type { Lock, LockOptions } from './lock.ts';
+export type { Election, Leader } from './election.ts';
 export { keyAfter, prefixRange } from '@hypersync/network';
 export type {
   Comparison,

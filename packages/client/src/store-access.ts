@@ -1,4 +1,5 @@
 import type { ReadLevel } from '@hypersync/interface';
+import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/network';
 
 export interface RequestOptions {
   /** Timeout for each request, including retries, in ms. The default is that of the client. */
@@ -6,3 +7,12 @@ export interface RequestOptions {
   /** The consistency level of a query. The default is the mechanism's strongest. */
   readonly level?: ReadLevel | undefined;
 }
+
+/** The two methods of a client on which the rest of the data model is built. */
+export interface StoreAccess {
+  execute<Request extends StoreRequest>(request: Request, options?: RequestOptions): Promise<StoreResponse<Request>>;
+  watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch>;
+}
+
+/** Options of a command. */
+export type CommandOptions = Pick<RequestOptions, 'timeoutMs'>;

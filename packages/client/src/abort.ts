@@ -1,0 +1,43 @@
+/** @file Ends waits and iterations on an `AbortSignal`. */
+
+/** Settles like `result`, or rejects with the signal's reason if that comes first. */
+export function abortable<T>(result: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return result;
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason);
+    if (signal.aborted) abort();
+    signal.addEventListener('abort', abort, { once: true });
+    void result.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
+  });
+}
+
+/** Converts the items of a watch, and ends it when `signal` aborts. Unlike a generator, it can end while it waits. */
+export function mapWatch<From, To>(
+  source: AsyncIterableIterator<From>,
+  convert: (item: From) => To,
+  signal: AbortSignal | undefined,
+): AsyncIterableIterator<To> {
+  const end = async (): Promise<IteratorResult<To>> => {
+    signal?.removeEventListener('abort', abort);
+    await source.return?.();
+    return { done: true, value: undefined };
+  };
+  const abort = (): void => void end();
+  if (signal?.aborted === true) abort();
+  else signal?.addEventListener('abort', abort, { once: true });
+  return {
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+    async next() {
+      try {
+        const item = await source.next();
+        return item.done === true ? await end() : { done: false, value: convert(item.value) };
+      } catch (error) {
+        await end();
+        throw error;
+      }
+    },
+    return: end,
+  };
+}

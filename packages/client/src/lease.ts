@@ -1,0 +1,109 @@
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import type { CommandOptions, StoreAccess } from './store-access.ts';
+
+const RENEWALS_PER_TTL = 4;
+/** The part of the TTL that is given up, to allow for clocks that run at different rates and for work to stop. */
+export const LEASE_MARGIN = 0.1;
+/** The longest delay that `setTimeout` accepts. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+/** A lease as the cluster has confirmed it. */
+export interface Renewal {
+  readonly id: number;
+  readonly ttlSeconds: number;
+  /** When the confirmed request was first sent, by `performance.now()`. No node starts the TTL before then. */
+  readonly sentAt: number;
+}
+
+/**
+ * A lease that this client keeps alive. It counts as lost if no renewal sent in the last nine tenths of its TTL has
+ * been confirmed, which is before the cluster can expire it. Renewals overlap, so a slow one does not delay the next.
+ */
+export class Lease implements AsyncDisposable {
+  readonly id: number;
+  readonly ttlSeconds: number;
+  readonly #store: StoreAccess;
+  readonly #ended = new AbortController();
+  #validUntil: number;
+  #renewAt: number;
+  #timer: NodeJS.Timeout | undefined;
+  #lastError: HyperSyncError | undefined;
+
+  /** @internal */
+  constructor(store: StoreAccess, { id, ttlSeconds, sentAt }: Renewal) {
+    this.id = id;
+    this.ttlSeconds = ttlSeconds;
+    this.#store = store;
+    this.#validUntil = sentAt + this.#validMs;
+    this.#renewAt = sentAt + this.#intervalMs;
+    this.#tick();
+  }
+
+  /** Aborts when the lease is lost, stopped or revoked, or its client is closed. The reason is an HS-2403 error. */
+  get signal(): AbortSignal {
+    // The timer may be late, as after a long synchronous task.
+    this.#checkDeadline();
+    return this.#ended.signal;
+  }
+
+  /** Stops renewing the lease, and leaves it to expire. */
+  stop(): void {
+    this.#end('stopped', 'is no longer kept alive');
+  }
+
+  /** Ends the lease now and deletes its keys. It is not an error if the lease has already ended. */
+  async revoke(options: CommandOptions = {}): Promise<void> {
+    this.#end('revoked', 'was revoked');
+    try {
+      await this.#store.execute({ type: 'revoke', lease: this.id }, options);
+    } catch (error) {
+      if (errorFrom(error).code !== codes.leaseNotFound) throw error;
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.revoke();
+  }
+
+  get #validMs(): number {
+    return this.ttlSeconds * 1000 * (1 - LEASE_MARGIN);
+  }
+
+  get #intervalMs(): number {
+    return (this.ttlSeconds * 1000) / RENEWALS_PER_TTL;
+  }
+
+  #tick(): void {
+    if (this.signal.aborted) return;
+    const now = performance.now();
+    if (now >= this.#renewAt) {
+      this.#renewAt = now + this.#intervalMs;
+      void this.#renew(now);
+    }
+    const delay = Math.ceil(Math.min(this.#renewAt, this.#validUntil) - now);
+    this.#timer = setTimeout(() => this.#tick(), Math.min(delay, MAX_TIMER_MS));
+  }
+
+  async #renew(sentAt: number): Promise<void> {
+    try {
+      const timeoutMs = Math.min(this.#validMs, MAX_TIMER_MS / 2);
+      await this.#store.execute({ type: 'keep-alive', lease: this.id }, { timeoutMs });
+      this.#validUntil = Math.max(this.#validUntil, sentAt + this.#validMs);
+      this.#lastError = undefined;
+    } catch (error) {
+      this.#lastError = errorFrom(error);
+      if (this.#lastError.code === codes.leaseNotFound) this.#end('lease-missing', 'has expired or was revoked');
+    }
+  }
+
+  #checkDeadline(): void {
+    if (performance.now() >= this.#validUntil) this.#end('not-renewed', 'could not be renewed in time');
+  }
+
+  #end(reason: string, what: string): void {
+    if (this.#ended.signal.aborted) return;
+    clearTimeout(this.#timer);
+    const options = { details: { reason, lease: this.id }, cause: this.#lastError };
+    this.#ended.abort(new HyperSyncError(codes.leaseNotFound, `Lease ${this.id} ${what}.`, options));
+  }
+}

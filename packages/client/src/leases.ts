@@ -1,0 +1,94 @@
+import { codes, errorFrom, type Random } from '@hypersync/base';
+import type { LeaseInfo } from '@hypersync/network';
+import { Lease, type Renewal } from './lease.ts';
+import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
+import { Value } from './value.ts';
+
+/** A lease with the keys that are attached to it. */
+export interface LeaseDetails extends LeaseInfo {
+  readonly keys: readonly Value[];
+  /** Whether the lease has more keys than fit in a response. */
+  readonly more: boolean;
+}
+
+/** How many random IDs a grant tries. */
+const GRANT_ATTEMPTS = 3;
+
+/** The leases of the built-in store. All methods throw like `Client.execute`, with HS-2403 for an unknown lease. */
+export class Leases {
+  readonly #store: StoreAccess;
+  readonly #random: Random;
+  readonly #kept = new Set<Lease>();
+
+  /** @internal */
+  constructor(store: StoreAccess, random: Random) {
+    this.#store = store;
+    this.#random = random;
+  }
+
+  /** Grants a lease, and keeps it alive until it is stopped, revoked or lost, or the client is closed. */
+  async grant(ttlSeconds: number, options: CommandOptions = {}): Promise<Lease> {
+    return this.#keep(await this.#grant(ttlSeconds, options));
+  }
+
+  /** Grants a lease without keeping it alive, and returns its ID. */
+  async create(ttlSeconds: number, options: CommandOptions = {}): Promise<number> {
+    return (await this.#grant(ttlSeconds, options)).id;
+  }
+
+  /** Renews an existing lease, and from then on keeps it alive like `grant`. */
+  async keepAlive(id: number, options: CommandOptions = {}): Promise<Lease> {
+    const sentAt = performance.now();
+    return this.#keep({ id, ttlSeconds: await this.renew(id, options), sentAt });
+  }
+
+  /** Renews a lease once, and returns its TTL in seconds. */
+  async renew(id: number, options: CommandOptions = {}): Promise<number> {
+    return (await this.#store.execute({ type: 'keep-alive', lease: id }, options)).ttlSeconds;
+  }
+
+  /** Ends a lease and deletes its keys. */
+  async revoke(
+    id: number,
+    options: CommandOptions = {},
+  ): Promise<{ readonly deleted: number; readonly revision: number }> {
+    const { deleted, revision } = await this.#store.execute({ type: 'revoke', lease: id }, options);
+    return { deleted, revision };
+  }
+
+  async get(id: number, options: RequestOptions = {}): Promise<LeaseDetails> {
+    const found = await this.#store.execute({ type: 'lease', lease: id, keys: true }, options);
+    const { lease, ttlSeconds, remainingSeconds, keys, more } = found;
+    return { lease, ttlSeconds, remainingSeconds, keys: keys.map((key) => new Value(key)), more };
+  }
+
+  async list(options: RequestOptions = {}): Promise<readonly LeaseInfo[]> {
+    return (await this.#store.execute({ type: 'leases' }, options)).leases;
+  }
+
+  /** Stops renewing all leases of this client, and leaves them to expire. */
+  stopAll(): void {
+    for (const lease of this.#kept) lease.stop();
+  }
+
+  async #grant(ttlSeconds: number, options: CommandOptions): Promise<Renewal> {
+    for (let attempt = 1; ; attempt++) {
+      // 48 bits have at most 15 decimal digits, which every JSON parser and shell represents exactly.
+      const id = Buffer.from(this.#random.bytes(6)).readUIntBE(0, 6) + 1;
+      const sentAt = performance.now();
+      try {
+        await this.#store.execute({ type: 'grant', lease: id, ttlSeconds }, options);
+        return { id, ttlSeconds, sentAt };
+      } catch (error) {
+        if (errorFrom(error).code !== codes.leaseExists || attempt === GRANT_ATTEMPTS) throw error;
+      }
+    }
+  }
+
+  #keep(renewal: Renewal): Lease {
+    const lease = new Lease(this.#store, renewal);
+    if (!lease.signal.aborted) this.#kept.add(lease);
+    lease.signal.addEventListener('abort', () => this.#kept.delete(lease), { once: true });
+    return lease;
+  }
+}

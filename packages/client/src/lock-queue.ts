@@ -1,0 +1,87 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { abortable } from './abort.ts';
+import type { KeyValueStore, ListOptions } from './key-value-store.ts';
+import { keyBytes, type Entry, type Keys } from './keys.ts';
+import { isTransient } from './retry.ts';
+
+/** How long a watch is trusted. A Byzantine node could withhold an event, so the keys are then read again. */
+const RECHECK_MS = 10_000;
+/** The pause after a failed read or watch. */
+const PAUSE_MS = 200;
+
+/** The contenders for a lock, with the holder first. */
+export interface Contenders {
+  readonly entries: readonly Entry[];
+  readonly revision: number;
+}
+
+/**
+ * The keys of one lock or election. Each contender has the key `<name>/<lease ID in hex>`, attached to that lease, and
+ * they take turns in the order in which the keys were created.
+ */
+export class LockQueue {
+  readonly name: string;
+  readonly #kv: KeyValueStore;
+  readonly #prefix: Uint8Array;
+
+  /** @throws HS-2400 if the name is empty. */
+  constructor(kv: KeyValueStore, name: string) {
+    if (name === '') throw new HyperSyncError(codes.invalidStoreRequest, 'The name of a lock cannot be empty.');
+    this.name = name;
+    this.#kv = kv;
+    this.#prefix = keyBytes(`${name}/`);
+  }
+
+  /** The range that contains the keys of all contenders. */
+  get keys(): Keys {
+    return { prefix: this.#prefix };
+  }
+
+  keyFor(lease: number): string {
+    return `${this.name}/${lease.toString(16)}`;
+  }
+
+  /** Reads the queue. Other keys under the prefix, such as those of a lock with a longer name, are left out. */
+  async read(options: ListOptions = {}): Promise<Contenders> {
+    const { entries, revision } = await this.#kv.list(this.keys, options);
+    const isContender = ({ key, lease }: Entry): boolean =>
+      lease !== 0 && /^[0-9a-f]+$/.test(Buffer.from(key.bytes).toString('latin1', this.#prefix.length));
+    // The sort is stable, so keys that were created in the same revision stay in the order of the keys.
+    return { entries: entries.filter(isContender).sort((a, b) => a.createRevision - b.createRevision), revision };
+  }
+
+  /** Reads the keys of the queue, and retries until it succeeds, fails for good or `signal` aborts. */
+  async readKeys(signal: AbortSignal): Promise<Contenders> {
+    for (;;) {
+      signal.throwIfAborted();
+      try {
+        return await abortable(this.read({ keysOnly: true }), signal);
+      } catch (error) {
+        if (signal.aborted || !mayPass(error)) throw error;
+        await abortable(sleep(PAUSE_MS), signal);
+      }
+    }
+  }
+
+  /**
+   * Resolves when `keys` may have changed after `revision`, or `signal` aborts. It is only a cue to read them again, so
+   * a watch that fails, as after a compaction or a restore, ends the wait too.
+   */
+  async changed(keys: Keys, revision: number, signal: AbortSignal | undefined): Promise<void> {
+    const watch = this.#kv.watch(keys, { revision: revision + 1, signal });
+    const timer = setTimeout(() => void watch.return?.(), RECHECK_MS);
+    try {
+      for await (const { changes } of watch) if (changes.length > 0) return;
+    } catch {
+      await sleep(PAUSE_MS);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}
+
+/** Whether reading the queue again may succeed. A read of several pages can be overtaken by a compaction. */
+function mayPass(error: unknown): boolean {
+  return isTransient(error) || errorFrom(error).code === codes.revisionCompacted;
+}
