@@ -31,9 +31,11 @@ export interface Selection {
 
 /** A request that has been authorized and validated against the contract. */
 export interface Call {
+  /** The operationId. */
+  readonly operation: string;
   readonly caller: ClientIdentity;
   /** Path and query parameters. */
-  readonly parameters: Readonly<Record<string, string | number | undefined>>;
+  readonly parameters: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly body: unknown;
   /** The Idempotency-Key header; null if absent. */
   readonly idempotencyKey: string | null;

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { ClientIdentity } from '@hypersync/network';
+import type { Call } from './call.ts';
 
 /** Lowest derived session ID, above the 48-bit range from which nodes and clients draw their own. */
 const FIRST = 2 ** 52;
@@ -18,6 +19,11 @@ export function sessionOf(
     .update(JSON.stringify([name, key, textOf(body)]))
     .digest();
   return { id: FIRST + digest.readUIntBE(0, 6) + (digest[6]! & 0x07) * 2 ** 48, sequence: 1 };
+}
+
+/** Returns everything that tells a request from another one with the same Idempotency-Key. */
+export function requestOf({ operation, parameters, body = {} }: Call): object {
+  return { operation, parameters: textOf(parameters), body: textOf(body) };
 }
 
 /**
@@ -47,8 +53,8 @@ export class IdempotencyCache {
    * Records a request under its key.
    * @throws HS-2310 if the key was used with a different request.
    */
-  register({ name }: ClientIdentity, key: string, operation: string, body: unknown): void {
-    const request = sha256Hex(toUtf8(`${operation} ${textOf(body)}`));
+  register({ name }: ClientIdentity, key: string, fields: object): void {
+    const request = sha256Hex(toUtf8(textOf(fields)));
     const id = JSON.stringify([name, key]);
     const known = this.#known.get(id);
     if (known === undefined) {

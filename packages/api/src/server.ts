@@ -9,7 +9,7 @@ import { pathPatternOf, restParameterOf, type Operation } from './contract/opera
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
 import type { Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
-import { IdempotencyCache } from './idempotency.ts';
+import { IdempotencyCache, requestOf } from './idempotency.ts';
 import { addPages } from './pages.ts';
 import { limitPipelining } from './pipelining.ts';
 import { errorOf, problemOf } from './problem.ts';
@@ -135,6 +135,7 @@ class Pipeline {
     await this.#validator.body(operation, body);
     const idempotencyKey = operation.idempotent === undefined ? null : keyOf(headers['idempotency-key']);
     const call: Call = {
+      operation: id,
       caller,
       parameters,
       body,
@@ -143,7 +144,7 @@ class Pipeline {
       trace: traceOf(request),
       wantsStream: headers.accept?.includes('text/event-stream') === true,
     };
-    if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, id, body);
+    if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, requestOf(call));
     guard(operation, call, this.#context);
     const perform = (): Promise<unknown> => handler(call, this.#context);
     if (call.wantsStream && isStreaming(operation)) return perform().catch(askToReconnect);
@@ -198,7 +199,7 @@ function routeError({ method, url }: FastifyRequest, reply: FastifyReply): Hyper
   void reply.header('allow', allowed.join(', '));
   return new HyperSyncError(
     codes.methodNotAllowed,
-    `The path ${path.slice(0, 200)} supports ${allowed.join(' and ')}, not ${method}.`,
+    `The path ${path.slice(0, 200)} supports ${new Intl.ListFormat('en-GB').format(allowed)}, not ${method}.`,
   );
 }
 

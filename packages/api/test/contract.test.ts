@@ -10,9 +10,11 @@ const operations = Object.entries(OPERATIONS) as [string, Operation][];
 
 /** The path with the examples of its parameters in it. */
 function exampleOf({ path, parameters = {} }: Operation): string {
-  const query = Object.entries(parameters).filter(([, parameter]) => parameter.in === 'query');
+  const query = Object.entries(parameters).filter(
+    ([, parameter]) => parameter.in === 'query' && 'example' in parameter,
+  );
   const filled = path.replaceAll(/\{(\w+)\}/g, (_, name: string) => String(parameters[name]!.example));
-  const asked = query.map(([name, { example }]) => `${name}=${encodeURIComponent(example)}`).join('&');
+  const asked = query.map(([name, { example }]) => `${name}=${encodeURIComponent(example!)}`).join('&');
   return asked === '' ? filled : `${filled}?${asked}`;
 }
 
@@ -26,7 +28,7 @@ describe('the contract', () => {
 
   /** Operations that change the cluster run in order. Streams have their own tests. */
   const LAST = ['selectMechanism', 'startMigration'];
-  const examples = operations.filter(([id]) => !['leaderz', 'watchDecisions'].includes(id));
+  const examples = operations.filter(([id]) => !['leaderz', 'watchDecisions', 'watchKeys'].includes(id));
   const ordered = examples.toSorted(([a], [b]) => LAST.indexOf(a) - LAST.indexOf(b));
 
   it.each(ordered)('%s answers its own example as published', async (_id, operation) => {
@@ -54,7 +56,8 @@ describe('the contract', () => {
     const checks = new RequestValidator();
     for (const [id, operation] of operations) {
       const { body, parameters = {} } = operation;
-      const examples = Object.entries(parameters).map(([name, { example }]) => [name, String(example)]);
+      const given = Object.entries(parameters).filter(([, parameter]) => 'example' in parameter);
+      const examples = given.map(([name, { example }]) => [name, String(example)]);
       await checks.parameters(id, operation, Object.fromEntries(examples) as Record<string, unknown>);
       if (body !== undefined) await checks.body(operation, body.example);
     }

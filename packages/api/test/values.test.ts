@@ -24,7 +24,7 @@ describe('values over REST', () => {
   );
 
   it('names the allowed method for a key with slashes', async () => {
-    expect((await ask(running.apis[0]!, '/v1/values/a/b', { method: 'DELETE' })).status).toBe(405);
+    expect((await ask(running.apis[0]!, '/v1/values/a/b', { method: 'POST' })).status).toBe(405);
   });
 
   it.each(

@@ -8,6 +8,7 @@ const TAGS = {
   catalogue: 'The available tiers and mechanisms, whether installed or not.',
   cluster: 'Cluster status as seen by the queried node, mechanism selection and migration.',
   data: 'Write, read and watch the data of the cluster.',
+  leases: 'Leases, which delete their keys unless they are kept alive.',
   node: 'Installation, health probes, metrics and error codes of the node.',
 } as const;
 
@@ -84,7 +85,7 @@ const IDEMPOTENCY_KEY = {
   name: 'Idempotency-Key',
   in: 'header',
   description:
-    'Identifies a request across retries; a random UUID is suitable. A retry must use the same key and the same body, except for `timeoutMs`. A proposal is deduplicated until 65,536 later operations have displaced it. A different request with a used key is rejected (HS-2310) by a node that remembers the first request, and executed by other nodes.',
+    'Identifies a request across retries; a random UUID is suitable. A retry must use the same key, URL and body, except for `timeoutMs`. A proposal is deduplicated until 65,536 later operations have displaced it. A different request with a used key is rejected (HS-2310) by a node that remembers the first request, and executed by other nodes.',
   schema: { type: 'string', minLength: 1, maxLength: 255 },
   example: '5f2b9c1e-6a0d-4f6e-9a39-0c1d5b7f1a11',
 };

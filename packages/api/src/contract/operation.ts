@@ -8,7 +8,8 @@ export interface Parameter {
   readonly in: 'path' | 'query';
   readonly description: string;
   readonly schema: Schema;
-  readonly example: string | number;
+  /** The examples of an operation make one valid request, so a parameter that excludes another has none. */
+  readonly example?: string | number | boolean | undefined;
   /** Set on a parameter that ends the path and takes the rest of it, including slashes. */
   readonly spansSegments?: true;
 }
@@ -25,10 +26,10 @@ export interface Answer {
 
 /** One method on one path. It drives both request validation and the published OpenAPI documents. */
 export interface Operation {
-  readonly method: 'GET' | 'POST' | 'PUT';
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** Path template, with `{name}` for a parameter. */
   readonly path: string;
-  readonly tag: 'catalogue' | 'cluster' | 'data' | 'node';
+  readonly tag: 'catalogue' | 'cluster' | 'data' | 'leases' | 'node';
   readonly summary: string;
   readonly description?: string;
   /** Required role; null for a public route. */

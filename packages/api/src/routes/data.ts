@@ -1,21 +1,20 @@
-import { Readable } from 'node:stream';
 import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import {
   checksumOf,
   DEFAULT_KEY,
   proposed,
-  snapshotLines,
+  readEntry,
   watchNode,
   type Proposal,
   type ProposeOptions,
   type WatchItem,
 } from '@hypersync/host';
-import type { ReadLevel } from '@hypersync/interface';
 import { formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
 import { fromJson, toJson } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
-import { RawResponse } from '../raw-response.ts';
 import { sessionOf } from '../idempotency.ts';
+import { keyAsText, keyIn, optionsOf } from '../store/parameters.ts';
+import { metadataOf } from '../store/responses.ts';
 
 interface ProposalBody {
   readonly key?: string | null;
@@ -62,21 +61,17 @@ function proposalIn({ key = null, value, expected, mutates = false }: ProposalBo
   return { key: key ?? DEFAULT_KEY, value: bytes, ...held };
 }
 
-export const read: Handler = async ({ parameters, trace }, { node }) => {
-  const { key, level, timeoutMs } = parameters;
-  const reading = await node().read(String(key), {
-    ...(level === undefined ? {} : { level: level as ReadLevel }),
-    ...(timeoutMs === undefined ? {} : { timeoutMs: Number(timeoutMs) }),
-    ...trace,
-  });
-  return { key, values: reading.values.map(toJson), position: reading.position, node: reading.node };
-};
-
-export const getSnapshot: Handler = async ({ caller }, { node, clock, audit }) => {
-  const state = await node().entries();
-  await audit?.record({ by: caller.name, event: 'snapshot.taken', facts: { epoch: state.position.epoch } });
-  const lines = snapshotLines(state, new Date(clock.now()).toISOString());
-  return new RawResponse('application/x-ndjson', Readable.from(lines));
+export const read: Handler = async (call, context) => {
+  const node = context.node();
+  const { key, revision } = call.parameters as { key: string; revision?: number };
+  const [bytes, options] = [keyIn(call, 'key')!, optionsOf(call)];
+  if (!node.store.isAvailable && revision === undefined) {
+    const { values, position } = await node.read(keyAsText(bytes), options);
+    return { key, values: values.map(toJson), position, node: node.id };
+  }
+  const { entry, ...reading } = await readEntry(node, { key: bytes, revision }, options);
+  const values = entry === undefined ? [] : [toJson(entry.value)];
+  return { key, values, ...reading, node: node.id, ...(entry && metadataOf(entry)) };
 };
 
 /**

@@ -3,14 +3,20 @@ import type { OperationId } from '../contract/operations/index.ts';
 import * as catalogue from './catalogue.ts';
 import * as cluster from './cluster.ts';
 import * as data from './data.ts';
+import * as keys from './keys.ts';
+import * as leases from './leases.ts';
 import * as migration from './migration.ts';
 import * as node from './node.ts';
+import * as snapshot from './snapshot.ts';
 
 /** The handler of each operation, named after its operationId. */
 export const HANDLERS: Readonly<Record<OperationId, Handler>> = {
   ...catalogue,
   ...cluster,
   ...data,
+  ...keys,
+  ...leases,
   ...migration,
   ...node,
+  ...snapshot,
 };

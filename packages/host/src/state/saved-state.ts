@@ -1,6 +1,8 @@
+import { isUtf8 } from 'node:buffer';
 import { createHash, type Hash } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import type { KeyedValues, Position } from '@hypersync/interface';
+import type { KeyEntry, SavedEntry } from '@hypersync/network';
 
 /** A cluster's key-value state as of one position. */
 export interface SavedState {
@@ -15,27 +17,74 @@ export interface SnapshotHead {
   readonly position: Position;
   /** When the snapshot was taken, in ISO 8601, UTC. */
   readonly at: string;
+  /** The revision of the built-in store. Absent, like the fields below, if the cluster had no revisions. */
+  readonly revision?: number;
+  /** The lease that kept the revision from being compacted during the backup. */
+  readonly hold?: number;
+  /** The TTL of each lease in seconds, by lease ID. */
+  readonly leases?: Readonly<Record<string, number>>;
+}
+
+/** An entry of a snapshot file. */
+export interface SnapshotEntry extends KeyedValues, Omit<SavedEntry, 'key' | 'value'> {
+  /** The exact key. It differs from `key` if it is not UTF-8. */
+  readonly keyBytes: Uint8Array;
 }
 
 /**
  * Encodes a snapshot as newline-delimited JSON: a header, one line per key with its values in base64, and a trailer.
- * The trailer holds the number of entries and the SHA-256 of all earlier lines, so that truncation is detected.
+ * The trailer holds the number of entries and the SHA-256 of all earlier lines, so that truncation is detected. Readers
+ * ignore fields that they do not know.
  */
-export function* snapshotLines({ mechanism, position, entries }: SavedState, at: string): Generator<string> {
-  const digest = createHash('sha256');
-  const line = (value: object): string => {
+export class SnapshotWriter {
+  readonly #digest = createHash('sha256');
+  #entries = 0;
+
+  get entries(): number {
+    return this.#entries;
+  }
+
+  header(head: SnapshotHead): string {
+    return this.#line({ schemaVersion: 1, kind: 'snapshot', ...head });
+  }
+
+  entry({ key, values }: KeyedValues, fields: object = {}): string {
+    this.#entries++;
+    return this.#line({ key, values: values.map((value) => bufferOf(value).toString('base64')), ...fields });
+  }
+
+  /** The line depends on nothing but the entry, so every member writes the same for one revision. */
+  storeEntry({ key, value, createRevision, modRevision, version, lease }: KeyEntry): string {
+    const keyBase64 = isUtf8(key) ? undefined : bufferOf(key).toString('base64');
+    const fields = { keyBase64, createRevision, modRevision, version, lease: lease === 0 ? undefined : lease };
+    return this.entry({ key: bufferOf(key).toString(), values: [value] }, fields);
+  }
+
+  trailer(): string {
+    return `${JSON.stringify({ entries: this.#entries, sha256: this.#digest.digest('hex') })}\n`;
+  }
+
+  #line(value: object): string {
     const text = `${JSON.stringify(value)}\n`;
-    digest.update(text);
+    this.#digest.update(text);
     return text;
-  };
-  yield line({ schemaVersion: 1, kind: 'snapshot', mechanism, position, at });
-  for (const { key, values } of entries)
-    yield line({ key, values: values.map((value) => Buffer.from(value).toString('base64')) });
-  yield `${JSON.stringify({ entries: entries.length, sha256: digest.digest('hex') })}\n`;
+  }
 }
 
+const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+/** Encodes a state that is in memory, as {@link SnapshotWriter} describes. */
+export function* snapshotLines({ mechanism, position, entries }: SavedState, at: string): Generator<string> {
+  const writer = new SnapshotWriter();
+  yield writer.header({ mechanism, position, at });
+  for (const entry of entries) yield writer.entry(entry);
+  yield writer.trailer();
+}
+
+type Fields = Readonly<Record<string, JsonValue>>;
+
 /**
- * Parses the output of {@link snapshotLines} line by line. Its methods throw HS-2029 if the snapshot is malformed,
+ * Parses the output of {@link SnapshotWriter} line by line. Its methods throw HS-2029 if the snapshot is malformed,
  * modified or truncated.
  */
 export class SnapshotReader {
@@ -53,6 +102,16 @@ export class SnapshotReader {
     return this.#entries;
   }
 
+  /** Null until the first line has been read. */
+  get head(): SnapshotHead | null {
+    return this.#head;
+  }
+
+  /** The SHA-256 of the header and the entries read so far, in hex. */
+  get sha256(): string {
+    return this.#digest.copy().digest('hex');
+  }
+
   /**
    * Returns the header once all lines have been read.
    *
@@ -64,28 +123,25 @@ export class SnapshotReader {
   }
 
   /** Parses one line, given without its line break. Returns null for the header and the trailer. */
-  read(line: string): KeyedValues | null {
+  read(line: string): SnapshotEntry | null {
     const limits = { maxBytes: LIMITS.answerBytes, maxDepth: 8, source: this.#source };
-    const value = Object(parseJson(toUtf8(line), limits)) as Readonly<Record<string, JsonValue>>;
+    const value = Object(parseJson(toUtf8(line), limits)) as Fields;
     if (this.#complete) throw this.#corrupt('has data after its trailer');
     if (typeof value['sha256'] === 'string') return this.#close(value);
     this.#digest.update(`${line}\n`);
     if (this.#head === null) {
-      if (value['kind'] !== 'snapshot' || value['schemaVersion'] !== 1)
-        throw this.#corrupt('does not start with a valid header');
+      if (!isHeader(value)) throw this.#corrupt('does not start with a valid header');
       this.#head = value as unknown as SnapshotHead;
       return null;
     }
-    const { key, values } = value;
-    if (typeof key !== 'string' || !Array.isArray(values))
-      throw this.#corrupt(`has an invalid entry in line ${this.#entries + 2}`);
+    const entry = entryOf(value, this.#head);
+    if (entry === null) throw this.#corrupt(`has an invalid entry in line ${this.#entries + 2}`);
     this.#entries++;
-    return { key, values: values.map((text) => new Uint8Array(Buffer.from(String(text), 'base64'))) };
+    return entry;
   }
 
-  #close({ entries, sha256 }: Readonly<Record<string, JsonValue>>): null {
-    if (entries !== this.#entries || sha256 !== this.#digest.digest('hex'))
-      throw this.#corrupt('does not match its checksum');
+  #close({ entries, sha256 }: Fields): null {
+    if (entries !== this.#entries || sha256 !== this.sha256) throw this.#corrupt('does not match its checksum');
     this.#complete = true;
     return null;
   }
@@ -95,4 +151,31 @@ export class SnapshotReader {
       details: { source: this.#source },
     });
   }
+}
+
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
+
+function isHeader({ kind, schemaVersion, revision = 0, hold = 0, leases = {} }: Fields): boolean {
+  const isLease = ([id, ttlSeconds]: [string, unknown]): boolean => isCount(Number(id)) && isCount(ttlSeconds);
+  const hasLeases = typeof leases === 'object' && leases !== null && Object.entries(leases).every(isLease);
+  return kind === 'snapshot' && schemaVersion === 1 && isCount(revision) && isCount(hold) && hasLeases;
+}
+
+/** Returns null if the fields are invalid. Numbers that the file does not have are 0. */
+function entryOf(fields: Fields, { leases }: SnapshotHead): SnapshotEntry | null {
+  const { key, values, keyBase64 = '', createRevision = 0, modRevision = 0, version = 0, lease = 0 } = fields;
+  if (typeof key !== 'string' || typeof keyBase64 !== 'string' || !Array.isArray(values)) return null;
+  if (!isCount(createRevision) || !isCount(modRevision) || !isCount(version) || !isCount(lease)) return null;
+  const ttlSeconds = lease === 0 ? 0 : leases?.[lease];
+  if (ttlSeconds === undefined) return null;
+  return {
+    key,
+    keyBytes: keyBase64 === '' ? Buffer.from(key) : Buffer.from(keyBase64, 'base64'),
+    values: values.map((text) => new Uint8Array(Buffer.from(String(text), 'base64'))),
+    createRevision,
+    modRevision,
+    version,
+    lease,
+    ttlSeconds,
+  };
 }

@@ -119,6 +119,7 @@ export const CLUSTER = {
     answers: { 200: { description: 'The plan, whether or not the migration is possible.', schema: 'MigrationPlan' } },
     errors: [
       codes.unknownMechanism,
+      codes.invalidConfiguration,
       codes.nodeNotReady,
       codes.nodeNotRunning,
       codes.clusterStopped,
@@ -151,6 +152,7 @@ export const CLUSTER = {
     answers: { 200: { description: 'The epoch in which the cluster now runs.', schema: 'Migrated' } },
     errors: [
       codes.unknownMechanism,
+      codes.invalidConfiguration,
       codes.invalidMechanismConfig,
       codes.requestTimeout,
       codes.operationRejected,

@@ -1,17 +1,7 @@
-import { codes, LIMITS } from '@hypersync/base';
+import { codes } from '@hypersync/base';
 import { CURSOR_PATTERN } from '@hypersync/network';
 import type { Operation } from '../operation.ts';
-
-const CALL_ERRORS = [
-  codes.limitExceeded,
-  codes.requestTimeout,
-  codes.operationRejected,
-  codes.unsupportedOperation,
-  codes.nodeNotRunning,
-  codes.clusterStopped,
-  codes.nodeNotInCluster,
-  codes.nodeNotReady,
-] as const;
+import { CALL_ERRORS, KEY_IN_PATH, positive, QUERY, READ_ERRORS, REVISION } from './common.ts';
 
 /** Operations on the cluster's data. */
 export const DATA = {
@@ -34,29 +24,9 @@ export const DATA = {
     tag: 'data',
     summary: 'Read a key',
     role: 'read',
-    parameters: {
-      key: {
-        in: 'path',
-        description: 'The key to read. Slashes in it need not be percent-encoded.',
-        spansSegments: true,
-        schema: { type: 'string', maxLength: LIMITS.storeKeyBytes },
-        example: 'color',
-      },
-      level: {
-        in: 'query',
-        description: 'Consistency level. Defaults to the strongest that the mechanism supports.',
-        schema: { type: 'string', enum: ['linearizable', 'lease', 'sequential', 'causal', 'eventual'] },
-        example: 'linearizable',
-      },
-      timeoutMs: {
-        in: 'query',
-        description: 'Timeout including retries, in milliseconds. Defaults to 10,000.',
-        schema: { type: 'integer', minimum: 1, maximum: 60_000 },
-        example: 2000,
-      },
-    },
+    parameters: { ...KEY_IN_PATH, ...REVISION, ...QUERY },
     answers: { 200: { description: 'The values of the key; an empty list if it has none.', schema: 'Reading' } },
-    errors: CALL_ERRORS,
+    errors: READ_ERRORS,
   },
   getSnapshot: {
     method: 'GET',
@@ -64,8 +34,17 @@ export const DATA = {
     tag: 'data',
     summary: 'Download a snapshot of all keys and values as of one decision',
     description:
-      'The snapshot has one JSON line per key. The last line holds the count and digest of the preceding lines.',
+      'The snapshot has one JSON line per key. The last line holds the count and digest of the preceding lines. With `revision`, the response continues an interrupted download: it has no header, may contain empty lines, and its last line covers all entries, including the skipped ones.',
     role: 'admin',
+    parameters: {
+      revision: { in: 'query', description: 'To resume: the `revision` in the first line.', schema: positive() },
+      hold: { in: 'query', description: 'To resume: the `hold` in the first line.', schema: positive() },
+      skip: {
+        in: 'query',
+        description: 'To resume: the number of entries already received.',
+        schema: { ...positive(), minimum: 0 },
+      },
+    },
     answers: {
       200: {
         description: 'A snapshot that is at least as recent as the request.',
@@ -73,7 +52,7 @@ export const DATA = {
         type: 'application/x-ndjson',
       },
     },
-    errors: [...CALL_ERRORS, codes.storageFailed],
+    errors: [...READ_ERRORS, codes.writeOutcomeUnknown, codes.storageFailed],
   },
   watchDecisions: {
     method: 'GET',

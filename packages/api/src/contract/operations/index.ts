@@ -1,9 +1,11 @@
 import { CATALOGUE } from './catalogue.ts';
 import { CLUSTER } from './cluster.ts';
 import { DATA } from './data.ts';
+import { KEYS } from './keys.ts';
+import { LEASES } from './leases.ts';
 import { NODE } from './node.ts';
 
 /** All operations by operationId, from which code generators derive method names. */
-export const OPERATIONS = { ...CATALOGUE, ...CLUSTER, ...DATA, ...NODE } as const;
+export const OPERATIONS = { ...CATALOGUE, ...CLUSTER, ...DATA, ...KEYS, ...LEASES, ...NODE } as const;
 
 export type OperationId = keyof typeof OPERATIONS;

@@ -111,9 +111,16 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       migration: PHASE,
       health: ref('ClusterHealth'),
       migrationTarget: refOrNull('MigrationReadiness', 'Null unless a migration is in progress.'),
+      featureVersion: FEATURES.featureVersion,
+      availableFeatureVersion: count('The highest feature version that every member is known to support.'),
+      state: refOrNull('StateUsage', 'Null if the size of the state is not known.'),
     },
-    ['health', 'migrationTarget'],
+    ['health', 'migrationTarget', 'featureVersion', 'availableFeatureVersion', 'state'],
   ),
+  StateUsage: object('The size and the quota of the replicated state.', {
+    bytes: count('The size that counts against the quota.'),
+    quotaBytes: count('Writes that would grow the state beyond this size are refused.'),
+  }),
   ...HEALTH_SCHEMAS,
   Fault: object('Why the mechanism is not running.', {
     code: text('Error code, of the form HS-nnnn.'),

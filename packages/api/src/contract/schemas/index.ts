@@ -2,12 +2,14 @@ import type { Schema } from '../operation.ts';
 import { CATALOGUE_SCHEMAS } from './catalogue.ts';
 import { CLUSTER_SCHEMAS } from './cluster.ts';
 import { NODE_SCHEMAS } from './node.ts';
+import { STORE_SCHEMAS } from './store.ts';
 import { VALUE_SCHEMAS } from './values.ts';
 
 /** All schema components. They appear in the published documents and validate request bodies. */
 export const SCHEMAS: Readonly<Record<string, Schema>> = {
   ...NODE_SCHEMAS,
   ...VALUE_SCHEMAS,
+  ...STORE_SCHEMAS,
   ...CLUSTER_SCHEMAS,
   ...CATALOGUE_SCHEMAS,
 };

@@ -50,9 +50,17 @@ const VALUE: Schema = {
   additionalProperties: false,
 };
 
-const proposedValue = (description: string): Schema => ({
+export const proposedValue = (description: string): Schema => ({
   description: `${description} A string is stored as UTF-8, {"base64": "..."} as the bytes that it encodes, and any other JSON value as its compact JSON text.`,
 });
+
+/** What the built-in store knows about a key besides its value. */
+export const ENTRY_METADATA = {
+  createRevision: count('The revision that created the key.'),
+  modRevision: count('The revision that last changed the key.'),
+  version: count('The number of writes since the key was created, starting at 1.'),
+  lease: count('The lease to which the key is attached, or 0.'),
+};
 
 const TIMEOUT: Schema = {
   type: 'integer',
@@ -101,12 +109,18 @@ export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
     },
     ['current'],
   ),
-  Reading: object('Result of a read.', {
-    key: text('The requested key.'),
-    values: list(ref('Value'), 'Empty if the key has no value. There are several if the mechanism keeps siblings.'),
-    position: ref('Position'),
-    node: text('ID of the responding node.'),
-  }),
+  Reading: object(
+    'Result of a read.',
+    {
+      key: text('The requested key, as it was sent.'),
+      values: list(ref('Value'), 'Empty if the key has no value. There are several if the mechanism keeps siblings.'),
+      position: ref('Position'),
+      node: text('ID of the responding node.'),
+      revision: count('The revision that was read. Absent if the cluster has no revisions.'),
+      ...ENTRY_METADATA,
+    },
+    ['revision', ...Object.keys(ENTRY_METADATA)],
+  ),
   Decision: object('A decision, as delivered by this node.', {
     key: orNull(text('Null if the value was proposed without a key.')),
     value: refOrNull('Value', 'Null if the key was deleted.'),

@@ -1,0 +1,130 @@
+import { codes, LIMITS } from '@hypersync/base';
+import type { Operation } from '../operation.ts';
+import { KEY_IN_PATH, option, positive, QUERY, RANGE, READ_ERRORS, REVISION, TIMEOUT, WRITE_ERRORS } from './common.ts';
+
+const PREVIOUS = { previous: option('Returns the entries that were deleted.') };
+
+/** Operations on ranges of keys, revisions and transactions. */
+export const KEYS = {
+  listValues: {
+    method: 'GET',
+    path: '/v1/values',
+    tag: 'data',
+    summary: 'List keys and values by prefix or range',
+    description: `Without a selection it lists all keys. A page ends at \`limit\`, or with the entry that reaches ${LIMITS.rangeBytes} bytes. If the cluster has revisions, all pages are read at the revision of the first.`,
+    role: 'read',
+    parameters: {
+      ...RANGE,
+      limit: {
+        in: 'query',
+        description: 'The most entries in a page. Defaults to 1,000.',
+        schema: positive(LIMITS.rangeKeys),
+        example: 100,
+      },
+      cursor: {
+        in: 'query',
+        description: 'The `next` of the previous page. Repeat the other parameters.',
+        schema: { type: 'string', pattern: '^\\d{1,15}\\.[\\w-]*$' },
+      },
+      keysOnly: option('Omits the values.'),
+      count: option('Also counts the selected keys, from the start of this page on.'),
+      ...REVISION,
+      ...QUERY,
+    },
+    answers: { 200: { description: 'A page of entries, in the byte order of their keys.', schema: 'Page' } },
+    errors: READ_ERRORS,
+  },
+  putValue: {
+    method: 'PUT',
+    path: '/v1/values/{key}',
+    tag: 'data',
+    summary: 'Write a key, optionally with a lease',
+    role: 'write',
+    parameters: { ...KEY_IN_PATH, ...TIMEOUT },
+    body: { schema: 'Put', example: { value: 'blue' } },
+    idempotent: 'cluster',
+    answers: { 200: { description: 'The key was written.', schema: 'Written' } },
+    errors: [...WRITE_ERRORS, codes.stateFull, codes.leaseNotFound],
+  },
+  deleteValue: {
+    method: 'DELETE',
+    path: '/v1/values/{key}',
+    tag: 'data',
+    summary: 'Delete a key',
+    role: 'write',
+    parameters: { ...KEY_IN_PATH, ...PREVIOUS, ...TIMEOUT },
+    idempotent: 'cluster',
+    answers: { 200: { description: 'The key does not exist any more.', schema: 'Deleted' } },
+    errors: WRITE_ERRORS,
+  },
+  deleteValues: {
+    method: 'DELETE',
+    path: '/v1/values',
+    tag: 'data',
+    summary: 'Delete keys by prefix or range',
+    description: `The keys are deleted under one revision. Without \`limit\`, more than ${LIMITS.deleteKeys} keys are refused.`,
+    role: 'write',
+    parameters: {
+      ...RANGE,
+      all: option('Required if the selection is empty, and so covers every key.'),
+      limit: { in: 'query', description: 'The most keys to delete, in order.', schema: positive(LIMITS.deleteKeys) },
+      ...PREVIOUS,
+      ...TIMEOUT,
+    },
+    idempotent: 'cluster',
+    answers: { 200: { description: 'The keys were deleted.', schema: 'Deleted' } },
+    errors: WRITE_ERRORS,
+  },
+  transact: {
+    method: 'POST',
+    path: '/v1/transactions',
+    tag: 'data',
+    summary: 'Compare, and then read and write several keys atomically',
+    role: 'write',
+    parameters: TIMEOUT,
+    body: {
+      schema: 'Transaction',
+      example: {
+        compare: [{ key: 'owner', target: 'version', operator: '=', operand: 0 }],
+        success: [{ put: { key: 'owner', value: 'worker-1' } }],
+        failure: [{ get: { key: 'owner' } }],
+      },
+    },
+    idempotent: 'cluster',
+    answers: { 200: { description: 'One of the two branches was carried out.', schema: 'Transacted' } },
+    errors: [...WRITE_ERRORS, ...READ_ERRORS, codes.stateFull, codes.leaseNotFound],
+  },
+  compact: {
+    method: 'POST',
+    path: '/v1/compaction',
+    tag: 'data',
+    summary: 'Discard the history before a revision',
+    description: 'The store also compacts by itself. A backup in progress defers the compaction.',
+    role: 'admin',
+    parameters: TIMEOUT,
+    body: { schema: 'Compaction', example: { revision: 2 } },
+    idempotent: 'cluster',
+    answers: { 200: { description: 'The compaction was decided.', schema: 'Compacted' } },
+    errors: [...WRITE_ERRORS, ...READ_ERRORS, codes.storageFailed],
+  },
+  watchKeys: {
+    method: 'GET',
+    path: '/v1/watch',
+    tag: 'data',
+    summary: 'Stream the changes to a key, prefix or range',
+    description:
+      'The events `put` and `delete` come in order, without gaps or duplicates, and any node resumes the stream after the `Last-Event-ID` header. A `progress` event starts the stream and follows every five idle seconds; its data is the `revision` up to which all changes have been sent. If the stream cannot continue, it ends with a `problem` event, whose data is a problem document.',
+    role: 'read',
+    parameters: {
+      ...RANGE,
+      revision: {
+        in: 'query',
+        description: 'The first revision to report. Defaults to the next. The `Last-Event-ID` header takes precedence.',
+        schema: positive(),
+      },
+      previous: option('Includes the entry that each change replaced.'),
+    },
+    answers: { 200: { description: 'The changes.', schema: null, stream: 'Change' } },
+    errors: READ_ERRORS,
+  },
+} as const satisfies Readonly<Record<string, Operation>>;

@@ -1,0 +1,94 @@
+import { keyAfter, type KeyRange, type KeyWatchBatch } from '@hypersync/network';
+import type { Handler } from '../call.ts';
+import { KeyEvents, parseEventId } from '../store/key-events.ts';
+import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '../store/parameters.ts';
+import { putOf, transactionOf, type PutBody, type TransactionBody } from '../store/requests.ts';
+import { deleteAsJson, entryAsJson, putAsJson, transactionAsJson } from '../store/responses.ts';
+import type { StreamedEvent } from '../streams.ts';
+
+const PAGE_KEYS = 1000;
+const PROGRESS_MS = 5000;
+
+/** The optional parameters of these routes. */
+interface Parameters {
+  readonly limit?: number;
+  readonly revision?: number;
+  readonly cursor?: string;
+  readonly keysOnly?: boolean;
+  readonly count?: boolean;
+  readonly previous?: boolean;
+  readonly all?: boolean;
+}
+
+export const listValues: Handler = async (call, context) => {
+  const { limit = PAGE_KEYS, cursor, keysOnly, count, revision: wanted } = call.parameters as Parameters;
+  const start = { ...rangeIn(call), revision: wanted };
+  const range = cursor === undefined ? start : { ...start, ...continuation(start, cursor) };
+  const page = await execute(call, context, { type: 'range', ...range, limit, keysOnly, count });
+  const { entries, more } = page;
+  const revision = range.revision || page.revision;
+  const next = more ? `${revision}.${Buffer.from(keyAfter(entries.at(-1)!.key)).toString('base64url')}` : null;
+  return { entries: entries.map((entry) => entryAsJson(entry, keysOnly)), more, next, count: page.count, revision };
+};
+
+/** Parses a cursor, which is the revision and the key at which a range continues. */
+function continuation({ key: first, end }: KeyRange, cursor: string): { key: Uint8Array; revision: number } {
+  const [revision, encoded = ''] = cursor.split('.');
+  const key = Buffer.from(encoded, 'base64url');
+  if (end !== undefined && key.compare(first) > 0) return { key, revision: Number(revision) };
+  throw invalidRequest('The request URL: $.cursor belongs to another selection of keys.');
+}
+
+export const putValue: Handler = async (call, context) => {
+  const request = putOf(keyIn(call, 'key')!, call.body as PutBody, '$');
+  if (!context.node().store.isAvailable) keyAsText(request.key);
+  const response = await execute(call, context, request);
+  return { ...putAsJson(response), revision: response.revision };
+};
+
+export const deleteValue: Handler = async (call, context) => {
+  const [node, key] = [context.node(), keyIn(call, 'key')!];
+  const { previous = false } = call.parameters as Parameters;
+  if (node.store.isAvailable || previous) return deleteValues(call, context);
+  await node.propose({ key: keyAsText(key), value: null }, optionsOf(call));
+  return { more: false, previous: [], revision: 0 };
+};
+
+export const deleteValues: Handler = async (call, context) => {
+  const { all = false, limit, previous } = call.parameters as Parameters;
+  const range = rangeIn(call);
+  // An unset variable in a script must not empty the store.
+  if (range.key.length === 0 && range.end?.length === 0 && !all)
+    throw invalidRequest('The request URL selects every key. Give a prefix or a range, or confirm it with all=true.');
+  const response = await execute(call, context, { type: 'delete', ...range, limit, previous });
+  return { ...deleteAsJson(response), revision: response.revision };
+};
+
+export const transact: Handler = async (call, context) => {
+  const request = transactionOf(call.body as TransactionBody, '$');
+  const response = await execute(call, context, request);
+  return { ...transactionAsJson(request, response), revision: response.revision };
+};
+
+export const compact: Handler = async (call, context) => {
+  const { revision } = call.body as { readonly revision: number };
+  return { revision: (await execute(call, context, { type: 'compact', revision })).revision };
+};
+
+export const watchKeys: Handler = async (call, { node, streams }) => {
+  const { revision: wanted, previous } = call.parameters as Parameters;
+  const resumed = call.lastEventId ? parseEventId(call.lastEventId) : null;
+  const revision = resumed === null ? wanted : resumed.revision + 1;
+  const watch = node().store.watch({ ...rangeIn(call), revision, previous, progressMs: PROGRESS_MS }, call.trace);
+  try {
+    // A watch that cannot start gets an error status, on which an EventSource stops reconnecting.
+    const first = (await watch.next()).value as KeyWatchBatch;
+    return streams.answer<StreamedEvent>(
+      () => new KeyEvents(watch, first, resumed),
+      (event) => event,
+    );
+  } catch (thrown) {
+    await watch.return?.();
+    throw thrown;
+  }
+};

@@ -1,0 +1,37 @@
+import { Readable } from 'node:stream';
+import { resumeBackup, snapshotLines, startBackup, type Node } from '@hypersync/host';
+import type { Handler } from '../call.ts';
+import { RawResponse } from '../raw-response.ts';
+import { invalidRequest } from '../store/parameters.ts';
+
+interface Resumption {
+  readonly revision?: number;
+  readonly hold?: number;
+  readonly skip?: number;
+}
+
+interface Backup {
+  /** What the audit log records about it. */
+  readonly facts: Readonly<Record<string, number>>;
+  readonly text: Iterable<string> | AsyncIterable<string>;
+}
+
+export const getSnapshot: Handler = async ({ caller, parameters }, { node, clock, audit }) => {
+  const { facts, text } = await backupOf(node(), parameters as Resumption, new Date(clock.now()).toISOString());
+  await audit?.record({ by: caller.name, event: 'snapshot.taken', facts });
+  return new RawResponse('application/x-ndjson', Readable.from(text));
+};
+
+async function backupOf(node: Node, { revision, hold, skip = 0 }: Resumption, at: string): Promise<Backup> {
+  if (revision !== undefined) {
+    const text = await resumeBackup(node, { revision, hold, skip });
+    return { facts: { epoch: node.epoch.number, revision, skipped: skip }, text };
+  }
+  if (hold !== undefined || skip > 0) throw invalidRequest('The request URL: $.hold and $.skip require $.revision.');
+  if (node.store.isAvailable) {
+    const { head, text } = await startBackup(node, at);
+    return { facts: { epoch: head.position.epoch, revision: head.revision! }, text };
+  }
+  const state = await node.entries();
+  return { facts: { epoch: state.position.epoch }, text: snapshotLines(state, at) };
+}

@@ -1,0 +1,47 @@
+/** @file Converts results of the store to the JSON of the contract. */
+import type {
+  DeleteResult,
+  KeyEntry,
+  KeyRequest,
+  KeyResult,
+  PutResult,
+  TxnRequest,
+  TxnResult,
+} from '@hypersync/network';
+import { toJson } from '../bytes-as-json.ts';
+
+export function metadataOf({ createRevision, modRevision, version, lease }: KeyEntry): object {
+  return { createRevision, modRevision, version, lease };
+}
+
+export function entryAsJson(entry: KeyEntry, keysOnly = false): object {
+  return { key: toJson(entry.key), ...(!keysOnly && { value: toJson(entry.value) }), ...metadataOf(entry) };
+}
+
+export function putAsJson({ previous, truncated }: PutResult): object {
+  return { ...(previous && { previous: entryAsJson(previous) }), ...(truncated === true && { truncated }) };
+}
+
+export function deleteAsJson({ deleted, more, previous }: DeleteResult): object {
+  return { deleted, more, previous: previous.map((entry) => entryAsJson(entry)) };
+}
+
+export function transactionAsJson(request: TxnRequest, { succeeded, results }: TxnResult): object {
+  const branch = succeeded ? request.success : request.failure;
+  return { succeeded, results: results.map((result, i) => resultAsJson(branch[i]!, result)) };
+}
+
+function resultAsJson(request: KeyRequest, result: KeyResult): object {
+  switch (result.type) {
+    case 'range': {
+      const keysOnly = request.type === 'range' && request.keysOnly;
+      return { get: { entries: result.entries.map((entry) => entryAsJson(entry, keysOnly)), more: result.more } };
+    }
+    case 'put':
+      return { put: putAsJson(result) };
+    case 'delete':
+      return { delete: deleteAsJson(result) };
+    case 'txn':
+      return { transaction: transactionAsJson(request as TxnRequest, result) };
+  }
+}

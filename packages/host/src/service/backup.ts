@@ -1,0 +1,109 @@
+/** @file Streams the built-in store as a snapshot file, at one revision and without holding up writes. */
+import { randomInt } from 'node:crypto';
+import { codes, isHyperSyncError } from '@hypersync/base';
+import { keyAfter, type KeyEntry } from '@hypersync/network';
+import type { Node } from '../node/node.ts';
+import { endOfTurn } from '../primitives/time.ts';
+import { SnapshotWriter, type SnapshotHead } from '../state/saved-state.ts';
+import { localPage, localState } from './local-store.ts';
+
+/** How long the history is held for a backup that has stalled or was interrupted. */
+const HOLD_SECONDS = 600;
+const RENEW_MS = 30_000;
+/** Keys per turn of the event loop. `LIMITS.rangeBytes` also bounds a page. */
+const PAGE_KEYS = 256;
+const NO_BOUND = new Uint8Array();
+
+/** Where an interrupted backup continues. */
+export interface BackupCursor {
+  /** The `revision` in the header. */
+  readonly revision: number;
+  /** The `hold` in the header. */
+  readonly hold?: number | undefined;
+  /** The number of entries that the caller already has. */
+  readonly skip: number;
+}
+
+/**
+ * Starts a backup that is at least as recent as this call. Iterating `text` throws HS-2401 if the revision is compacted
+ * in spite of the hold, as a restore does.
+ *
+ * @throws The errors of `NodeStore.execute`.
+ */
+export async function startBackup(
+  node: Node,
+  at: string,
+): Promise<{ readonly head: SnapshotHead; readonly text: AsyncIterable<string> }> {
+  const hold = await holdHistory(node);
+  // Nothing is awaited from here on, so the position, the revision and the leases belong together.
+  const { keyspace, leases } = localState(node);
+  const { revision } = keyspace.state;
+  const saved = [...leases.values()].filter(({ holds, keys }) => holds === 0 || keys > 0);
+  const head: SnapshotHead = {
+    mechanism: node.descriptor.id,
+    position: { class: 'total-order', epoch: node.epoch.number, index: node.member.state.applied },
+    at,
+    revision,
+    ...(hold !== undefined && { hold }),
+    leases: Object.fromEntries(saved.map(({ id, ttlSeconds }) => [id, ttlSeconds])),
+  };
+  return { head, text: textOf(node, head, { revision, hold, skip: 0 }) };
+}
+
+/**
+ * Continues a backup, on any member. The text has no header. Its trailer covers all entries, including the skipped
+ * ones, so that the caller can verify those too. An empty line for each skipped page keeps the connection alive.
+ *
+ * @throws HS-2401 or HS-2402 if the revision is not available.
+ * @throws The errors of `NodeStore.execute`.
+ */
+export async function resumeBackup(node: Node, cursor: BackupCursor): Promise<AsyncIterable<string>> {
+  await node.store.execute({ type: 'range', key: NO_BOUND, revision: cursor.revision, keysOnly: true });
+  // The lease is revoked at the end, so it must not be one of an application.
+  const lease = localState(node).leases.find(cursor.hold ?? 0);
+  const isHold = lease !== undefined && lease.holds !== 0 && lease.keys === 0;
+  return textOf(node, null, { ...cursor, hold: isHold ? lease.id : undefined });
+}
+
+/** Returns the lease that defers compaction. A store that has no room for another lease is saved without one. */
+async function holdHistory(node: Node): Promise<number | undefined> {
+  const lease = randomInt(1, 2 ** 48);
+  try {
+    await node.store.execute({ type: 'grant', lease, ttlSeconds: HOLD_SECONDS, holdsHistory: true });
+    return lease;
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown) || thrown.code !== codes.limitExceeded) throw thrown;
+    await node.read('');
+    return undefined;
+  }
+}
+
+async function* textOf(node: Node, head: SnapshotHead | null, cursor: BackupCursor): AsyncGenerator<string> {
+  const { revision, hold, skip } = cursor;
+  // A failure is harmless: every page checks its revision, and the lease expires by itself.
+  const updateHold = async (type: 'keep-alive' | 'revoke'): Promise<void> => {
+    if (hold !== undefined) await node.store.execute({ type, lease: hold }).catch(() => undefined);
+  };
+  const writer = new SnapshotWriter();
+  if (head !== null) yield writer.header(head);
+  let renewAt = head === null ? 0 : performance.now() + RENEW_MS;
+  for await (const entries of pagesOf(node, revision)) {
+    const skipped = Math.max(0, skip - writer.entries);
+    const lines = entries.map((entry) => writer.storeEntry(entry)).slice(skipped);
+    if (entries.length > 0) yield lines.length === 0 ? '\n' : lines.join('');
+    if (performance.now() < renewAt) continue;
+    renewAt = performance.now() + RENEW_MS;
+    void updateHold('keep-alive');
+  }
+  await updateHold('revoke');
+  yield writer.trailer();
+}
+
+async function* pagesOf(node: Node, revision: number): AsyncGenerator<readonly KeyEntry[]> {
+  for (let key: Uint8Array = NO_BOUND; ; await endOfTurn()) {
+    const { entries, more } = localPage(node, { type: 'range', key, end: NO_BOUND, revision, limit: PAGE_KEYS });
+    yield entries;
+    if (!more) return;
+    key = keyAfter(entries.at(-1)!.key);
+  }
+}
