@@ -94,6 +94,11 @@ class Declared {
       const passed = verb === 'export' ? namesIn(names).find(({ ours }) => ours === name) : undefined;
       if (passed !== undefined) return this.#declarationOf(this.#resolve(module, specifier), passed.theirs);
     }
+    const declares = new RegExp(String.raw`^export (declare |abstract )*\w+ ${name}\b`, 'm');
+    for (const [, specifier = ''] of this.#textOf(module).matchAll(ALL)) {
+      const home = this.#declarationOf(this.#resolve(module, specifier), name);
+      if (declares.test(this.#textOf(home.module))) return home;
+    }
     return { module, name };
   }
 
