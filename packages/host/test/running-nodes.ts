@@ -11,6 +11,8 @@ import type { Node } from '../src/node/node.ts';
 /** The nodes of one cluster, with real disks and a real network (loopback, without TLS). */
 export interface RunningNodes extends AsyncDisposable {
   readonly nodes: readonly Node[];
+  /** Starts a stopped node from its data directory. */
+  startAgain(id: string): Promise<Node>;
 }
 
 /** Starts nodes named n1, n2, ... and waits until all are connected. */
@@ -30,26 +32,28 @@ export async function startNodes(options: {
       return { peer: { id: `n${i + 1}`, address, publicKey: publicKeyOf(privateKey) }, signingKey };
     }),
   );
-  const nodes = await Promise.all(
-    members.map(({ peer, signingKey }) =>
-      createNode({
-        host,
-        nodeId: peer.id,
-        bindAddress: peer.address,
-        peers: members.map((member) => member.peer),
-        mechanism,
-        dataDir: join(folder, peer.id),
-        credentials: null,
-        signingKey,
-        heartbeatIntervalMs: 200,
-        ...each?.(peer.id),
-      }).start(),
-    ),
-  );
+  const start = ({ peer, signingKey }: (typeof members)[number]): Promise<Node> =>
+    createNode({
+      host,
+      nodeId: peer.id,
+      bindAddress: peer.address,
+      peers: members.map((member) => member.peer),
+      mechanism,
+      dataDir: join(folder, peer.id),
+      credentials: null,
+      signingKey,
+      heartbeatIntervalMs: 200,
+      ...each?.(peer.id),
+    }).start();
+  const nodes = await Promise.all(members.map(start));
   const hasMetAll = (node: Node) => (): boolean => node.peers.every(({ connected }) => connected);
   await Promise.all(nodes.map((node) => node.until(hasMetAll(node), 20_000)));
   return {
     nodes,
+    async startAgain(id) {
+      const i = members.findIndex(({ peer }) => peer.id === id);
+      return (nodes[i] = await start(members[i]!));
+    },
     [Symbol.asyncDispose]: async () => {
       await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
       rmSync(folder, { recursive: true, force: true });

@@ -59,6 +59,7 @@ export async function bootstrapRecovered(
  * be included.
  *
  * @throws HS-2050 if the data directory holds no epoch.
+ * @throws HS-2024 if the checkpoint of its state is missing.
  * @throws HS-2051 if it belongs to another kind of state machine.
  * @throws HS-2053 if the mechanism is Byzantine fault tolerant or does not provide total order.
  */
@@ -126,6 +127,7 @@ async function commitWholeLog(host: Host, survivor: Survivor): Promise<Transferr
   const plugin = host.plugin(epoch.mechanism);
   const [network, realms] = [new MemoryNetwork(), realmSource(host.parts, DEFAULT_LIMITS, 'per-node')];
   const node = nodeInMemory(host, survivor, network, realms);
+  const hasNoBlobs = (await survivor.blobs.list()).length === 0;
   const simulated: NodeDriver[] = [];
   const { promise: failure, reject: failed } = Promise.withResolvers<never>();
   failure.catch(() => {});
@@ -138,7 +140,9 @@ async function commitWholeLog(host: Host, survivor: Survivor): Promise<Transferr
     let isOver = false;
     const last = node.propose(new Uint8Array(), { timeoutMs: DECIDE_MS }).finally(() => (isOver = true));
     // If the log ends with a stop sign, the majority was lost during a migration, and the proposal will never commit.
-    await Promise.race([failure, last.catch(() => {}), node.until(() => isOver || node.member.sealed, DECIDE_MS)]);
+    const isDone = (): boolean => isOver || node.member.sealed || (hasNoBlobs && node.member.state.isLoading);
+    await Promise.race([failure, last.catch(() => {}), node.until(isDone, DECIDE_MS)]);
+    if (node.member.state.isLoading) throw missingState();
     if (!node.member.sealed) await last;
     return await node.finalState();
   } finally {
@@ -187,6 +191,14 @@ function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, re
     },
     new EventStream(1000),
     new ChangeNotifier(),
+  );
+}
+
+function missingState(): HyperSyncError {
+  return new HyperSyncError(
+    codes.storageCorrupt,
+    'The directory state/ of this member lacks the checkpoint that its log continues from.',
+    { hint: 'Recover from another member, or restore a snapshot into a new cluster with hypersync snapshot restore.' },
   );
 }
 

@@ -1,0 +1,30 @@
+import { createFakeVendor } from '@hypersync/testkit';
+import { expect, it } from 'vitest';
+import { Host } from './fixture.ts';
+
+const WARNING = /runtime 0\.1\.0 cannot start a node whose cluster is at feature version 2/;
+
+async function hostThatRan(...versions: readonly string[]): Promise<Host> {
+  const host = new Host(await createFakeVendor());
+  for (const version of versions) {
+    await host.vendor.addRuntime(version);
+    host.vendor.publish();
+    expect((await host.run('--tier', 'core')).stderr).not.toContain('feature version');
+  }
+  return host;
+}
+
+it('a rollback warns if it leaves the runtimes that support feature version 2', async () => {
+  const host = await hostThatRan('0.1.0', '0.2.0', '0.2.1');
+  expect((await host.run('rollback')).stderr).not.toContain('feature version');
+  expect(await host.run('rollback')).toMatchObject({ code: 0, stderr: expect.stringMatching(WARNING) });
+  expect((await host.run('rollback', '--to', '3')).stderr).not.toContain('feature version');
+});
+
+it('the installation of an older runtime warns before it asks for confirmation', async () => {
+  const host = await hostThatRan('0.2.0');
+  await host.vendor.addRuntime('0.1.0');
+  host.vendor.publish();
+  expect(await host.run('upgrade')).toMatchObject({ code: 64, stderr: expect.stringMatching(WARNING) });
+  expect(host.current).toBe('generations/1');
+});

@@ -1,0 +1,70 @@
+import { hash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { run } from '../e2e/vendor.ts';
+import { Cluster } from './cluster.ts';
+import { releasedDeployment, upgradedDeployment } from './deployment.ts';
+import { output, runtimeOf } from './programs.ts';
+import { RELEASES } from './releases.ts';
+
+/** Returns the digest of every file below a directory. */
+function contentsOf(directory: string): Readonly<Record<string, string>> {
+  const files = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  const paths = files.map(({ parentPath, name }) => join(parentPath, name));
+  return Object.fromEntries(paths.map((path) => [path, hash('sha256', readFileSync(path))]));
+}
+
+describe.for(RELEASES.filter(({ version }) => version === '0.1.0'))('a cluster formed by $version', (release) => {
+  it.for([
+    ['raft', 3],
+    ['pbft', 4],
+  ] as const)('raises its feature version once all members are upgraded, with %s', async ([mechanism, size]) => {
+    const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(release)];
+    const cluster = await Cluster.configure(released.root, mechanism, size);
+    const { ids } = cluster;
+    const [first, last] = [ids[0]!, ids.at(-1)!];
+    const hypersync = (...args: string[]) => output(runtimeOf(upgraded.root), ...args, ...cluster.configFlags(first));
+    const restart = async (id: string, root: string): Promise<void> => {
+      await cluster.stop([id]);
+      await cluster.start([id], root);
+    };
+    await cluster.start(ids, released.root);
+    const client = await cluster.releasedClient(ids);
+    const entries = new Map<string, string>();
+    const write = async (prefix: string): Promise<void> => {
+      // Enough for a snapshot, so that the state is in both a snapshot and the log.
+      for (let i = 0; i < 50; i++) {
+        const [key, value] = [`${prefix}/${i}`, `${i}`.repeat(40_000)];
+        await client.propose(key, value);
+        entries.set(key, value);
+      }
+    };
+    await write('released');
+    expect(await hypersync('feature-version')).toMatchObject({ reason: expect.stringContaining(`"${first}"`) });
+
+    for (const id of ids) await restart(id, upgraded.root);
+    await write('upgraded');
+    await restart(last, released.root);
+    await cluster.expectEntries([last], entries);
+    const refusal = `Node \\"${last}\\" runs a release that does not support feature version 2`;
+    await expect(hypersync('feature-version', 'raise', '--yes')).rejects.toThrow(refusal);
+
+    await restart(last, upgraded.root);
+    expect(await hypersync('feature-version', 'raise', '--yes')).toMatchObject({ featureVersion: 2, changed: true });
+    await write('raised');
+    await cluster.expectEntries(ids, entries);
+
+    await cluster.stop([last]);
+    const dataDir = join(cluster.directory, last, 'data');
+    const before = contentsOf(dataDir);
+    const refused = await run(process.execPath, [runtimeOf(released.root), 'serve', ...cluster.configFlags(last)]);
+    expect(refused).toMatchObject({
+      code: 78,
+      stderr: expect.stringContaining('the data of a newer HyperSync release'),
+    });
+    expect(contentsOf(dataDir)).toEqual(before);
+    await cluster.start([last], upgraded.root);
+    await cluster.expectEntries([last], entries);
+  });
+});
