@@ -33,16 +33,16 @@ it.each([
   ['is too large', 'big', 600_000, /1.14 MiB.*only 1 MiB/],
   ['has a long key', 'k'.repeat(241), 1, /key of 241 bytes/],
   ['has a key that is not text', Uint8Array.of(0xff), 1, /key of 1 bytes.*UTF-8/],
-])('the preflight refuses a state that %s without loading it', (_, key, size, problem) =>
-  inWorld({ ...STORE, mechanisms: ['raft', 'crdt'] }, async (world) => {
+])('the preflight refuses a state that %s without loading it', async (_, key, size, problem) => {
+  await inWorld({ ...STORE, mechanisms: ['raft', 'crdt'] }, async (world) => {
     const exported = spyOnExport();
     await put(world, 'first', 600_000);
     await put(world, key, size);
     await appliedEverywhere(world);
     expect((await world.node('n1').migration.plan(SMALL_CRDT)).problem).toMatch(problem);
     expect(exported).not.toHaveBeenCalled();
-  }),
-);
+  });
+});
 
 it('a state that outgrows the target after the preflight stays with its mechanism, and is not loaded', () =>
   inWorld({ ...STORE, mechanisms: ['raft', 'crdt'] }, async (world) => {
@@ -75,8 +75,8 @@ it.each([
   ['a quota', 2, { store: { quotaBytes: 65_536 } }],
   ['a quota derived from maxSnapshotBytes', 2, { config: { maxSnapshotBytes: 1_048_576 } }],
   ['a snapshot limit at feature version 1', 1, { config: { maxSnapshotBytes: 1_048_576 } }],
-])('a migration cannot lower %s below the size of the state', (_, featureVersion, change) =>
-  inWorld({ nodes: NODES, featureVersion, mechanisms: ['raft', 'paxos'] }, async (world) => {
+])('a migration cannot lower %s below the size of the state', async (_, featureVersion, change) => {
+  await inWorld({ nodes: NODES, featureVersion, mechanisms: ['raft', 'paxos'] }, async (world) => {
     const node = world.node('n1');
     await node.propose({ key: 'big', value: new Uint8Array(900_000) });
     const target = { mechanism: 'paxos', ...change };
@@ -84,8 +84,8 @@ it.each([
     await node.propose({ key: 'big', value: null });
     await appliedEverywhere(world);
     expect((await node.migration.start(target)).to.mechanism).toBe('paxos');
-  }),
-);
+  });
+});
 
 it('an unreachable member blocks raising the feature version', () =>
   inWorld({ nodes: NODES, mechanisms: ['raft'] }, async (world) => {
