@@ -1,75 +1,12 @@
 /**
  * @file A long-lived load generator, so that JIT warm-up is not measured. It is forked with the kind of cluster and
- * runs one `Order` at a time. `hypersync` uses our client protocol. `etcd` uses the v3 API over plain HTTP/2, one
- * stream per request, which costs less than a gRPC library. `bare` sends raw bytes to `bare-replica.ts`.
+ * runs one `Order` at a time.
  */
-import type { IncomingHttpHeaders } from 'node:http';
-import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
-import { dialBare } from './bare-streams.ts';
-import { clientOf, type Contestant, type Measured, type Order } from './contestants.ts';
+import { randomBytes, randomInt } from 'node:crypto';
+import type { Contestant, Measured, Order } from './contestants.ts';
+import { TARGETS, type Target } from './load-targets.ts';
 
-const VALUE = Buffer.alloc(256, 'v');
 const ASK_MS = 50;
-
-interface Target {
-  readonly write: (key: string) => Promise<unknown>;
-  readonly read: (key: string) => Promise<unknown>;
-}
-
-function ours(addresses: readonly string[], folder: string): Target {
-  const client = clientOf(addresses, folder);
-  return { write: (key) => client.propose(key, VALUE), read: (key) => client.read(key) };
-}
-
-function etcd([address = '']: readonly string[]): Target {
-  const session = connectHttp2(`http://${address}`);
-  const field = (number: number, bytes: Buffer): Buffer =>
-    Buffer.concat([Buffer.of((number << 3) | 2, (bytes.length & 127) | 128, bytes.length >> 7), bytes]);
-  return {
-    write: (key) => call(session, 'Put', Buffer.concat([field(1, Buffer.from(key)), field(2, VALUE)])),
-    read: (key) => call(session, 'Range', field(1, Buffer.from(key))),
-  };
-}
-
-function bare([address = '']: readonly string[], way: string): Target {
-  const stream = dialBare(way, Number(address.split(':')[1]));
-  const waiting: (() => void)[] = [];
-  let unsent = 0;
-  stream.on('data', ({ length }: Buffer) => waiting.splice(0, length).forEach((resolve) => resolve()));
-  const send = (): void => {
-    stream.write(Buffer.alloc(unsent * VALUE.length, 'v'));
-    unsent = 0;
-  };
-  const write = (): Promise<void> => {
-    if (unsent++ === 0) process.nextTick(send);
-    return new Promise((resolve) => waiting.push(resolve));
-  };
-  return { write, read: () => Promise.reject(new Error('bare replicas keep no state')) };
-}
-
-/** A request in a gRPC frame. */
-function call(session: ClientHttp2Session, method: string, message: Buffer): Promise<void> {
-  const head = Buffer.alloc(5);
-  head.writeUInt32BE(message.length, 1);
-  return new Promise((resolve, reject) => {
-    const stream = session.request({
-      ':method': 'POST',
-      ':path': `/etcdserverpb.KV/${method}`,
-      'content-type': 'application/grpc',
-      te: 'trailers',
-    });
-    const end = (headers: IncomingHttpHeaders): void => {
-      if (headers['grpc-status'] === '0') resolve();
-      else if (headers['grpc-status'] !== undefined) reject(new Error(String(headers['grpc-message'])));
-    };
-    // An error arrives in the headers, without trailers.
-    stream.on('response', end).on('trailers', end);
-    stream
-      .on('error', reject)
-      .resume()
-      .end(Buffer.concat([head, message]));
-  });
-}
 
 /** Runs the load and waits for the last requests, so that they do not affect the next measurement. */
 async function measure(request: Target['write'], depth: number, ms: number): Promise<Measured> {
@@ -108,16 +45,73 @@ async function failover({ write }: Target, pid: number): Promise<number> {
   return performance.now() - start;
 }
 
-const connectTo = { hypersync: ours, etcd, bare }[process.argv[2] as Contestant['kind']];
+const KIB_VALUE = randomBytes(1024);
+const KEYS_PER_TRANSACTION = 32;
+
+/** Spreads consecutive numbers over the key space, so that neither system can just append. */
+const keyAt = (i: number): string => `key-${(Math.imul(i, 2_654_435_761) >>> 0).toString(16)}`;
+
+async function fill({ writeAll }: Target, keys: number): Promise<null> {
+  let next = 0;
+  const work = async (): Promise<void> => {
+    while (next < keys)
+      await writeAll(
+        Array.from({ length: KEYS_PER_TRANSACTION }, () => keyAt(next++)),
+        KIB_VALUE,
+      );
+  };
+  await Promise.all(Array.from({ length: 16 }, work));
+  return null;
+}
+
+let [answeredAt, longestGap] = [0, 0];
+
+/** Overwrites random keys until the process ends. A failed write counts as no answer. */
+function keepWriting({ write }: Target, keys: number, depth: number): null {
+  const work = async (): Promise<never> => {
+    for (;;) {
+      const isWritten = await write(keyAt(randomInt(keys)), KIB_VALUE).then(
+        () => true,
+        () => false,
+      );
+      if (!isWritten) continue;
+      longestGap = Math.max(longestGap, performance.now() - answeredAt);
+      answeredAt = performance.now();
+    }
+  };
+  answeredAt = performance.now();
+  for (let i = 0; i < depth; i++) void work();
+  return null;
+}
+
+function takeGap(): number {
+  const gap = Math.max(longestGap, performance.now() - answeredAt);
+  longestGap = 0;
+  return gap;
+}
+
+function perform(order: Order, target: Target): unknown {
+  switch (order.action) {
+    case 'failover':
+      return failover(target, order.pid);
+    case 'fill':
+      return fill(target, order.keys);
+    case 'keep-writing':
+      return keepWriting(target, order.keys, order.depth);
+    case 'gap':
+      return takeGap();
+    default:
+      return measure(target[order.action], order.depth, order.ms);
+  }
+}
+
+const connectTo = TARGETS[process.argv[2] as Contestant['kind']];
 const targets = new Map<string, Target>();
 
 async function carryOut(order: Order, [addresses, folder]: ReturnType<Contestant['target']>): Promise<void> {
   const target = targets.get(addresses) ?? connectTo(addresses.split(','), folder);
   targets.set(addresses, target);
-  const answer = await (order.action === 'failover'
-    ? failover(target, order.pid)
-    : measure(target[order.action], order.depth, order.ms));
-  process.send!({ answer });
+  process.send!({ answer: await perform(order, target) });
 }
 
 process.on('message', (message: Parameters<typeof carryOut>) => void carryOut(...message));

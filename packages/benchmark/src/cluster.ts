@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bare, ClientProcess, etcd, ours, type Contestant, type Load, type Measured } from './contestants.ts';
-import { mustRun, withLab } from './lab.ts';
+import { megabytesOf, mustRun, withLab } from './lab.ts';
 import { pairedRatio } from './paired.ts';
 import { median, type BenchmarkRow } from './result.ts';
 
@@ -165,11 +165,6 @@ function memoryRows(all: readonly Contestant[]): readonly BenchmarkRow[] {
       return versus(`resident memory ${when}, the ${which} node`, 'MB', mine!, theirs, budget);
     }),
   );
-}
-
-function megabytesOf(pid: number, field: string): number {
-  const [, kibibytes] = new RegExp(`^${field}:\\s*(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
-  return (Number(kibibytes) * 1024) / 1e6;
 }
 
 async function failoverRow(all: readonly Contestant[]): Promise<BenchmarkRow> {

@@ -1,10 +1,11 @@
-import { fork, spawn, type ChildProcess } from 'node:child_process';
+import { execFile, fork, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { connect, type Client } from '@hypersync/client';
 import { askProcess } from './ask-process.ts';
 import type { Way } from './bare-streams.ts';
@@ -21,6 +22,8 @@ const PORTS = {
   bareGrpc: 17_051,
 };
 const NODES = ['n1', 'n2', 'n3'];
+/** The place of the member that `join` adds. */
+export const JOINER = 3;
 
 /** A cluster of processes on this machine. */
 export interface Contestant {
@@ -34,23 +37,36 @@ export interface Contestant {
   readonly target: (places: readonly number[]) => readonly [addresses: string, folder: string];
 }
 
-/** A raft cluster run from the installation in `root`. */
-export function ours(root: string, folder: string, names = NODES): Contestant {
+/** A cluster that can grow and be backed up. */
+export interface Store extends Contestant {
+  /** Adds and starts a fourth member. */
+  readonly join: () => Promise<ChildProcess>;
+  /** Returns the URL of a member's HTTP API. */
+  readonly api: (place: number) => string;
+}
+
+/** A raft cluster run from the installation in `root`. A second one needs a `portOffset`. */
+export function ours(root: string, folder: string, members = NODES, portOffset = 0): Store {
+  const names = [...members, 'joiner'];
+  const [peers, clients] = [PORTS.peers + portOffset, PORTS.clients + portOffset];
   const program = join(root, 'bin/hypersync');
-  const nodes = names.map((node, i) => `${node}=127.0.0.1:${PORTS.peers + i}`).join();
+  const nodes = members.map((node, i) => `${node}=127.0.0.1:${peers + i}`).join();
   mustRun([program, 'certs', '--nodes', nodes, '--mechanism', 'raft', '--out', folder]);
   const apis = new Map<number, string>();
-  return {
+  const cluster: Store = {
     kind: 'hypersync',
     processes: [],
+    api: (place) => apis.get(place)!,
+    async join() {
+      const member = `joiner=127.0.0.1:${peers + JOINER}`;
+      const [, key] = /--public-key (\w+)/.exec(mustRun([program, 'certs', '--nodes', member, '--out', folder]))!;
+      const child = await cluster.start(JOINER);
+      await promisify(execFile)(program, ['members', 'add', member, '--public-key', key!, '--api', cluster.api(0)]);
+      return child;
+    },
     start: async (place) => {
       const node = names[place]!;
-      const own = [
-        '--data-dir',
-        join(folder, `data-${node}`),
-        '--client-address',
-        `127.0.0.1:${PORTS.clients + place}`,
-      ];
+      const own = ['--data-dir', join(folder, `data-${node}`), '--client-address', `127.0.0.1:${clients + place}`];
       const args = ['serve', '--config', join(folder, node, 'node.yaml'), ...own, '--api-address', '127.0.0.1:0'];
       const child = spawn(program, [...args, '--output', 'json'], { stdio: ['ignore', 'pipe', 'ignore'] });
       const [line] = (await once(createInterface({ input: child.stdout }), 'line')) as [string];
@@ -61,8 +77,9 @@ export function ours(root: string, folder: string, names = NODES): Contestant {
       const answer = await fetch(`${apis.get(0)}/v1/cluster`);
       return names.indexOf(((await answer.json()) as { readonly leader: string }).leader);
     },
-    target: (places) => [places.map((place) => `127.0.0.1:${PORTS.clients + place}`).join(), join(folder, 'n1')],
+    target: (places) => [places.map((place) => `127.0.0.1:${clients + place}`).join(), join(folder, 'n1')],
   };
+  return cluster;
 }
 
 /** Connects a HyperSync client with the certificate in a member's directory. */
@@ -72,9 +89,10 @@ export function clientOf(addresses: readonly string[], folder: string): Client {
   return connect({ addresses, credentials, timeoutMs: 30_000 });
 }
 
-export function etcd(folder: string): Contestant {
+export function etcd(folder: string, flags: readonly string[] = []): Store {
+  const names = [...NODES, 'joiner'];
   const url = (port: number, i: number): string => `http://127.0.0.1:${port + i}`;
-  const cluster = NODES.map((node, i) => `${node}=${url(PORTS.etcdPeers, i)}`).join();
+  const members = names.map((node, i) => `${node}=${url(PORTS.etcdPeers, i)}`);
   const status = async (
     place: number,
   ): Promise<{ readonly header: { member_id: string }; readonly leader: string }> => {
@@ -84,21 +102,30 @@ export function etcd(folder: string): Contestant {
     });
     return (await answer.json()) as Awaited<ReturnType<typeof status>>;
   };
-  return {
+  const cluster: Store = {
     kind: 'etcd',
     processes: [],
+    api: (place) => url(PORTS.etcdClients, place),
+    async join() {
+      const body = JSON.stringify({ peerURLs: [url(PORTS.etcdPeers, JOINER)] });
+      const answer = await fetch(`${cluster.api(0)}/v3/cluster/member/add`, { method: 'POST', body });
+      if (!answer.ok) throw new Error(await answer.text());
+      return cluster.start(JOINER);
+    },
     start: async (place) => {
       const [peer, client] = [url(PORTS.etcdPeers, place), url(PORTS.etcdClients, place)];
-      const args = `--name ${NODES[place]} --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}
-        --listen-client-urls ${client} --advertise-client-urls ${client} --initial-cluster ${cluster}`.split(/\s+/);
-      const child = spawn('etcd', [...args, '--data-dir', join(folder, NODES[place]!)], { stdio: 'ignore' });
+      const [initial, state] = place === JOINER ? [members, 'existing'] : [members.slice(0, JOINER), 'new'];
+      const args = `--name ${names[place]} --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}
+        --listen-client-urls ${client} --advertise-client-urls ${client} --initial-cluster ${initial.join()}
+        --initial-cluster-state ${state}`.split(/\s+/);
+      const child = spawn('etcd', [...args, ...flags, '--data-dir', join(folder, names[place]!)], { stdio: 'ignore' });
       for (let tries = 0; ; tries++) {
         const leader = await status(place).then(
           (said) => said.leader,
           () => '0',
         );
         if (leader !== undefined && leader !== '0') return child;
-        if (tries > 1000) throw new Error('etcd does not answer');
+        if (tries > 15_000) throw new Error('etcd does not answer');
         await setTimeout(20);
       }
     },
@@ -108,6 +135,7 @@ export function etcd(folder: string): Contestant {
     },
     target: (places) => [`127.0.0.1:${PORTS.etcdClients + places[0]!}`, '-'],
   };
+  return cluster;
 }
 
 /** The bare replication baseline. The last member is the leader and must be started last. */
@@ -136,7 +164,15 @@ export interface Load {
   readonly ms: number;
 }
 
-export type Order = Load | { readonly action: 'failover'; readonly pid: number };
+export type Order =
+  | Load
+  | { readonly action: 'failover'; readonly pid: number }
+  /** Writes this many keys with values of 1 KiB. */
+  | { readonly action: 'fill'; readonly keys: number }
+  /** Starts to overwrite those keys in the background. */
+  | { readonly action: 'keep-writing'; readonly keys: number; readonly depth: number }
+  /** Returns the longest time in ms without an acknowledged background write, since the last such order. */
+  | { readonly action: 'gap' };
 
 export interface Measured {
   /** Per second. */
@@ -158,7 +194,7 @@ export class ClientProcess implements Disposable {
 
   /** Sends the load to the leader, so that neither system pays for forwarding. */
   async measure(load: Load): Promise<Measured> {
-    return (await this.#order(load, [await this.#cluster.leader()])) as Measured;
+    return (await this.order(load, [await this.#cluster.leader()])) as Measured;
   }
 
   /**
@@ -167,14 +203,14 @@ export class ClientProcess implements Disposable {
    */
   async failover(place: number): Promise<number> {
     const others = [...NODES.keys()].filter((other) => other !== place);
-    return (await this.#order({ action: 'failover', pid: this.#cluster.processes[place]!.pid! }, others)) as number;
+    return (await this.order({ action: 'failover', pid: this.#cluster.processes[place]!.pid! }, others)) as number;
   }
 
   [Symbol.dispose](): void {
     this.#child.kill('SIGKILL');
   }
 
-  #order(order: Order, places: readonly number[]): Promise<unknown> {
+  order(order: Order, places: readonly number[]): Promise<unknown> {
     return askProcess(this.#child, [order, this.#cluster.target(places)]);
   }
 }

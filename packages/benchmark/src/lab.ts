@@ -1,5 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
@@ -74,4 +75,10 @@ export function mustRun([program = '', ...args]: readonly string[], options: Run
   if (result.status === 0) return result.stdout;
   const words = `${result.stderr}${result.stdout}`.slice(-2000);
   throw new Error(`${program} ${args.slice(0, 3).join(' ')} ended with ${result.status ?? result.signal}:\n${words}`);
+}
+
+/** Returns a memory figure of a process from /proc, such as `VmHWM`. */
+export function megabytesOf(pid: number, field: string): number {
+  const [, kibibytes] = new RegExp(`^${field}:\\s*(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
+  return (Number(kibibytes) * 1024) / 1e6;
 }

@@ -18,6 +18,8 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   record: async () => (await import('./confinement.ts')).recordRows(),
   cluster: async () => (await import('./cluster.ts')).clusterRows(),
   migration: async () => (await import('./migration.ts')).migrationRows(),
+  state: async () => (await import('./state.ts')).stateRows(),
+  'small-state': async () => (await import('./small-state.ts')).smallStateRows(),
   raft: async () => (await import('./raft-core.ts')).raftCoreRows(),
   pbft: async () => (await import('./pbft.ts')).pbftRows(),
   gossip: async () => (await import('./gossip.ts')).gossipRows(),

@@ -1,0 +1,135 @@
+import { execFile, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { ClientProcess, etcd, JOINER, ours, type Store } from './contestants.ts';
+import { megabytesOf, mustRun, withLab } from './lab.ts';
+import { backUpEtcd } from './load-targets.ts';
+import type { BenchmarkRow } from './result.ts';
+
+const SIZES_MIB = [200, 2048];
+const IN_FLIGHT = 16;
+/** Long enough for several snapshots. */
+const STEADY_MS = 10_000;
+const SETTLE_MS = 2000;
+/** Each entry of the fill has 32 keys, so this keeps as much log in memory as etcd's default does with single puts. */
+const ETCD_FLAGS = ['--quota-backend-bytes', String(8 * 2 ** 30), '--snapshot-count', '3125'];
+
+/** For each figure: its description, its unit, and the limits that the targets and the requirements set. */
+const FIGURES = {
+  memory: ['peak resident memory of the largest node', 'MiB', 400, 1024],
+  snapshots: ['longest write stall during snapshots', 'ms', 250, 2000],
+  backup: ['longest write stall during a backup', 'ms', 250, 2000],
+  catchUp: ['longest write stall while a new member catches up', 'ms', 250, 2000],
+  restart: ['from SIGKILL and restart to a linearizable read', 'ms', 3000, 30_000],
+  migration: ['write gap of a migration from raft to pbft', 'ms', 250, 2000],
+  fillTime: ['time to fill', 's'],
+  backupTime: ['time of the backup', 's'],
+  catchUpTime: ['time until the new member has caught up', 's'],
+} as const;
+
+type Figures = Partial<Record<keyof typeof FIGURES, number>>;
+
+/** Measures a large state on three nodes, and then etcd with the same data and load. */
+export function stateRows(): Promise<readonly BenchmarkRow[]> {
+  return withLab(async ({ folder, installer, licenses }) => {
+    const root = join(folder, 'state-host');
+    mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]);
+    const hasEtcd = spawnSync('etcd', ['--version']).status === 0;
+    const data = join(folder, 'state');
+    const rows: BenchmarkRow[] = [];
+    for (const mebibytes of SIZES_MIB) {
+      const run = (cluster: Store): Promise<Figures> =>
+        measure(cluster, 1024 * mebibytes, join(root, 'bin/hypersync')).finally(() =>
+          rmSync(data, { recursive: true }),
+        );
+      const mine = await run(ours(root, data));
+      rows.push(...rowsOf(mebibytes, mine, hasEtcd ? await run(etcd(data, ETCD_FLAGS)) : {}));
+    }
+    return rows;
+  });
+}
+
+async function measure(cluster: Store, keys: number, program: string): Promise<Figures> {
+  const { kind, processes } = cluster;
+  const hypersync = (...args: string[]): Promise<unknown> =>
+    promisify(execFile)(program, [...args, '--api', cluster.api(0)]);
+  await using running = new AsyncDisposableStack();
+  running.defer(
+    async () => void (await Promise.all(processes.map((one) => (one.kill('SIGKILL') ? once(one, 'exit') : null)))),
+  );
+  processes.push(...(await Promise.all([0, 1, 2].map((place) => cluster.start(place)))));
+  await untilReadable(cluster, 0);
+  if (kind === 'hypersync') await hypersync('quota', '4GiB');
+  await untilReadable(cluster, 0);
+  const leader = await cluster.leader();
+  const follower = (leader + 1) % 3;
+  const client = running.use(new ClientProcess(cluster));
+  const places = kind === 'hypersync' ? [leader, follower, (leader + 2) % 3] : [leader];
+  const figures: Figures = { fillTime: await secondsOf(() => client.order({ action: 'fill', keys }, places)) };
+  await client.order({ action: 'keep-writing', keys, depth: IN_FLIGHT }, places);
+  /** Returns the longest stall during some work and shortly after it, and the duration of the work. */
+  const stallDuring = async (work: () => Promise<unknown>): Promise<[number, number]> => {
+    await client.order({ action: 'gap' }, places);
+    const seconds = await secondsOf(work);
+    await setTimeout(SETTLE_MS);
+    return [(await client.order({ action: 'gap' }, places)) as number, seconds];
+  };
+  const peak = (): number => Math.max(...processes.map(({ pid }) => (megabytesOf(pid!, 'VmHWM') * 1e6) / 2 ** 20));
+
+  [figures.snapshots] = await stallDuring(() => setTimeout(STEADY_MS));
+  [figures.backup, figures.backupTime] = await stallDuring(() => backUp(cluster, follower));
+  const peakBeforeRestart = peak();
+  processes[follower]!.kill('SIGKILL');
+  await once(processes[follower]!, 'exit');
+  const restart = async (): Promise<void> => {
+    processes[follower] = await cluster.start(follower);
+    await untilReadable(cluster, follower);
+  };
+  figures.restart = 1000 * (await secondsOf(restart));
+  // etcd adds a member only once all others have been connected for five seconds.
+  await setTimeout(3 * SETTLE_MS);
+  [figures.catchUp, figures.catchUpTime] = await stallDuring(async () => {
+    processes.push(await cluster.join());
+    await untilReadable(cluster, JOINER);
+  });
+  if (kind === 'hypersync')
+    [figures.migration] = await stallDuring(() => hypersync('migrate', 'start', '--to', 'pbft'));
+  return { ...figures, memory: Math.max(peakBeforeRestart, peak()) };
+}
+
+async function backUp(cluster: Store, place: number): Promise<void> {
+  if (cluster.kind === 'etcd') return backUpEtcd(cluster.target([place])[0]);
+  const answer = await fetch(`${cluster.api(place)}/v1/snapshot`);
+  if (!answer.ok) throw new Error(await answer.text());
+  await answer.body!.pipeTo(new WritableStream());
+}
+
+async function untilReadable({ kind, api }: Store, place: number): Promise<void> {
+  const [path, request] =
+    kind === 'etcd' ? ['/v3/kv/range', { method: 'POST', body: '{"key":"aw=="}' }] : ['/v1/values/k', {}];
+  for (const deadline = performance.now() + 600_000; performance.now() < deadline; await setTimeout(20)) {
+    const answer = await fetch(api(place) + path, request).catch(() => null);
+    await answer?.arrayBuffer();
+    if (answer?.ok === true) return;
+  }
+  throw new Error(`Member ${place} of ${kind} does not answer.`);
+}
+
+async function secondsOf(work: () => Promise<unknown>): Promise<number> {
+  const start = performance.now();
+  await work();
+  return (performance.now() - start) / 1000;
+}
+
+function rowsOf(mebibytes: number, mine: Figures, theirs: Figures): BenchmarkRow[] {
+  return Object.entries(FIGURES).map(([name, [what, unit, target, required]]) => {
+    const [value, other] = [mine[name as keyof Figures]!, theirs[name as keyof Figures]];
+    const peer = other === undefined ? null : { name: 'etcd', value: other, ratio: value / other };
+    const budget =
+      target === undefined ? null : { words: `below ${target}; required ${required}`, met: value < target };
+    return { group: 'state', what: `${mebibytes} MiB: ${what}`, unit, ours: value, peer, budget };
+  });
+}
