@@ -308,12 +308,18 @@ it('says why it cannot listen', async () => {
   await expect(openMember('n2', { listen: '203.0.113.5:7000' })).rejects.toMatchObject(behindNat);
 });
 
-it('uses a large flow-control window on both sides', async () => {
+it('uses a large flow-control window once it has accepted a call', async () => {
   const n1 = await member('n1', { insecure: true });
+  // The member with the smaller ID dials, so this one needs no address of its own.
+  n1.transport.connect([{ id: 'n0', address: n1.transport.address }]);
   const session = connectHttp2(`http://${n1.transport.address}`);
   session.request({
     ':method': 'POST',
     ':path': '/hypersync.network.v1.Peers/Exchange',
+    'hypersync-from': 'n0',
+    'hypersync-to': 'n1',
+    'hypersync-cluster': 'test',
+    'hypersync-lane': 'control',
     'content-type': 'application/grpc',
   });
   await eventually(() => expect(session.remoteSettings.initialWindowSize).toBe(WINDOW));
