@@ -59,6 +59,6 @@ function filesOf(folder: string, isLibrary: boolean): string[] {
     .map((entry) => join(entry.parentPath, entry.name))
     .filter((path) => {
       const [top = ''] = relative(folder, path).split(sep);
-      return hasSources ? ['package.json', 'README.md', 'src'].includes(top) : top !== 'node_modules';
+      return hasSources ? ['package.json', 'README.md', 'src', 'generated'].includes(top) : top !== 'node_modules';
     });
 }
