@@ -11,7 +11,7 @@ export const DEPLOYMENT_FILES = [
   'README.md',
   '*.sh',
   'container/{Containerfile,compose.yaml,*.sh,.gitignore}',
-  'helm/{Chart.yaml,values.yaml,values.schema.json,templates/*}',
+  'helm/{Chart.yaml,values.yaml,values.schema.json,files/*,templates/*}',
   'kustomize/kustomization.yaml',
   'monitoring/{alerts.yaml,grafana-dashboard.json}',
   'systemd/*.{service,timer,conf}',

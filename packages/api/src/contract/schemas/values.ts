@@ -50,7 +50,10 @@ const VALUE: Schema = {
   additionalProperties: false,
 };
 
+const ANY_VALUE: Schema = { anyOf: [orNull(VALUE), { description: 'Any other JSON value.' }] };
+
 const proposedValue = (description: string): Schema => ({
+  ...ANY_VALUE,
   description: `${description} A string is stored as UTF-8, {"base64": "..."} as the bytes that it encodes, and any other JSON value as its compact JSON text.`,
 });
 
@@ -88,7 +91,7 @@ export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
     'A proposal that has been committed under the guarantee of the mechanism.',
     {
       success: flag('False only if the `expected` comparison failed.'),
-      value: { description: 'The proposed value, as it was sent.' },
+      value: { ...ANY_VALUE, description: 'The proposed value, as it was sent.' },
       current: refOrNull(
         'Value',
         'Present only if the comparison failed: what the key held when the node answered, or null if it had no value.',
