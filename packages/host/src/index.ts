@@ -37,7 +37,13 @@ export { migrateFor } from './service/migrate-for.ts';
 export { reportRefusals } from './telemetry/refusal-reports.ts';
 export { readTraceSettings } from './telemetry/otel-environment.ts';
 export { Traces } from './telemetry/traces.ts';
-export { snapshotLines, SnapshotReader, type SavedState, type SnapshotEntry, type SnapshotHead } from './state/saved-state.ts';
+export {
+  snapshotLines,
+  SnapshotReader,
+  type SavedState,
+  type SnapshotEntry,
+  type SnapshotHead,
+} from './state/saved-state.ts';
 export type { StateMachine } from './state/state-machine.ts';
 export type { LogPosition } from '@hypersync/network';
 export type { WatchItem } from './telemetry/watch-buffer.ts';

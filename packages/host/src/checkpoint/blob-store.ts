@@ -46,7 +46,9 @@ export function readVerified(blobs: BlobStore, ref: BlobRef): Buffer {
 }
 
 export function damagedBlob(hash: string, offset: number, what: string): Error {
-  return corruptionError(`The file state/${hash} in the data directory`, offset, what);
+  const hint =
+    'Stop the node, move the directory state/ out of its data directory, and start it. It fetches the state from the other members.';
+  return corruptionError(`The file state/${hash} in the data directory`, offset, what, hint);
 }
 
 /** Returns a blob store for clusters that end with their process. */

@@ -14,6 +14,7 @@ import { Store } from '../store/store.ts';
 import type { NodeDeps } from './deps.ts';
 import type { NodeState } from './node-state.ts';
 import type { Preloader } from './preload.ts';
+import { exportedEntries, exportProblem } from './state-fit.ts';
 
 /**
  * Builds the entry into the next epoch from the record in the stop sign and this member's final state. Writes since the
@@ -29,12 +30,15 @@ export async function nextEpochEntry(
 ): Promise<EpochEntry> {
   const wanted = decodeEpoch(end.sign.metadata, "The migration's stop sign");
   const plugin = pluginOf(wanted.mechanism);
+  const unchanged = (): Promise<EpochEntry> =>
+    buildEntry(member, end, { ...member.genesis.epoch, number: wanted.number }, member.descriptor, state);
+  if (exportProblem(member.state.machine, wanted, plugin.descriptor) !== null) return unchanged();
   const entry = await buildEntry(member, end, wanted, plugin.descriptor, state);
   const { transferred } = entry.genesis;
   const imports = storesOwnState(plugin.descriptor) && (transferred.kind === 'keyed' || transferred.kind === 'own');
   if (!imports || !sealsSameState(member.descriptor) || (await preloader.canImport(plugin, wanted, transferred)))
     return entry;
-  return buildEntry(member, end, { ...member.genesis.epoch, number: wanted.number }, member.descriptor, state);
+  return unchanged();
 }
 
 async function buildEntry(
@@ -82,7 +86,7 @@ export function checkTransferSupport(machine: StateMachine, from: Descriptor, to
 
 async function transferState(member: EpochMember, sealed: Uint8Array, to: Descriptor): Promise<TransferredState> {
   const from = member.descriptor;
-  if (from.guarantee === 'total-order') return { kind: 'keyed', entries: member.state.machine.entries?.() ?? [] };
+  if (from.guarantee === 'total-order') return { kind: 'keyed', entries: exportedEntries(member.state.machine, to) };
   if (from.id === to.id) return { kind: 'own', state: sealed };
   return { kind: 'keyed', entries: await entriesOf(member, sealed) };
 }

@@ -13,6 +13,7 @@ import type { MigrationReadiness } from '../health/health-monitor.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
 import { EpochManager } from '../lifecycle/epoch-manager.ts';
 import { exportState } from '../lifecycle/state-export.ts';
+import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
 import { Migration, type Presence } from '../migration/coordinator.ts';
 import { plainConfig } from '../plugins/config.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
@@ -35,7 +36,6 @@ import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
 import { instrument } from './instrument.ts';
 import { NodeStore } from './node-store.ts';
-import { stateUsageOf, type StateUsage } from './state-usage.ts';
 import { StoreHousekeeping } from './store-housekeeping.ts';
 
 /**
@@ -290,7 +290,7 @@ export class Node {
 
   /** Returns the size of the state on this node and its quota; null if the state has neither or is not available. */
   stateUsage(): Promise<StateUsage | null> {
-    return stateUsageOf(this.member, this.store.status);
+    return stateUsageOf(this.member);
   }
 
   /** Queries the mechanism's current status. If the mechanism has stopped, rejects with the reason. */
