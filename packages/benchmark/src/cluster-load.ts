@@ -54,11 +54,14 @@ const keyAt = (i: number): string => `key-${(Math.imul(i, 2_654_435_761) >>> 0).
 async function fill({ writeAll }: Target, keys: number): Promise<null> {
   let next = 0;
   const work = async (): Promise<void> => {
-    while (next < keys)
+    while (next < keys) {
+      const first = next;
+      next += KEYS_PER_TRANSACTION;
       await writeAll(
-        Array.from({ length: KEYS_PER_TRANSACTION }, () => keyAt(next++)),
+        Array.from({ length: KEYS_PER_TRANSACTION }, (_, i) => keyAt(first + i)),
         KIB_VALUE,
       );
+    }
   };
   await Promise.all(Array.from({ length: 16 }, work));
   return null;
@@ -100,7 +103,8 @@ function perform(order: Order, target: Target): unknown {
       return keepWriting(target, order.keys, order.depth);
     case 'gap':
       return takeGap();
-    default:
+    case 'read':
+    case 'write':
       return measure(target[order.action], order.depth, order.ms);
   }
 }

@@ -57,9 +57,9 @@ async function measure(cluster: Store, keys: number, program: string): Promise<F
   const hypersync = (...args: string[]): Promise<unknown> =>
     promisify(execFile)(program, [...args, '--api', cluster.api(0)]);
   await using running = new AsyncDisposableStack();
-  running.defer(
-    async () => void (await Promise.all(processes.map((one) => (one.kill('SIGKILL') ? once(one, 'exit') : null)))),
-  );
+  running.defer(async () => {
+    for (const one of processes) if (one.kill('SIGKILL')) await once(one, 'exit');
+  });
   processes.push(...(await Promise.all([0, 1, 2].map((place) => cluster.start(place)))));
   await untilReadable(cluster, 0);
   if (kind === 'hypersync') await hypersync('quota', '4GiB');

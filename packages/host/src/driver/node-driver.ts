@@ -7,20 +7,16 @@ import {
   encodeInput,
   encodeNow,
   type CryptoRequest,
-  type Decision,
   type Effects,
   type Input,
-  type Install,
   type Lane,
   type MechanismInit,
   type Membership,
   type Micros,
-  type Misbehaviour,
   type NodeId,
   type Op,
   type Outcome,
   type ReadLevel,
-  type Sealed,
   type Send,
   type Status,
   type StepReply,
@@ -36,26 +32,7 @@ import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { Disk } from '../storage/disk.ts';
 import { InboxQuota } from './inbox-quota.ts';
 import type { KeyRing } from './key-ring.ts';
-
-/** The driver's outputs. They are called in the order given at {@link NodeDriver}. */
-export interface NodePort {
-  /** Called first. If it returns a promise, no effect of the step is carried out, and no step runs, until that resolves. */
-  prepare?(install: Install | null): Promise<void> | null;
-  /** Sends to one node, or to all other members if `to` is `all`. */
-  send(to: NodeId, bytes: Uint8Array, lane: Lane): void;
-  /** Delivers the next decision. Throwing, for example on a decision out of order, stops the driver. */
-  deliver(decision: Decision): void;
-  install(snapshot: Install): void;
-  evidence(report: Misbehaviour): void;
-  sealed(end: Sealed): void;
-  /** Called when the role, leader, term or readiness has changed. */
-  status(status: Status): void;
-  /** Called after every step, so that waiting callers can recheck their conditions. */
-  stepped(): void;
-  /** Reports the members that the mechanism now counts on (mechanisms with `joint` membership changes). */
-  membership(membership: Membership): void;
-  failed(error: HyperSyncError): void;
-}
+import type { NodePort } from './node-port.ts';
 
 /**
  * Receives the outcome of one request, exactly once. It may be called synchronously or in the middle of a step's

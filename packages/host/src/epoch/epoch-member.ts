@@ -13,7 +13,8 @@ import {
   type Status,
 } from '@hypersync/interface';
 import type { KeyRing } from '../driver/key-ring.ts';
-import { NodeDriver, type NodePort } from '../driver/node-driver.ts';
+import { NodeDriver } from '../driver/node-driver.ts';
+import type { NodePort } from '../driver/node-port.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';

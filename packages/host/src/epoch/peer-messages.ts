@@ -140,7 +140,10 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       writer.uint(message.epoch);
       writer.uint(message.run);
       break;
-    default:
+    case 'want-blob':
+    case 'blob':
+    case 'want-checkpoints':
+    case 'checkpoints':
       writeTransferMessage(writer, message);
   }
   return writer.written().slice();
@@ -231,7 +234,10 @@ function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage {
       return { t, epoch: reader.uint(), run: reader.uint() };
     case undefined:
       throw new RangeError('unknown message type');
-    default:
+    case 'want-blob':
+    case 'blob':
+    case 'want-checkpoints':
+    case 'checkpoints':
       return readTransferMessage(reader, t);
   }
 }

@@ -10,19 +10,11 @@ import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import { CatchUp, GRACE_MS, ownEpoch, validateGenesis, type OwnEpoch } from './catch-up.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
+import { Exclusion } from './exclusion.ts';
 import { NodeState } from './node-state.ts';
 import { PreviousEpoch } from './previous-epoch.ts';
 import { PeerRouter } from './peer-router.ts';
-import {
-  isPresumedRemoved,
-  isRefusal,
-  peerAddresses,
-  PRESUMED_REMOVED_MS,
-  removedError,
-  sendToMembers,
-  stabilityOf,
-  stateLostError,
-} from './peers.ts';
+import { peerAddresses, removedError, sendToMembers, stabilityOf, stateLostError } from './peers.ts';
 import { preflight } from './preflight.ts';
 import { Preloader } from './preload.ts';
 import { nextEpochEntry, proposeInitialState } from './state-transfer.ts';
@@ -41,6 +33,7 @@ export class EpochManager {
   readonly #previous: PreviousEpoch;
   readonly #router: PeerRouter;
   readonly #supervisor: Supervisor;
+  readonly #exclusion: Exclusion;
   readonly state: NodeState;
   /** Collects the members' signatures on each epoch's genesis. */
   readonly certifier: EpochCertifier;
@@ -56,9 +49,6 @@ export class EpochManager {
    */
   #storedEpoch = 0;
   #entering = false;
-  #excluded: HyperSyncError | null = null;
-  /** The value of `#excluded` if removal was only inferred from peers' refusals. Such an exclusion can be lifted. */
-  #presumedRemoved: HyperSyncError | null = null;
   #ended: HyperSyncError | null = null;
 
   constructor(deps: NodeDeps, events: EpochManagerEvents) {
@@ -103,6 +93,12 @@ export class EpochManager {
       reports: this.#reports,
       migration: events.peerMessage,
       epochAnnounced: () => this.#dropPreviousSoon(),
+    });
+    this.#exclusion = new Exclusion({
+      self: deps.self,
+      member: () => this.#member,
+      peers: () => this.peers,
+      excluded: (reason) => this.#fail(reason),
     });
     this.#supervisor = new Supervisor({
       isCurrent: (member) => member === this.#member,
@@ -163,7 +159,7 @@ export class EpochManager {
 
   /** Why this node no longer participates, because it was stopped or excluded; otherwise null. */
   get ended(): HyperSyncError | null {
-    return this.#ended ?? this.#excluded;
+    return this.#ended ?? this.#exclusion.reason;
   }
 
   /**
@@ -282,19 +278,12 @@ export class EpochManager {
   #onPeer(peer: PeerState): void {
     this.#events.emit({ type: 'peer', node: this.#deps.self, peer });
     this.health.progress.peerChanged(peer.id, peer.connected);
+    this.#exclusion.peerChanged(peer);
     if (peer.connected) {
-      // A peer accepts this node, so it has not been removed after all.
-      if (this.#excluded !== null && this.#excluded === this.#presumedRemoved) this.#excluded = null;
       this.#catchUp?.announce(peer.id);
       this.certifier.sendSignature(peer.id);
-    } else if (isRefusal(peer)) setTimeout(() => this.#checkRemoval(), PRESUMED_REMOVED_MS).unref();
+    }
     this.#events.notifier.notify();
-  }
-
-  #checkRemoval(): void {
-    if (this.#excluded !== null || !isPresumedRemoved(this.#member, this.peers)) return;
-    this.#presumedRemoved = removedError(this.#deps.self, null);
-    this.#exclude(this.#presumedRemoved);
   }
 
   /**
@@ -334,7 +323,7 @@ export class EpochManager {
     const { mechanism } = member.genesis.epoch;
     const { self, plugin, keys } = this.#deps;
     this.#invited = [];
-    this.#excluded = null;
+    this.#exclusion.lift();
     this.#reports.begin();
     this.#member = member;
     this.#connect();
@@ -385,7 +374,7 @@ export class EpochManager {
       const { number, members } = genesis.epoch;
       if (this.#ended !== null || number <= (this.#member?.genesis.epoch.number ?? 0)) return;
       if (!members.some(({ id }) => id === this.#deps.self))
-        return this.#exclude(removedError(this.#deps.self, number));
+        return this.#exclusion.exclude(removedError(this.#deps.self, number));
       await this.#deps.storage.begin(entry);
       this.#storedEpoch = number;
       this.#offer = entry.offer;
@@ -418,14 +407,7 @@ export class EpochManager {
     const error = stateLostError(this.#deps.self, epoch);
     this.#deps.storage.storageIds.markStateLost(epoch);
     this.#member?.retire(error).catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
-    this.#exclude(error);
-  }
-
-  /** Stops serving clients, but stays connected for peers that still need the last epoch. */
-  #exclude(error: HyperSyncError): void {
-    if (this.#excluded !== null || this.#member === null) return;
-    this.#excluded = error;
-    this.#fail(error);
+    this.#exclusion.exclude(error);
   }
 
   #dropPrevious(): void {

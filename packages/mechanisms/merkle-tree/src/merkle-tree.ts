@@ -376,6 +376,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   }
 
   status(): Status<G> {
+    const usage = { ...this.#set.counters, quotaBytes: this.#config.maxStateBytes };
     const dropped = { malformed: this.#malformed, forged: this.#authorship.dropped };
     return {
       role: this.#end.sealed ? 'sealed' : this.#end.frozen ? 'frozen' : 'replica',
@@ -383,13 +384,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
       term: 0,
       position: this.#output.position,
       ready: !this.#end.frozen,
-      detail: {
-        ...this.#set.counters,
-        quotaBytes: this.#config.maxStateBytes,
-        ...this.#repair.counters,
-        ...this.#early.counters,
-        ...dropped,
-      },
+      detail: { ...usage, ...this.#repair.counters, ...this.#early.counters, ...dropped },
     };
   }
 
