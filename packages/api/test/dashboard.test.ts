@@ -8,7 +8,7 @@ import { catalog, startRunning, tokenFor, type Running } from './running.ts';
 const executablePath = ['/usr/bin/chromium', '/usr/bin/chromium-browser'].find((path) => existsSync(path));
 const source = readFileSync(new URL('browser/accessibility.ts', import.meta.url), 'utf8');
 const accessibility = stripTypeScriptTypes(source.replace('export ', ''));
-const PAGES = ['', 'members', 'mechanism', 'migration', 'events', 'tiers', 'trust', 'choose'];
+const PAGES = ['', 'members', 'mechanism', 'migration', 'keys', 'events', 'tiers', 'trust', 'choose'];
 
 /** Tests the dashboard in a real browser. */
 describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian package chromium)', () => {

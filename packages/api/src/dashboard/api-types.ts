@@ -55,6 +55,32 @@ export interface Cluster {
     readonly mechanism: string;
     readonly members: readonly { readonly id: string; readonly ready: boolean }[];
   } | null;
+  readonly state?: { readonly bytes: number; readonly quotaBytes: number } | null;
+}
+
+/** Text, or bytes that may be anything. */
+export type Value = string | { readonly base64: string };
+
+export interface Entry {
+  readonly key: Value;
+  /** Absent in a list of keys. */
+  readonly value?: Value;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly lease: number;
+}
+
+export interface Page {
+  readonly entries: readonly Entry[];
+  readonly next: string | null;
+  readonly count?: number;
+  readonly revision: number;
+}
+
+export interface Lease {
+  readonly ttlSeconds: number;
+  readonly remainingSeconds: number;
 }
 
 export interface Second {

@@ -61,8 +61,8 @@ export class Feed {
   }
 
   /** @throws The `Problem` of an error response, or the network error. */
-  async get<T>(path: string): Promise<T> {
-    const answer = await fetch(path, { headers: this.#headers(), signal: AbortSignal.timeout(TIMEOUT_MS) });
+  async get<T>(path: string, timeoutMs = TIMEOUT_MS): Promise<T> {
+    const answer = await fetch(path, { headers: this.#headers(), signal: AbortSignal.timeout(timeoutMs) });
     const body: unknown = await answer.json();
     if (answer.ok) return body as T;
     throw body;
@@ -152,7 +152,7 @@ export class Feed {
   }
 }
 
-function isProblem(value: unknown): value is Problem {
+export function isProblem(value: unknown): value is Problem {
   return typeof (value as Problem | null)?.code === 'string';
 }
 

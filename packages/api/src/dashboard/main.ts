@@ -3,6 +3,8 @@ import { h, morph, type Child } from './dom.ts';
 import { events } from './events.ts';
 import { Feed } from './feed.ts';
 import { clock } from './format.ts';
+import { KeyBrowser } from './key-browser.ts';
+import { keys } from './keys.ts';
 import { mechanism } from './mechanism.ts';
 import { members } from './members.ts';
 import { migration } from './migration.ts';
@@ -17,6 +19,7 @@ const PAGES: readonly (readonly [path: string, title: string, draw: (now: number
   ['members', 'Members', () => members(feed.known)],
   ['mechanism', 'Mechanism', (now) => mechanism(feed.known, now)],
   ['migration', 'Migration', (now) => migration(feed.known, now)],
+  ['keys', 'Keys', () => keys(browser)],
   ['events', 'Events', (now) => events(feed.known, now, draw)],
   ['tiers', 'Tiers', () => tiers(feed.known)],
   ['trust', 'Trust', () => trust(feed.known)],
@@ -24,6 +27,7 @@ const PAGES: readonly (readonly [path: string, title: string, draw: (now: number
 ];
 
 const feed = new Feed(draw);
+const browser = new KeyBrowser(feed, draw);
 const root = document.querySelector('#app')!;
 
 function draw(): void {
@@ -77,6 +81,7 @@ function navigation(present: string): HTMLElement {
 function signIn(): HTMLElement {
   const submit = (event: Event): void => {
     event.preventDefault();
+    browser.invalidate();
     feed.signIn(new FormData(event.target as HTMLFormElement).get('token') as string);
   };
   return h(
@@ -94,6 +99,7 @@ function signIn(): HTMLElement {
 }
 
 addEventListener('hashchange', () => {
+  browser.invalidate();
   draw();
   // Keep the banner in view: it is the most important part of every page.
   document.querySelector<HTMLElement>('#content')?.focus({ preventScroll: true });

@@ -1,9 +1,9 @@
-import type { MemberHealth, Second } from './api-types.ts';
+import type { Cluster, MemberHealth, Second } from './api-types.ts';
 import { memberDots, sparkline } from './charts.ts';
 import { h, type Child } from './dom.ts';
 import { eventList } from './events.ts';
 import type { FeedState } from './feed.ts';
-import { ago, day, duration, figure, plural } from './format.ts';
+import { ago, bytes, day, duration, figure, plural } from './format.ts';
 import { leaderOf, memberTable } from './members.ts';
 import { measure, quiet, section } from './components.ts';
 
@@ -16,7 +16,7 @@ const RATE_SECONDS = 3;
 export function overview(known: FeedState, now: number): Child {
   const { cluster, events } = known;
   return [
-    cluster === null ? null : [figures(known), section('Members', memberTable(cluster))],
+    cluster === null ? null : [figures(known), section('Members', memberTable(cluster)), usage(cluster)],
     section(
       'Latest events',
       events.length === 0 ? quiet('There are no events yet.') : eventList(events.slice(-6), now),
@@ -63,6 +63,21 @@ function toleranceMeasure(mayStillFail: number | null, up: readonly MemberHealth
   const dots = up.map(({ id }, i) => ({ id, here: true, spare: i >= needed, leads: false }));
   const text = `${plural(mayStillFail, 'more member', 'more members')} may fail`;
   return measure('Fault tolerance', String(mayStillFail), [memberDots(dots, text), quiet(text)]);
+}
+
+/** The share of the quota from which the page warns. */
+const NEARLY_FULL = 0.8;
+
+function usage({ state }: Cluster): Child {
+  if (state == null) return null;
+  const share = state.bytes / state.quotaBytes;
+  const text = `${bytes(state.bytes)} of the quota of ${bytes(state.quotaBytes)} is used (${Math.floor(100 * share)}%).`;
+  const warning = share < NEARLY_FULL ? null : h('b', { class: 'bad' }, ' Writes are refused at the quota.');
+  return section(
+    'State',
+    h('meter', { value: Math.min(1, share), high: NEARLY_FULL, optimum: 0, 'aria-label': 'Share of the quota in use' }),
+    h('p', {}, text, warning, ' ', h('a', { href: '#/keys' }, 'Browse the keys')),
+  );
 }
 
 /** Pads a short series, with the newest value on the right. */

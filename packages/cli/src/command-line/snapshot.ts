@@ -1,14 +1,16 @@
-import type { NodeFlags } from '../endpoints.ts';
+import type { SnapshotFlags } from '../commands/snapshot.ts';
 import type { Add } from './add.ts';
 import { viaApi } from './cluster.ts';
 
 /** Registers the command that backs up and restores the state. */
 export function addSnapshot(add: Add): void {
   viaApi(
-    add<NodeFlags>(
+    add<SnapshotFlags>(
       'snapshot <action> <file>',
       'back up all keys and values: save, verify or restore a snapshot file',
       async (context, flags, args) => (await import('../commands/online.ts')).snapshot(context, flags, args),
-    ).option('--clients <list>', 'for restore: comma-separated host:port of client services'),
+    )
+      .option('--clients <list>', 'for restore: comma-separated host:port of client services')
+      .option('--exact', 'for restore: replace all keys and leases with the saved ones, instead of merging'),
   );
 }

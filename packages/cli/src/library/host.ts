@@ -13,10 +13,13 @@ export {
   type MultiSignatureDriver,
   type NewNode,
   type Node,
+  type NodeStore,
   type PeerOptions,
   type ProposeOptions,
   type StateMachine,
   type TrustAnchor,
 } from '@hypersync/host';
+export { parseTokens } from '@hypersync/api';
+export { serveNode, type NodeServices, type ServeOptions } from '../serve-node.ts';
 /** The trust anchor of this installation. */
 export { anchor } from '../anchor.ts';

@@ -1,0 +1,90 @@
+import { openApi } from '@hypersync/api';
+import { clientHandler, openAuditLog, type Host, type Node } from '@hypersync/host';
+import { openClientService, type ClientToken, type Credentials, type Roster } from '@hypersync/network';
+import { offer } from './offer.ts';
+
+/** Options for {@link serveNode}. */
+export interface ServeOptions {
+  /** The installation from which the node was created. */
+  readonly host: Host;
+  /** The `host:port` of the client port. Port 0 picks a free port. Without it, there is no client port. */
+  readonly clientAddress?: string;
+  /** The `host:port` of the REST API and the dashboard. Without it, they are not served. */
+  readonly apiAddress?: string;
+  /**
+   * The credentials for TLS, normally those of the node. Every caller then needs a certificate or a token. `null`
+   * disables TLS, which is allowed only on loopback.
+   */
+  readonly credentials: Credentials | null;
+  /** The access list, from `parseTokens`. With neither this nor `credentials`, every local caller is an admin. */
+  readonly tokens?: readonly ClientToken[];
+  /** Where to keep the audit log of administrative requests. `hypersync audit` expects `<data directory>/audit`. */
+  readonly auditDir?: string;
+}
+
+/** The listeners that {@link serveNode} has opened. */
+export interface NodeServices {
+  /** The bound `host:port` of the client port; null if there is none. */
+  readonly clientAddress: string | null;
+  /** The URL of the REST API and the dashboard; null if they are not served. */
+  readonly apiUrl: string | null;
+  /**
+   * Replaces the TLS credentials for new connections.
+   *
+   * @throws HS-2202 or HS-1007 if they are unusable.
+   */
+  reload(credentials: Credentials): void;
+  /** Replaces the access list, and disconnects the callers whose access has changed. */
+  changeTokens(tokens: readonly ClientToken[]): void;
+  /** Finishes the requests in progress and closes the listeners. The node keeps running. */
+  close(): Promise<void>;
+}
+
+/**
+ * Serves the client port, the REST API and the dashboard for a node that has been started in this process. If it
+ * throws, nothing stays open.
+ *
+ * @throws HS-2312 if the API would listen beyond loopback without TLS.
+ * @throws The error of a listener that cannot be opened.
+ */
+export async function serveNode(node: Node, options: ServeOptions): Promise<NodeServices> {
+  const { host, clientAddress, apiAddress, credentials, auditDir } = options;
+  const tokens = options.tokens ?? (credentials === null ? null : []);
+  const roster = (): Roster => ({ self: node.id, members: node.isMember ? node.epoch.members : [] });
+  const opened: { close(): Promise<void> }[] = [];
+  const close = async (): Promise<void> => {
+    for (const service of opened.splice(0).toReversed()) await service.close();
+  };
+  const keep = async <T extends (typeof opened)[number]>(opening: Promise<T>): Promise<T> => {
+    const service = await opening;
+    opened.push(service);
+    return service;
+  };
+  try {
+    const audit = auditDir === undefined ? null : await keep(openAuditLog({ directory: auditDir, node: node.id }));
+    const forClients = { handler: clientHandler(node, audit), ...(credentials ? { credentials } : PLAINTEXT) };
+    const forApi = { host, node, catalog: offer(), ...(credentials && { tls: credentials }), ...(audit && { audit }) };
+    const clients =
+      clientAddress === undefined
+        ? null
+        : await keep(openClientService({ listen: clientAddress, tokens, roster, ...forClients }));
+    const api =
+      apiAddress === undefined ? null : await keep(openApi({ listen: apiAddress, tokens, roster, ...forApi }));
+    return {
+      clientAddress: clients?.address ?? null,
+      apiUrl: api?.address ?? null,
+      reload: (next) => {
+        for (const service of [clients, api]) service?.reload(next);
+      },
+      changeTokens: (next) => {
+        for (const service of [clients, api]) service?.changeTokens(next);
+      },
+      close,
+    };
+  } catch (thrown) {
+    await close();
+    throw thrown;
+  }
+}
+
+const PLAINTEXT = { insecure: true } as const;

@@ -1,0 +1,82 @@
+import { createReadStream } from 'node:fs';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { SnapshotReader, type SnapshotEntry, type SnapshotHead } from '@hypersync/host';
+import type { Context } from '../context.ts';
+import { linesOf } from '../read-stream.ts';
+
+/** What a complete snapshot file contains. */
+export interface SnapshotSummary {
+  readonly head: SnapshotHead;
+  readonly entries: number;
+  readonly sha256: string;
+}
+
+/** Yields the lines of a file until the process is interrupted. */
+export async function* linesIn({ environment }: Context, file: string): AsyncGenerator<string> {
+  try {
+    for await (const line of linesOf(createReadStream(file), file)) {
+      environment.interrupted.throwIfAborted();
+      yield line;
+    }
+  } catch (cause) {
+    if (isHyperSyncError(cause) || environment.interrupted.aborted) throw cause;
+    throw new HyperSyncError(codes.fileUnreadable, `${file} cannot be read: ${(cause as Error).message}.`, { cause });
+  }
+}
+
+/**
+ * Reads a whole snapshot file, and passes each entry to `inspect`.
+ * @throws HS-2029 if it is damaged.
+ */
+export async function verifyFile(
+  context: Context,
+  file: string,
+  inspect: (entry: SnapshotEntry) => void = () => {},
+): Promise<SnapshotSummary> {
+  const reader = new SnapshotReader(file);
+  const progress = progressOf(context, 'Verified');
+  for await (const line of linesIn(context, file)) {
+    const entry = reader.read(line);
+    if (entry !== null) inspect(entry);
+    progress(reader.entries);
+  }
+  return summaryOf(reader);
+}
+
+/**
+ * Yields the entries of a file that has been verified.
+ * @throws HS-2029, at the latest after the last entry, if the file has changed since.
+ */
+export async function* entriesIn(
+  context: Context,
+  file: string,
+  verified: SnapshotSummary,
+): AsyncGenerator<SnapshotEntry> {
+  const reader = new SnapshotReader(file);
+  const progress = progressOf(context, 'Sent', verified.entries);
+  for await (const line of linesIn(context, file)) {
+    const entry = reader.read(line);
+    if (entry !== null) yield entry;
+    progress(reader.entries);
+  }
+  if (summaryOf(reader).sha256 !== verified.sha256)
+    throw new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${file} was replaced while it was being read.`);
+}
+
+export function summaryOf(reader: SnapshotReader): SnapshotSummary {
+  return { head: reader.end(), entries: reader.entries, sha256: reader.sha256 };
+}
+
+export const keysText = (count: number): string => (count === 1 ? '1 key' : `${count} keys`);
+
+const PROGRESS_MS = 5000;
+
+/** Returns a function to call with the number of keys done so far. It prints that number every few seconds. */
+export function progressOf({ report }: Context, verb: string, total?: number): (done: number) => void {
+  let dueAt = performance.now() + PROGRESS_MS;
+  return (done) => {
+    if (performance.now() < dueAt) return;
+    dueAt = performance.now() + PROGRESS_MS;
+    report.note(total === undefined ? `${verb} ${keysText(done)}.` : `${verb} ${done} of ${keysText(total)}.`);
+  };
+}

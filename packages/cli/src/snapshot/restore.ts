@@ -1,0 +1,173 @@
+/** @file Restores a snapshot file: atomically into the built-in store, and otherwise key by key. */
+import { isUtf8 } from 'node:buffer';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
+import type { Client } from '@hypersync/client';
+import type { NodeReport, SnapshotEntry } from '@hypersync/host';
+import { encodeSavedEntry, encodeWrite, type RestoreBeginRequest } from '@hypersync/network';
+import type { Context } from '../context.ts';
+import { entriesIn, keysText, verifyFile, type SnapshotSummary } from './file.ts';
+import { Upload } from './upload.ts';
+
+/** Maximum number of concurrent writes. */
+const MAX_IN_FLIGHT = 64;
+const MERGE_POLL_MS = 500;
+const MERGE_WAIT_MS = 10 * 60 * 1000;
+
+/** What must be known about the entries of a file before the first write. */
+class Survey {
+  bytes = 0;
+  longestKey = 0;
+  largestWrite = 0;
+  binaryKeys = 0;
+  withSiblings = 0;
+  readonly usedLeases = new Set<number>();
+
+  add({ key, keyBytes, values, lease }: SnapshotEntry): void {
+    const value = values.at(-1);
+    if (value === undefined) return;
+    this.bytes += keyBytes.length + value.length;
+    this.longestKey = Math.max(this.longestKey, keyBytes.length);
+    if (value.length > LIMITS.proposalBytes / 2)
+      this.largestWrite = Math.max(this.largestWrite, encodeWrite({ key, value }).length);
+    if (!isUtf8(keyBytes)) this.binaryKeys++;
+    if (values.length > 1) this.withSiblings++;
+    if (lease !== 0) this.usedLeases.add(lease);
+  }
+}
+
+/** A file that has been verified. */
+export interface Restorable extends SnapshotSummary {
+  readonly file: string;
+  readonly survey: Survey;
+}
+
+/** Verifies the whole file, which must happen before the first write. */
+export async function prepareRestore(context: Context, file: string): Promise<Restorable> {
+  const survey = new Survey();
+  const summary = await verifyFile(context, file, (entry) => survey.add(entry));
+  return { ...summary, file, survey };
+}
+
+/**
+ * Restores a file, and returns whether that was atomic. The ID of the restore comes from the file's digest, so that
+ * another run continues where an interrupted one stopped.
+ *
+ * @param exact Replaces the state instead of merging into it.
+ */
+export async function restoreSnapshot(
+  context: Context,
+  client: Client,
+  source: Restorable,
+  exact: boolean,
+): Promise<{ readonly atomic: boolean }> {
+  const { head, sha256, survey } = source;
+  checkKeyLength(source, LIMITS.storeKeyBytes);
+  const id = 1 + Number.parseInt(sha256.slice(0, 12), 16);
+  const offset = await begin(context, client, { type: 'restore-begin', id, exact, revision: head.revision ?? 0 });
+  if (offset === null) await writeEachKey(context, client, source);
+  else {
+    if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
+    const length = await new Upload(client, id, offset).send(encoded(entriesIn(context, source.file, source)));
+    await client.execute({ type: 'restore-commit', id, length });
+    if (exact) await grantEmptyLeases(client, source);
+  }
+  if (survey.withSiblings > 0)
+    context.report.note(`Keys with several values: ${survey.withSiblings}. The last value of each was restored.`);
+  return { atomic: offset !== null };
+}
+
+/** Returns the offset from which to send, or null if the cluster has no store and the restore is a merge. */
+async function begin(
+  { environment, report }: Context,
+  client: Client,
+  request: RestoreBeginRequest,
+): Promise<number | null> {
+  for (let waitedMs = 0; ; waitedMs += MERGE_POLL_MS) {
+    try {
+      return (await client.execute(request)).offset;
+    } catch (thrown) {
+      const { code, message, hint } = errorFrom(thrown);
+      if (code === codes.unsupportedOperation) {
+        if (!request.exact) return null;
+        throw new HyperSyncError(code, `This cluster cannot restore with --exact. ${message}`, {
+          hint: `${hint} Or merge the file, without --exact.`,
+        });
+      }
+      if (code !== codes.restoreFailed || waitedMs >= MERGE_WAIT_MS) throw thrown;
+      if (waitedMs === 0) report.note(`${message} Waiting for it to finish.`);
+      await sleep(MERGE_POLL_MS, undefined, { signal: environment.interrupted });
+    }
+  }
+}
+
+async function* encoded(entries: AsyncIterable<SnapshotEntry>): AsyncGenerator<Uint8Array> {
+  for await (const { keyBytes: key, values, createRevision, modRevision, version, lease, ttlSeconds } of entries) {
+    const value = values.at(-1);
+    if (value !== undefined)
+      yield encodeSavedEntry({ key, value, createRevision, modRevision, version, lease, ttlSeconds });
+  }
+}
+
+/** The restore itself creates only the leases that have keys. */
+function grantEmptyLeases(client: Client, { head, survey }: Restorable): Promise<void> {
+  const empty = Object.entries(head.leases ?? {}).filter(([id]) => !survey.usedLeases.has(Number(id)));
+  return concurrently(empty, ([id, ttlSeconds]) =>
+    client.execute({ type: 'grant', lease: Number(id), ttlSeconds }).catch((thrown: unknown) => {
+      if (errorFrom(thrown).code !== codes.leaseExists) throw thrown;
+    }),
+  );
+}
+
+async function writeEachKey(context: Context, client: Client, source: Restorable): Promise<void> {
+  const { file, survey } = source;
+  checkKeyLength(source, LIMITS.keyBytes);
+  if (survey.binaryKeys > 0) throw unfit(file, `${keysText(survey.binaryKeys)} with bytes that are not UTF-8`);
+  if (survey.largestWrite > LIMITS.proposalBytes)
+    throw unfit(file, `a key and value of more than ${LIMITS.proposalBytes} bytes together`);
+  const { state } = (await client.status()) as Pick<NodeReport, 'state'>;
+  if (state != null && survey.bytes > state.quotaBytes)
+    throw new HyperSyncError(
+      codes.stateFull,
+      `${file} holds ${survey.bytes} bytes, and the quota is ${state.quotaBytes}. Nothing was restored.`,
+    );
+  context.report.note(
+    'The restore is not atomic on this cluster: it writes the keys one by one. If it is interrupted, run it again.',
+  );
+  if (survey.usedLeases.size > 0)
+    context.report.note('This cluster has no leases. Keys that had one are restored without it, and will not expire.');
+  await concurrently(entriesIn(context, file, source), async ({ key, values }) => {
+    const value = values.at(-1);
+    if (value !== undefined) await client.propose(key, value);
+  });
+}
+
+function checkKeyLength({ file, survey }: Restorable, maxBytes: number): void {
+  if (survey.longestKey > maxBytes)
+    throw unfit(file, `a key of ${survey.longestKey} bytes, where the limit is ${maxBytes}`);
+}
+
+function unfit(file: string, what: string): HyperSyncError {
+  return new HyperSyncError(codes.limitExceeded, `${file} has ${what}. Nothing was restored.`, {
+    hint: `Restore into a cluster with a total-order mechanism and feature version 2, which takes any key of up to ${LIMITS.storeKeyBytes} bytes.`,
+  });
+}
+
+/** Runs a task for each item, a limited number at a time, and stops at the first failure. */
+async function concurrently<T>(
+  items: Iterable<T> | AsyncIterable<T>,
+  task: (item: T) => Promise<unknown>,
+): Promise<void> {
+  const open = new Set<Promise<unknown>>();
+  const failures: unknown[] = [];
+  for await (const item of items) {
+    const running = task(item)
+      .catch((thrown: unknown) => failures.push(thrown))
+      .finally(() => open.delete(running));
+    open.add(running);
+    if (open.size >= MAX_IN_FLIGHT) await Promise.race(open);
+    if (failures.length > 0) throw failures[0];
+  }
+  await Promise.all(open);
+  if (failures.length > 0) throw failures[0];
+}

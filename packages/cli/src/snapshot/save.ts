@@ -1,0 +1,136 @@
+/** @file Downloads a snapshot into `<file>.partial`, and renames that when it is complete and verified. */
+import { createHash } from 'node:crypto';
+import { open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { cannotWrite, codes, errorFrom, HyperSyncError, systemClock, type ErrorCode } from '@hypersync/base';
+import { SnapshotReader } from '@hypersync/host';
+import type { Context } from '../context.ts';
+import type { Remote } from '../remote.ts';
+import { keysText, linesIn, progressOf, summaryOf, type SnapshotSummary } from './file.ts';
+
+const WRITE_BYTES = 1024 * 1024;
+/** An older partial file is discarded, so that a scheduled backup does not complete that of the day before. */
+const RESUMABLE_MS = 60 * 60 * 1000;
+
+/** Errors after which the partial file is of no use: the node cannot continue it, or it does not verify. */
+const UNRESUMABLE: ReadonlySet<ErrorCode> = new Set([
+  codes.revisionCompacted,
+  codes.futureRevision,
+  codes.unsupportedOperation,
+  codes.invalidRequest,
+  codes.snapshotCorrupt,
+  codes.malformedJson,
+]);
+
+/** Saves a snapshot. It continues the partial file of an interrupted run if the cluster still has its revision. */
+export async function saveSnapshot(context: Context, remote: Remote, file: string): Promise<SnapshotSummary> {
+  const partial = `${file}.partial`;
+  const summary = (await resume(context, remote, partial)) ?? (await start(context, remote, partial));
+  await writing(file, () => rename(partial, file));
+  return summary;
+}
+
+async function start(context: Context, remote: Remote, partial: string): Promise<SnapshotSummary> {
+  const reader = new SnapshotReader(remote.address);
+  try {
+    // A new file gets the private mode, whatever that of an old one was.
+    await writing(partial, () => rm(partial, { force: true }));
+    return await append(context, { partial, length: 0, reader }, remote.lines('/v1/snapshot'));
+  } catch (thrown) {
+    if (reader.head?.revision === undefined || UNRESUMABLE.has(errorFrom(thrown).code))
+      await rm(partial, { force: true }).catch(() => {});
+    else context.report.note(`${partial} is kept. Run the same command within an hour to continue it.`);
+    throw thrown;
+  }
+}
+
+/** Returns null if there is no partial file that can be completed. */
+async function resume(context: Context, remote: Remote, partial: string): Promise<SnapshotSummary | null> {
+  const found = await stat(partial).catch(() => null);
+  if (found?.isFile() !== true || systemClock.now() - found.mtimeMs > RESUMABLE_MS) return null;
+  const reader = new SnapshotReader(partial);
+  const entryDigest = createHash('sha256');
+  let length = 0;
+  try {
+    for await (const line of linesIn(context, partial)) {
+      const end = length + Buffer.byteLength(line) + 1;
+      // The last line may be incomplete, and a trailer comes again.
+      if (end > found.size || isTrailer(line)) break;
+      if (reader.read(line) !== null) entryDigest.update(`${line}\n`);
+      length = end;
+    }
+    const { revision, hold, at } = reader.head ?? {};
+    if (revision === undefined) return null;
+    context.report.note(`Continuing the backup of ${at}, after ${keysText(reader.entries)}.`);
+    const query = `revision=${revision}&skip=${reader.entries}${hold === undefined ? '' : `&hold=${hold}`}`;
+    const lines = continuation(remote.lines(`/v1/snapshot?${query}`), reader, entryDigest);
+    return await append(context, { partial, length, reader }, lines);
+  } catch (thrown) {
+    const { code, message } = errorFrom(thrown);
+    if (!UNRESUMABLE.has(code)) throw thrown;
+    context.report.note(`${partial} cannot be continued, so the backup starts again. ${message}`);
+    return null;
+  }
+}
+
+const isTrailer = (line: string): boolean => line.startsWith('{"entries":');
+
+/**
+ * Yields the remaining lines of the file. The node's trailer covers the entries only. It proves that the earlier ones
+ * are intact and from the same cluster, and is then replaced by the trailer of the file.
+ */
+async function* continuation(
+  lines: AsyncIterable<string>,
+  reader: SnapshotReader,
+  entryDigest: ReturnType<typeof createHash>,
+): AsyncGenerator<string> {
+  const trailerOf = (sha256: string): string => JSON.stringify({ entries: reader.entries, sha256 });
+  for await (const line of lines) {
+    if (line === '') continue;
+    if (!isTrailer(line)) {
+      entryDigest.update(`${line}\n`);
+      yield line;
+    } else if (line === trailerOf(entryDigest.copy().digest('hex'))) yield trailerOf(reader.sha256);
+    else throw new HyperSyncError(codes.snapshotCorrupt, 'Its entries differ from those of the cluster.');
+  }
+}
+
+/** The first `length` bytes of a partial file, which `reader` has read. */
+interface Download {
+  readonly partial: string;
+  readonly length: number;
+  readonly reader: SnapshotReader;
+}
+
+async function append(
+  context: Context,
+  { partial, length, reader }: Download,
+  lines: AsyncIterable<string>,
+): Promise<SnapshotSummary> {
+  await using out: FileHandle = await writing(partial, () => open(partial, 'a', 0o600));
+  await writing(partial, () => out.truncate(length));
+  const progress = progressOf(context, 'Saved');
+  let buffered = '';
+  const flush = async (): Promise<void> => {
+    const text = buffered;
+    buffered = '';
+    await writing(partial, () => out.appendFile(text));
+  };
+  try {
+    for await (const line of lines) {
+      reader.read(line);
+      buffered += `${line}\n`;
+      if (buffered.length >= WRITE_BYTES) await flush();
+      progress(reader.entries);
+    }
+  } finally {
+    await flush();
+  }
+  await writing(partial, () => out.sync());
+  return summaryOf(reader);
+}
+
+function writing<T>(file: string, operation: () => Promise<T>): Promise<T> {
+  return operation().catch((cause: unknown) => {
+    throw cannotWrite(file, cause, 'Choose a file in an existing, writable directory with enough free space.');
+  });
+}
