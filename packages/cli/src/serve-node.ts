@@ -34,7 +34,7 @@ export interface NodeServices {
    * @throws HS-2202 or HS-1007 if they are unusable.
    */
   reload(credentials: Credentials): void;
-  /** Replaces the access list, and disconnects the callers whose access has changed. */
+  /** Replaces the access list. It needs listeners that were opened with `tokens` or `credentials`. */
   changeTokens(tokens: readonly ClientToken[]): void;
   /** Finishes the requests in progress and closes the listeners. The node keeps running. */
   close(): Promise<void>;
