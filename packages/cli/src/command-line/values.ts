@@ -1,27 +1,68 @@
 import { Option, type Command } from 'commander';
-import type { ProposeFlags, ReadFlags } from '../commands/data.ts';
-import type { WatchFlags } from '../commands/watch.ts';
+import type { ProposeFlags } from '../commands/data.ts';
+import type { TimedFlags } from '../commands/store/flags.ts';
+import type { DeleteFlags, ReadKeysFlags } from '../commands/store/keys.ts';
+import type { LeaseFlags } from '../commands/store/lease.ts';
+import type { LockFlags } from '../commands/store/lock.ts';
+import type { WatchKeysFlags } from '../commands/store/watch-keys.ts';
 import type { Add } from './add.ts';
 import { withCredentials } from './credentials.ts';
 
 const online = () => import('../commands/online.ts');
+const store = () => import('../commands/store/index.ts');
 
-/** Registers the commands that write, read and watch values. */
+/** Registers the commands that work with keys and values. */
 export function addValues(add: Add): void {
-  viaClients(
+  addWrites(add);
+  addReads(add);
+  addCoordination(add);
+}
+
+function addWrites(add: Add): void {
+  withTimeout(
     add<ProposeFlags>(
       'propose <key> <value>',
       'write a value and wait for the decision; - reads the value from stdin',
       async (context, flags, args) => (await online()).propose(context, flags, args),
     )
       .option('--expected <value>', 'write only if the key holds this value; if empty, only if it has no value')
-      .option('--timeout <seconds>', 'timeout including retries', '30'),
+      .option('--lease <id>', 'attach the key to this lease, whose end deletes it'),
   );
-  viaClients(
-    add<ReadFlags>(
+  withTimeout(
+    add<DeleteFlags>('delete [key]', 'delete a key, or the keys with a prefix', async (context, flags, [key]) =>
+      (await store()).deleteKeys(context, flags, key),
+    )
+      .option('--prefix', 'delete all keys that start with the argument')
+      .option('--all', 'delete every key'),
+  );
+  withTimeout(
+    add<TimedFlags>('txn', 'run a transaction that is given as JSON on stdin', async (context, flags) =>
+      (await store()).txn(context, flags),
+    ).addHelpText('after', TXN_EXAMPLE),
+  );
+  withTimeout(
+    add<TimedFlags>('compact <revision>', 'discard the history before a revision', async (context, flags, [revision]) =>
+      (await store()).compact(context, flags, revision!),
+    ),
+  );
+}
+
+const TXN_EXAMPLE = `
+Example input:
+  {"compare": [{"key": "owner", "target": "version", "operator": "=", "operand": 0}],
+   "success": [{"put": {"key": "owner", "value": "worker-1"}}],
+   "failure": [{"get": {"key": "owner"}}]}
+`;
+
+function addReads(add: Add): void {
+  withTimeout(
+    add<ReadKeysFlags>(
       'read <key>',
-      'read the value of a key; a pipe or file gets its exact bytes',
-      async (context, flags, [key]) => (await online()).read(context, flags, key!),
+      'read the value of a key, or list keys by prefix; a pipe or file gets the exact bytes of a single value',
+      async (context, flags, [key]) =>
+        (flags.prefix ?? flags.revision ?? flags.keysOnly ?? flags.count ?? flags.limit) === undefined
+          ? (await online()).read(context, flags, key!)
+          : (await store()).readKeys(context, flags, key!),
     )
       .addOption(
         new Option('--level <level>', 'consistency level (default: the strongest that the mechanism supports)').choices(
@@ -29,13 +70,50 @@ export function addValues(add: Add): void {
         ),
       )
       .option('--fail-if-missing', 'exit with status 66 if the key has no value')
-      .option('--timeout <seconds>', 'timeout including retries', '30'),
+      .option('--prefix', 'list all keys that start with the argument')
+      .option('--keys-only', 'with --prefix: leave out the values')
+      .addOption(new Option('--count', 'with --prefix: print only the number of keys').conflicts(['keysOnly', 'limit']))
+      .option('--limit <count>', 'with --prefix: list at most this many keys')
+      .option('--revision <number>', 'read the state as it was at this revision'),
   );
   viaClients(
-    add<WatchFlags>('watch', 'stream decisions and node events', async (context, flags) =>
-      (await online()).watch(context, flags),
-    ).option('--after <cursor>', 'resume after this decision: its cursor from --output json, or <epoch>-<index>'),
+    add<WatchKeysFlags>(
+      'watch [key]',
+      'stream the changes to a key or prefix; without a key, all decisions and node events',
+      async (context, flags, [key]) =>
+        (key ?? flags.prefix ?? flags.revision ?? flags.previous) === undefined
+          ? (await online()).watch(context, flags)
+          : (await store()).watchKeys(context, flags, key),
+    )
+      .option('--after <cursor>', 'resume after this decision: its cursor from --output json, or <epoch>-<index>')
+      .option('--prefix', 'watch all keys that start with the argument')
+      .option('--revision <number>', 'with a key: start at this revision instead of the next one')
+      .option('--previous', 'with a key: also print the value that each change replaced'),
   );
+}
+
+function addCoordination(add: Add): void {
+  withTimeout(
+    add<LeaseFlags>(
+      'lease <action> [argument]',
+      'manage leases: grant SECONDS, keep-alive ID, revoke ID, show ID or list',
+      async (context, flags, args) => (await store()).lease(context, flags, args),
+    ).option('--once', 'with keep-alive: renew once instead of until interrupted'),
+  );
+  viaClients(
+    add<LockFlags>(
+      'lock <name> [command...]',
+      'hold a lock while the command after -- runs, or without one until interrupted',
+      async (context, flags, args) => (await store()).lock(context, flags, args),
+    )
+      .option('--ttl <seconds>', 'how long the lock outlives a holder that has died', '30')
+      .option('--wait <seconds>', 'give up if the lock is not acquired in this time (default: no limit)')
+      .addHelpText('after', '\nThe command gets HYPERSYNC_FENCING_TOKEN, and is stopped if the lock is lost.\n'),
+  );
+}
+
+function withTimeout(command: Command): Command {
+  return viaClients(command.option('--timeout <seconds>', 'timeout including retries', '30'));
 }
 
 /** Adds `--clients` and the credential flags, for commands that read or write over gRPC, which deduplicates retries. */

@@ -1,14 +1,16 @@
 import { bytesToJson, codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import type { Value } from '@hypersync/client';
+import { compare, op, type Client, type Value } from '@hypersync/client';
 import type { ReadLevel } from '@hypersync/interface';
-import { integerFlag, usageError, type Context } from '../context.ts';
-import { withClient, type NodeFlags } from '../endpoints.ts';
+import { usageError, type Context } from '../context.ts';
+import { withClient } from '../endpoints.ts';
 import { forTerminal, keyInLine, quoted, valueInLine } from '../escape.ts';
 import { allOf } from '../read-stream.ts';
+import type { Result } from '../report.ts';
+import { optionalInteger, timeoutOf, type TimedFlags } from './store/flags.ts';
 
-export interface ProposeFlags extends NodeFlags {
+export interface ProposeFlags extends TimedFlags {
   readonly expected?: string;
-  readonly timeout: string;
+  readonly lease?: string;
 }
 
 /** Writes a value and waits until the cluster has agreed on it. `-` reads it from standard input. */
@@ -17,19 +19,49 @@ export async function propose(context: Context, flags: ProposeFlags, [key, value
     throw usageError('A key and a value are required, for example: hypersync propose color blue');
   const { expected } = flags;
   const { stdin } = context.environment;
-  const timeoutMs = 1000 * integerFlag(flags.timeout, '--timeout');
-  const options = { timeoutMs, ...(expected === undefined ? {} : { expected: expected === '' ? null : expected }) };
-  const written = await withClient(context, flags, async (client) => {
+  const lease = optionalInteger(flags.lease, '--lease');
+  const options = {
+    ...timeoutOf(flags),
+    ...(expected === undefined ? {} : { expected: expected === '' ? null : expected }),
+  };
+  const body = await withClient(context, flags, async (client) => {
     const wanted = value === '-' ? await allOf(stdin(), LIMITS.proposalBytes, 'Standard input') : value;
-    return client.propose(key, wanted, options);
+    const write = { key, value: wanted, options };
+    return lease === undefined ? writePlain(client, write) : writeLeased(client, write, lease);
   });
-  const { success, position, node } = written;
-  if (!success) throw comparisonFailed(key, written.current);
-  const certificate = Buffer.from(written.certificate).toString('base64');
-  const body = { schemaVersion: 1, kind: 'proposal', key, position, certificate, node } as const;
   const shown = value === '-' ? '(standard input)' : valueInLine(Buffer.from(value));
   context.report.result(body, `decided: ${keyInLine(key)} = ${shown}`);
   return 0;
+}
+
+interface Write {
+  readonly key: string;
+  readonly value: string | Uint8Array;
+  readonly options: { readonly timeoutMs: number; readonly expected?: string | null };
+}
+
+async function writePlain(client: Client, { key, value, options }: Write): Promise<Result> {
+  const written = await client.propose(key, value, options);
+  const { success, position, node } = written;
+  if (!success) throw comparisonFailed(key, written.current);
+  const certificate = Buffer.from(written.certificate).toString('base64');
+  return { schemaVersion: 1, kind: 'proposal', key, position, certificate, node };
+}
+
+async function writeLeased(client: Client, { key, value, options }: Write, lease: number): Promise<Result> {
+  const { expected } = options;
+  let write = client.kv
+    .txn()
+    .success(op.put(key, value, { lease }))
+    .failure(op.get(key));
+  if (expected !== undefined)
+    write = write.if(expected === null ? compare.version(key, '=', 0) : compare.value(key, '=', expected));
+  const {
+    results: [result],
+    revision,
+  } = await write.commit(options);
+  if (result?.type === 'range') throw comparisonFailed(key, result.entries[0]?.value ?? null);
+  return { schemaVersion: 1, kind: 'leased-write', key, lease, revision };
 }
 
 /** How much of a value an error message shows, in bytes. The error's details have all of it. */
@@ -54,30 +86,35 @@ function describeValue(value: Value | null): string {
   return `holds ${bytes.length} bytes that start with ${quoted(bytes.subarray(0, SHOWN_BYTES))}`;
 }
 
-export interface ReadFlags extends NodeFlags {
+export interface ReadFlags extends TimedFlags {
   readonly level?: ReadLevel;
   readonly failIfMissing?: boolean;
-  readonly timeout: string;
+}
+
+/** Prints the current value of a key. */
+export async function read(context: Context, flags: ReadFlags, key: string): Promise<number> {
+  const { level } = flags;
+  const options = { ...timeoutOf(flags), ...(level === undefined ? {} : { level }) };
+  const found = await withClient(context, flags, (client) => client.read(key, options));
+  const { position, node } = found;
+  const values = found.values.map(({ bytes }) => bytes);
+  const body = { schemaVersion: 1, kind: 'reading', key, values: values.map(bytesToJson), position, node } as const;
+  return printValues(context, flags, { key, values }, body);
 }
 
 /**
  * Prints the value of a key: escaped on a terminal, and otherwise exactly as stored. If concurrent writes left
  * siblings, line feeds separate them.
  */
-export async function read(context: Context, flags: ReadFlags, key: string): Promise<number> {
-  const { level } = flags;
-  const options = {
-    timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout'),
-    ...(level === undefined ? {} : { level }),
-  };
-  const found = await withClient(context, flags, (client) => client.read(key, options));
-  const { report, environment } = context;
-  const { position, node } = found;
-  const values = found.values.map(({ bytes }) => bytes);
+export function printValues(
+  { report, environment }: Context,
+  flags: ReadFlags,
+  { key, values }: { readonly key: string; readonly values: readonly Uint8Array[] },
+  body: Result,
+): number {
   const missing = `Key ${quoted(Buffer.from(key))} has no value.`;
   if (values.length === 0 && flags.failIfMissing === true)
     throw new HyperSyncError(codes.keyHasNoValue, missing, { details: { key } });
-  const body = { schemaVersion: 1, kind: 'reading', key, values: values.map(bytesToJson), position, node } as const;
   if (environment.stdout.isTTY === true) report.result(body, values.map(forTerminal).join('\n'));
   else report.result(body, Buffer.concat(values.flatMap((value) => [Buffer.from('\n'), value]).slice(1)));
   if (values.length === 0) report.note(missing);

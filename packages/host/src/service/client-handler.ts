@@ -17,6 +17,7 @@ import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
 import { proposed, type Proposal } from '../state/operations.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
 import { checksumOf, type WatchItem } from '../telemetry/watch-buffer.ts';
+import { executeFor } from './execute-for.ts';
 import { migrateFor } from './migrate-for.ts';
 import { QuorumWatchdog } from './quorum-watchdog.ts';
 import { watchNode } from './watch.ts';
@@ -37,7 +38,8 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
       return call.answer;
     },
     watch: (from) => watchEventsOf(node, from),
-    execute: (request, options) => watchdog.guard(node.store.execute(request, options as StoreOptions)),
+    execute: (request, options, { name: by }) =>
+      watchdog.guard(executeFor({ by, audit }, node, request, options as StoreOptions)),
     watchKeys: (request) => whileInQuorum(node.store.watch(request), watchdog),
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),

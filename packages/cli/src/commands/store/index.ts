@@ -1,0 +1,6 @@
+/** @file Commands for ranges, transactions, leases and locks, bundled as one chunk. */
+export { compact, deleteKeys, readKeys } from './keys.ts';
+export { lease } from './lease.ts';
+export { lock } from './lock.ts';
+export { txn } from './txn.ts';
+export { watchKeys } from './watch-keys.ts';

@@ -1,0 +1,46 @@
+import { bytesToJson } from '@hypersync/base';
+import type { Change } from '@hypersync/client';
+import { usageError, type Context } from '../../context.ts';
+import { withClient } from '../../endpoints.ts';
+import { quoted } from '../../escape.ts';
+import type { Reporter } from '../../report.ts';
+import type { WatchFlags } from '../watch.ts';
+import { optionalInteger } from './flags.ts';
+import { entryJson, entryLine, keyText } from './format.ts';
+
+export interface WatchKeysFlags extends WatchFlags {
+  readonly prefix?: boolean;
+  readonly revision?: string;
+  readonly previous?: boolean;
+}
+
+/** Streams the changes to a key or a prefix, one per line, until the process is interrupted. */
+export async function watchKeys(context: Context, flags: WatchKeysFlags, key: string | undefined): Promise<number> {
+  if (key === undefined)
+    throw usageError(
+      '--prefix, --revision and --previous require a key, for example: hypersync watch --prefix config/',
+    );
+  if (flags.after !== undefined) throw usageError('A watch of keys resumes with --revision, not with --after.');
+  const { report, environment } = context;
+  const revision = optionalInteger(flags.revision, '--revision');
+  const options = { revision, previous: flags.previous, signal: environment.interrupted };
+  await withClient(context, flags, async (client) => {
+    for await (const { changes } of client.kv.watch(flags.prefix === true ? { prefix: key } : key, options))
+      for (const change of changes) printChange(report, change);
+  });
+  return 0;
+}
+
+function printChange(report: Reporter, { type, entry, previous }: Change): void {
+  const key = entry.key.bytes;
+  const body = {
+    type,
+    key: bytesToJson(key),
+    revision: entry.modRevision,
+    ...(type === 'put' && { entry: entryJson(entry) }),
+    ...(previous && { previous: entryJson(previous) }),
+  };
+  const line = type === 'put' ? entryLine(key, entry.value.bytes) : `${keyText(key)} was deleted`;
+  const remark = previous === undefined ? '' : ` (was ${quoted(previous.value.bytes)})`;
+  report.item({ schemaVersion: 1, kind: 'key-change', ...body }, line + remark);
+}
