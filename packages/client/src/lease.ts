@@ -81,7 +81,8 @@ export class Lease implements AsyncDisposable {
       void this.#renew(now);
     }
     const delay = Math.ceil(Math.min(this.#renewAt, this.#validUntil) - now);
-    this.#timer = setTimeout(() => this.#tick(), Math.min(delay, MAX_TIMER_MS));
+    // While the client is open, its connection keeps the process running.
+    this.#timer = setTimeout(() => this.#tick(), Math.min(delay, MAX_TIMER_MS)).unref();
   }
 
   async #renew(sentAt: number): Promise<void> {

@@ -57,6 +57,7 @@ async function hold(interrupted: AbortSignal, held: Lock): Promise<number> {
 }
 
 async function run({ environment, report }: Context, held: Lock, command: readonly string[]): Promise<number> {
+  environment.interrupted.throwIfAborted();
   const env = {
     ...environment.env,
     HYPERSYNC_FENCING_TOKEN: String(held.fencingToken),

@@ -1,0 +1,61 @@
+import { codes, HyperSyncError, seededRandom } from '@hypersync/base';
+import type { StoreRequest } from '@hypersync/network';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { Leases } from '../src/leases.ts';
+import type { StoreAccess } from '../src/store-access.ts';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
+afterEach(() => void vi.useRealTimers());
+
+const after = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+const never = () => new Promise(() => {});
+
+/** Leases of a store that answers when `answer` settles. */
+function leasesWith(answer: (request: StoreRequest) => unknown): Leases {
+  const execute = async (request: StoreRequest) => (await answer(request), { ttlSeconds: 20 });
+  return new Leases({ execute } as unknown as StoreAccess, seededRandom(1));
+}
+
+it('a lease stays alive if renewals take longer than the pause between them, or one is never answered', async () => {
+  let renewals = 0;
+  const lease = await leasesWith(
+    ({ type }) => type === 'keep-alive' && (++renewals === 3 ? never() : after(7000)),
+  ).grant(20);
+  await vi.advanceTimersByTimeAsync(100_000);
+  expect([lease.signal.aborted, renewals]).toEqual([false, 20]);
+  lease.stop();
+  await vi.advanceTimersByTimeAsync(100_000);
+  expect([lease.signal.aborted, renewals]).toEqual([true, 20]);
+});
+
+it('a lease is lost before its TTL has passed since the last confirmed request was sent', async () => {
+  const granted = leasesWith(({ type }) => (type === 'grant' ? after(8000) : never())).grant(20);
+  await vi.advanceTimersByTimeAsync(17_900);
+  const { signal } = await granted;
+  expect(signal.aborted).toBe(false);
+  await vi.advanceTimersByTimeAsync(200);
+  expect(signal.reason).toMatchObject({ code: 'HS-2403', details: { reason: 'not-renewed' } });
+});
+
+it('a lease is lost as soon as the cluster does not know it', async () => {
+  const missing = new HyperSyncError(codes.leaseNotFound, 'It does not exist.');
+  const { signal } = await leasesWith(({ type }) => type === 'keep-alive' && Promise.reject(missing)).grant(20);
+  await vi.advanceTimersByTimeAsync(5000);
+  expect(signal.reason).toMatchObject({ details: { reason: 'lease-missing' } });
+});
+
+it('a lease with the longest TTL does not overflow its timer', async () => {
+  let requests = 0;
+  await leasesWith(() => requests++).grant(300_000_000);
+  await vi.advanceTimersToNextTimerAsync();
+  expect([performance.now() > 1e9, requests]).toEqual([true, 1]);
+});
+
+it('a grant chooses another ID if its first is taken', async () => {
+  const ids: number[] = [];
+  const taken = new HyperSyncError(codes.leaseExists, 'It exists.');
+  const id = await leasesWith(
+    (request) => request.type === 'grant' && ids.push(request.lease) === 1 && Promise.reject(taken),
+  ).create(20);
+  expect([new Set(ids).size, id]).toEqual([2, ids[1]]);
+});
