@@ -26,7 +26,12 @@ ask(propose=pb.Propose(key="bytes", value=b"\xff\x00"))
 failed = ask(propose=pb.Propose(kind="compare", key="bytes", value=b"new", expected=b"other"))
 read = ask(read=pb.Read(key="bytes"))
 watched = ask(watch=pb.Watch(from_epoch=1, from_index=5000))
+created = ask(execute=pb.Execute(range=pb.RangeRequest(key=b"bytes"))).executed.range.entries[0].create_revision
+watch = pb.Requests(requests=[pb.Request(id=1, watch_keys=pb.WatchKeys(key=b"bytes", revision=created))])
+batches = (answer.key_changes for frame in stub.Talk(iter([watch]), metadata=metadata, timeout=20) for answer in frame.answers)
+changes = next(batch.changes for batch in batches if batch.changes)
 seen = {
+    "changed": [change.entry.value.hex() for change in changes],
     "current": failed.committed.current.value.hex(),
     "read": [value.hex() for value in read.values.values],
     "missed": watched.news.bearing.missed,

@@ -65,12 +65,20 @@ describe.runIf(IS_STRICT)('gRPC clients in other languages, over TLS', () => {
     expect(read).toMatchObject({ answers: [{ values: { values: [base64('blue')] } }] });
   });
 
+  it('grpcurl runs a transaction and lists a prefix', async () => {
+    const [key, value] = [base64('svc/a'), base64('up')];
+    const txn = { compare: [{ key, operator: 'EQUAL', version: 0 }], success: [{ put: { key, value } }] };
+    expect(await talk({ execute: { txn } })).toMatchObject({ answers: [{ executed: { txn: { succeeded: true } } }] });
+    const listed = await talk({ execute: { range: { key: base64('svc/'), end: base64('svc0') } } });
+    expect(listed).toMatchObject({ answers: [{ executed: { range: { entries: [{ key, value, version: '1' }] } } }] });
+  });
+
   it('Python generates a client from the .proto file, and writes, compares, reads and watches', async () => {
     const outputs = [`--python_out=${folder}`, `--grpc_python_out=${folder}`];
     await run(PYTHON, ['-m', 'grpc_tools.protoc', `-I${dirname(SHIPPED_PROTO)}`, ...outputs, 'client.proto']);
     const { stdout } = await run(PYTHON, [PYTHON_CLIENT, service.address, join(folder, 'ca.crt')], {
       env: { PYTHONPATH: folder, TOKEN: 'write-token' },
     });
-    expect(JSON.parse(stdout)).toEqual({ current: 'ff00', read: ['ff00'], missed: true });
+    expect(JSON.parse(stdout)).toEqual({ current: 'ff00', read: ['ff00'], missed: true, changed: ['ff00'] });
   });
 });

@@ -2,6 +2,7 @@ import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { clientHandler } from '@hypersync/host';
 import type { ClientHandler, ExecuteOptions, KeyWatchBatch, StoreResponse, TxnRequest } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { IS_STRICT } from '../../../test/strict.ts';
 import { tokenFor } from '../../api/test/running.ts';
 import { compare, op, type Changes, type Entry } from '../src/index.ts';
 import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
@@ -201,6 +202,18 @@ describe('a key watch', () => {
       .commit();
     await kv.put('w/7', 7);
     expect(await take(watch, 8)).toEqual([0, 1, 2, 3, 4, 5, 6, 7].map((n) => `w/${n}=${n}`));
+  });
+
+  it.runIf(IS_STRICT)('leaves a node that has lost its quorum', async () => {
+    await using isolated = await serveCluster('raft', 2);
+    const watch = clientOf([isolated.addresses[0]!, cluster.addresses[0]!]).kv.watch('moved', { revision: 1 });
+    await watch.next();
+    await isolated.nodes[1]!.stop({ drainMs: 0 });
+    const { kv } = cluster.client();
+    await kv.compact((await kv.put('moved', 1)).revision);
+    // Only the second cluster can give this answer.
+    await expect(watch.next()).rejects.toMatchObject({ code: 'HS-2401' });
+    expect(isolated.nodes[0]!.store.status?.watches).toBe(0);
   });
 
   it('reports previous values and progress, and is removed from its node when it is aborted', async () => {

@@ -1,0 +1,31 @@
+import { isHyperSyncError, type Client, type Lease } from '@hypersync/client';
+
+/** Lists an instance of a service until its lease is revoked, or for 30 seconds after its process has died. */
+export async function register(client: Client, service: string, instance: string, address: string): Promise<Lease> {
+  const lease = await client.leases.grant(30);
+  await client.kv.put(`services/${service}/${instance}`, address, { lease });
+  return lease;
+}
+
+/** Yields the addresses of a service, now and after each change. */
+export async function* discover(client: Client, service: string): AsyncGenerator<string[], void> {
+  const keys = { prefix: `services/${service}/` };
+  for (;;) {
+    const { entries, revision } = await client.kv.list(keys);
+    const addresses = new Map(entries.map(({ key, value }) => [key.text(), value.text()]));
+    yield [...addresses.values()];
+    try {
+      for await (const { changes } of client.kv.watch(keys, { revision: revision + 1 })) {
+        for (const { type, entry } of changes) {
+          if (type === 'put') addresses.set(entry.key.text(), entry.value.text());
+          else addresses.delete(entry.key.text());
+        }
+        if (changes.length > 0) yield [...addresses.values()];
+      }
+      return;
+    } catch (error) {
+      // After a compaction or a restore, start again from a new listing.
+      if (!isHyperSyncError(error) || error.code !== 'HS-2401') throw error;
+    }
+  }
+}

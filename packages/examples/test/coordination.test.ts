@@ -1,0 +1,43 @@
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { serveCluster, type ServedCluster } from '../../client/test/served-cluster.ts';
+import { changeSettings, readSettings } from '../src/coordination/configuration.ts';
+import { discover, register } from '../src/coordination/discovery.ts';
+import { nextInvoice } from '../src/coordination/lock.ts';
+
+let cluster: ServedCluster;
+beforeAll(async () => void (cluster = await serveCluster('raft', 3)));
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+it('discovery follows the instances of a service, also after a compaction', async () => {
+  const client = cluster.client();
+  const first = await register(client, 'shop', 'a', '10.0.0.1:80');
+  const found = discover(cluster.client(), 'shop');
+  expect((await found.next()).value).toEqual(['10.0.0.1:80']);
+  await register(client, 'shop', 'b', '10.0.0.2:80');
+  await client.kv.put('other', 1);
+  await client.kv.compact((await client.kv.put('other', 2)).revision);
+  expect((await found.next()).value).toEqual(['10.0.0.1:80', '10.0.0.2:80']);
+  const next = found.next();
+  await first.revoke();
+  expect((await next).value).toEqual(['10.0.0.2:80']);
+});
+
+it('of two changes that are based on the same settings, only the first is made', async () => {
+  const client = cluster.client();
+  const { revision } = await readSettings(client);
+  expect(await changeSettings(client, { host: 'db1', port: '5432' }, revision)).toBe(true);
+  expect(await changeSettings(client, { host: 'db2' }, revision)).toBe(false);
+  expect((await readSettings(client)).settings).toEqual({ host: 'db1', port: '5432' });
+});
+
+it('concurrent processes get consecutive invoice numbers', async () => {
+  const numbers = await Promise.all([1, 2, 3, 4].map(() => nextInvoice(cluster.client())));
+  expect(numbers.sort((a, b) => a - b)).toEqual([1, 2, 3, 4]);
+});
+
+it.each(['discovery', 'configuration', 'lock'])('the data model page shows %s.ts', (name) => {
+  const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
+  const source = read(`../src/coordination/${name}.ts`).replace('@hypersync/client', '@hypersync/runtime/client');
+  expect(read('../../docs/applications/data-model.md')).toContain(source);
+});
