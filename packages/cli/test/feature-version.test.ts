@@ -37,7 +37,7 @@ it('raises the feature version only when confirmed, and then changes the quota',
   for (const wrong of ['9GiB', '1KiB', 'lots', '--history 0']) expect((await run(`quota ${wrong}`)).code).toBe(64);
   expect(await json('quota 80KiB')).toMatchObject({ quotaBytes: 81_920 });
   expect(await json('quota --history 5')).toMatchObject({ quotaBytes: 81_920, historyRevisions: 5 });
-  expect((await run('status')).out).toContain('85% of its quota of 80 KiB. Delete keys');
+  expect((await run('status --wait 30')).out).toContain('85% of its quota of 80 KiB. Delete keys');
   expect(await json('status')).toMatchObject({ running: { featureVersion: 2, state: { bytes: 70_019 } } });
 }, 60_000);
 

@@ -9,7 +9,7 @@ const host = await handMadeHost([JSON.parse(readFileSync(plugin, 'utf8')) as Han
 const node = await (await singleNode(host, dataDir)).start();
 await node.read('k0');
 
-// Every file appears by a rename, so the directory differs only before and after each of them.
+// Every file appears by a rename. The one of `begin` commits the conversion, so the moment after it counts too.
 let stepsLeft = Number(step);
 const count = (): void => void (--stepsLeft === 0 && process.kill(process.pid, 'SIGKILL'));
 const rename = nodeLogFiles.rename.bind(nodeLogFiles);
@@ -17,7 +17,7 @@ Object.assign(nodeLogFiles, {
   async rename(from: string, to: string) {
     count();
     await rename(from, to);
-    count();
+    if (to.endsWith('begin')) count();
   },
 });
 await node.migration.start(RAISE);

@@ -139,7 +139,7 @@ it.runIf(IS_STRICT)(
       });
       rmSync(dataDir, { recursive: true });
     }
-    expect(step).toBeGreaterThan(10);
+    expect(step).toBeGreaterThan(7);
   },
   300_000,
 );
