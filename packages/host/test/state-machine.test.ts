@@ -157,7 +157,7 @@ describe('a snapshot that the mechanism installs', () => {
       ),
     );
     const host = await handMadeHost([{ ...SEQUENCER, source }]);
-    return startCluster({ host, mechanism: 'sequencer', nodes: 1, workers: 'shared' });
+    return startCluster({ host, mechanism: 'sequencer', nodes: 1, workers: 'shared', featureVersion: 1 });
   };
 
   it('replaces the state, and later decisions follow it', async () => {
