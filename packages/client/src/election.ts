@@ -35,7 +35,8 @@ export class Election {
    */
   async *observe({ signal }: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Leader | undefined, void> {
     const { queue } = this.#deps;
-    for (let reported: number | undefined; signal?.aborted !== true;) {
+    for (let reported: number | undefined; ;) {
+      if (signal?.aborted === true) return;
       const { entries, revision } = await queue.read();
       const current = entries[0]?.modRevision ?? 0;
       if (current !== reported) yield leaderOf(entries[0]);

@@ -11,9 +11,9 @@ import { compare, op } from './transaction.ts';
 import type { Writable } from './value.ts';
 
 export interface LockOptions {
-  /** How long the lock outlives a holder that has died, in seconds. @default 30 */
+  /** How long the lock outlives a holder that has died, in seconds. @default 60 */
   readonly ttlSeconds?: number | undefined;
-  /** Ends the wait, which then leaves the queue and throws the signal's reason. It has no effect once the lock is held. */
+  /** Ends the wait, which leaves the queue and throws the signal's reason. It has no effect on a lock that is held. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -23,8 +23,8 @@ export interface LockDeps {
   readonly queue: LockQueue;
 }
 
-/** Leaves time for two renewals in a row under proof-of-stake, where one can take more than 10 s. */
-const DEFAULT_TTL_SECONDS = 30;
+/** Leaves time for the grant and the first renewal under proof-of-stake, where each can take more than 10 s. */
+const DEFAULT_TTL_SECONDS = 60;
 /** How long a failed wait tries to leave the queue. Otherwise its lease expires. */
 const LEAVE_TIMEOUT_MS = 2000;
 
@@ -100,7 +100,7 @@ export class Lock implements AsyncDisposable {
     return this.release();
   }
 
-  /** Watches only the predecessor, so that a release wakes one waiter. Returns a revision at which the lock was held. */
+  /** Watches only the predecessor, so a release wakes one waiter. Returns a revision at which the lock was held. */
   async #awaitTurn(signal: AbortSignal): Promise<number> {
     const { queue } = this.#deps;
     for (;;) {

@@ -97,7 +97,9 @@ describe('execute', () => {
     const execute: typeof handler.execute = async (request, options, client) => {
       const isFirst = request.type !== 'range' && attempts.push(options) % 2 === 1;
       const response = handler.execute(request, options, client);
-      return isFirst ? response.finally(() => Promise.reject(lost())) : response;
+      if (!isFirst) return response;
+      await Promise.allSettled([response]);
+      throw lost();
     };
     const client = clientOf([await serve({ ...handler, execute })]);
     await client.kv.put('once', 'v');

@@ -106,7 +106,7 @@ function addCoordination(add: Add): void {
       'hold a lock while the command after -- runs, or without one until interrupted',
       async (context, flags, args) => (await store()).lock(context, flags, args),
     )
-      .option('--ttl <seconds>', 'how long the lock outlives a holder that has died', '30')
+      .option('--ttl <seconds>', 'how long the lock outlives a holder that has died', '60')
       .option('--wait <seconds>', 'give up if the lock is not acquired in this time (default: no limit)')
       .addHelpText('after', '\nThe command gets HYPERSYNC_FENCING_TOKEN, and is stopped if the lock is lost.\n'),
   );

@@ -1,4 +1,4 @@
-/** @file Converts store requests to and from the messages of client.proto. `checkStoreRequest` validates the numbers. */
+/** @file Converts store requests to and from the messages of client.proto. `checkStoreRequest` validates them. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type * as pb from '../generated/client_pb.ts';

@@ -1,4 +1,4 @@
-/** @file Converts the responses of the store and the batches of key watches to and from the messages of client.proto. */
+/** @file Converts store responses and the batches of key watches to and from the messages of client.proto. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type * as pb from '../generated/client_pb.ts';
 import type { KeyChange, KeyEntry, KeyResult, KeyWatchBatch, LeaseInfo } from '../store/model.ts';
