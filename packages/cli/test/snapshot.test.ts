@@ -6,7 +6,7 @@ import type { Client } from '@hypersync/client';
 import { snapshotLines, startBackup, type CreateNodeOptions, type Node } from '@hypersync/host';
 import { encodeSavedEntry, type RestoreChunkRequest } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startRunning } from '../../api/test/running.ts';
+import { startRunning, tokenFor } from '../../api/test/running.ts';
 import { IS_STRICT } from '../../../test/strict.ts';
 import { serveNode } from '../src/library/host.ts';
 import { Upload } from '../src/snapshot/upload.ts';
@@ -27,6 +27,7 @@ async function startServed(options: Partial<CreateNodeOptions> = {}, mechanism =
   const target = ['--api', services.apiUrl!, '--clients', services.clientAddress!];
   return {
     node,
+    host: running.host,
     auditDir,
     snapshot: (...argv: string[]) => program(null, 'snapshot', ...argv, ...target),
     entries: async () => (await node.store.execute({ type: 'range', ...ALL })).entries,
@@ -101,6 +102,18 @@ describe('with the built-in store', () => {
     const { code, err } = await served.snapshot('restore', unversionedFile(many(3000, 1000)));
     expect([code === 0, err]).toEqual([false, expect.stringMatching(/HS-2060[^]*Nothing was restored/)]);
     expect(await served.entries()).toEqual(before);
+  });
+
+  it('lets a writer merge key by key, but not replace the state', async () => {
+    const options = { host: served.host, credentials: null, clientAddress: '127.0.0.1:0', tokens: [tokenFor('write')] };
+    const [services, token] = [await serveNode(served.node, options), newPath()];
+    writeFileSync(token, 'secret-write', { mode: 0o600 });
+    const argv = ['snapshot', 'restore', unversionedFile({ k599: 'merged' }), '--token-file', token];
+    const restore = (...flags: string[]) => program(null, ...argv, '--clients', services.clientAddress!, ...flags);
+    expect((await restore('--exact')).err).toContain('HS-2211');
+    expect(await restore()).toMatchObject({ code: 0, err: expect.stringContaining('not atomic without the admin') });
+    expect(await valueOf(served.node, 'k599')).toBe('merged');
+    await services.close();
   });
 
   it('continues an interrupted backup at its revision, in spite of automatic compaction', async () => {

@@ -5,7 +5,8 @@ import { execute } from '../store/parameters.ts';
 
 const leaseIn = ({ parameters }: Call): number => Number(parameters['lease']);
 
-function withoutType<Response extends { readonly type: string }>({ type: _, ...fields }: Response): object {
+function withoutType(response: { readonly type: string }): object {
+  const { type: _, ...fields } = response;
   return fields;
 }
 

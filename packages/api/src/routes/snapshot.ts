@@ -17,7 +17,7 @@ interface Backup {
 }
 
 export const getSnapshot: Handler = async ({ caller, parameters }, { node, clock, audit }) => {
-  const { facts, text } = await backupOf(node(), parameters as Resumption, new Date(clock.now()).toISOString());
+  const { facts, text } = await backupOf(node(), parameters, new Date(clock.now()).toISOString());
   await audit?.record({ by: caller.name, event: 'snapshot.taken', facts });
   return new RawResponse('application/x-ndjson', Readable.from(text));
 };

@@ -65,7 +65,7 @@ export async function restoreSnapshot(
   checkKeyLength(source, LIMITS.storeKeyBytes);
   const id = 1 + Number.parseInt(sha256.slice(0, 12), 16);
   const offset = await begin(context, client, { type: 'restore-begin', id, exact, revision: head.revision ?? 0 });
-  if (offset === null) await writeEachKey(context, client, source);
+  if (typeof offset === 'string') await writeEachKey(context, client, source, offset);
   else {
     if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
     const length = await new Upload(client, id, offset).send(encoded(entriesIn(context, source.file, source)));
@@ -74,22 +74,23 @@ export async function restoreSnapshot(
   }
   if (survey.withSiblings > 0)
     context.report.note(`Keys with several values: ${survey.withSiblings}. The last value of each was restored.`);
-  return { atomic: offset !== null };
+  return { atomic: typeof offset === 'number' };
 }
 
-/** Returns the offset from which to send, or null if the cluster has no store and the restore is a merge. */
+/** Returns the offset from which to send, or for a merge that cannot be atomic, the reason. */
 async function begin(
   { environment, report }: Context,
   client: Client,
   request: RestoreBeginRequest,
-): Promise<number | null> {
+): Promise<number | string> {
   for (let waitedMs = 0; ; waitedMs += MERGE_POLL_MS) {
     try {
       return (await client.execute(request)).offset;
     } catch (thrown) {
       const { code, message, hint } = errorFrom(thrown);
+      if (code === codes.clientForbidden && !request.exact) return 'without the admin role';
       if (code === codes.unsupportedOperation) {
-        if (!request.exact) return null;
+        if (!request.exact) return 'on this cluster';
         throw new HyperSyncError(code, `This cluster cannot restore with --exact. ${message}`, {
           hint: `${hint} Or merge the file, without --exact.`,
         });
@@ -119,7 +120,7 @@ function grantEmptyLeases(client: Client, { head, survey }: Restorable): Promise
   );
 }
 
-async function writeEachKey(context: Context, client: Client, source: Restorable): Promise<void> {
+async function writeEachKey(context: Context, client: Client, source: Restorable, reason: string): Promise<void> {
   const { file, survey } = source;
   checkKeyLength(source, LIMITS.keyBytes);
   if (survey.binaryKeys > 0) throw unfit(file, `${keysText(survey.binaryKeys)} with bytes that are not UTF-8`);
@@ -132,10 +133,10 @@ async function writeEachKey(context: Context, client: Client, source: Restorable
       `${file} holds ${survey.bytes} bytes, and the quota is ${state.quotaBytes}. Nothing was restored.`,
     );
   context.report.note(
-    'The restore is not atomic on this cluster: it writes the keys one by one. If it is interrupted, run it again.',
+    `The restore is not atomic ${reason}: it writes the keys one by one. If it is interrupted, run it again.`,
   );
   if (survey.usedLeases.size > 0)
-    context.report.note('This cluster has no leases. Keys that had one are restored without it, and will not expire.');
+    context.report.note('Keys that had a lease are restored without it, and will not expire.');
   await concurrently(entriesIn(context, file, source), async ({ key, values }) => {
     const value = values.at(-1);
     if (value !== undefined) await client.propose(key, value);
@@ -149,7 +150,7 @@ function checkKeyLength({ file, survey }: Restorable, maxBytes: number): void {
 
 function unfit(file: string, what: string): HyperSyncError {
   return new HyperSyncError(codes.limitExceeded, `${file} has ${what}. Nothing was restored.`, {
-    hint: `Restore into a cluster with a total-order mechanism and feature version 2, which takes any key of up to ${LIMITS.storeKeyBytes} bytes.`,
+    hint: `Restore with the admin role, into a total-order cluster at feature version 2. That takes any key of up to ${LIMITS.storeKeyBytes} bytes.`,
   });
 }
 
