@@ -36,3 +36,19 @@ export class CommandLog implements StateMachine {
     this.commands = entries.map(({ key }) => key);
   }
 }
+
+const CHUNK_COMMANDS = 16;
+
+/** A command log that streams its snapshots. Only the last chunk changes when commands are added. */
+export class StreamingCommandLog extends CommandLog {
+  snapshotChunks(): readonly Uint8Array[] {
+    return Array.from({ length: Math.ceil(this.commands.length / CHUNK_COMMANDS) }, (_, i) =>
+      new TextEncoder().encode(JSON.stringify(this.commands.slice(i * CHUNK_COMMANDS, (i + 1) * CHUNK_COMMANDS))),
+    );
+  }
+
+  async restoreChunks(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.commands = [];
+    for await (const chunk of chunks) this.commands.push(...(JSON.parse(text(chunk)) as string[]));
+  }
+}

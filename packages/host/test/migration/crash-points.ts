@@ -1,8 +1,9 @@
 import { needsAllToSeal } from '../../src/epoch/fault-model.ts';
 import type { NodeId } from '@hypersync/interface';
-import { CommandLog } from './command-log.ts';
+import { requiredAuthorizers } from '../../src/migration/compatibility.ts';
+import type { MigrationTarget } from '../../src/migration/coordinator.ts';
 import { assertOnlyCurrentEpoch, assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
-import type { Conditions } from './simulation.ts';
+import { featuresFor, stateOptions, type StateConditions } from './states.ts';
 import { inWorld, type World } from './world.ts';
 
 const NODES: readonly NodeId[] = ['a', 'b', 'c', 'd'];
@@ -15,7 +16,7 @@ export interface CrashScenario {
   readonly victim: 'leader' | 'follower' | 'asked';
 }
 
-const scenarios = (from: string, to: string, ...victims: CrashScenario['victim'][]): CrashScenario[] =>
+export const scenarios = (from: string, to: string, ...victims: CrashScenario['victim'][]): CrashScenario[] =>
   victims.map((victim) => ({ from, to, victim }));
 
 export const SCENARIOS: readonly CrashScenario[] = [
@@ -39,14 +40,18 @@ export interface Crash {
  * Runs one migration in which the victim crashes at `point`, or not at all if that is null. Runs with the same seed are
  * identical until then. Throws if a guarantee is violated or the step is never reached.
  */
-export async function crashAt(scenario: CrashScenario, point: string | null, conditions: Conditions): Promise<Crash> {
+export async function crashAt(
+  scenario: CrashScenario,
+  point: string | null,
+  conditions: StateConditions,
+): Promise<Crash> {
   const cluster = {
     mechanisms: [scenario.from, scenario.to],
     nodes: NODES,
     member: (id: NodeId) => ({ publicKey: id }),
   };
-  const options = { ...conditions, ...cluster, machine: () => new CommandLog() };
-  return (await inWorld(options, (world) => new Run(world, scenario, point).go())).value;
+  const options = { ...conditions, ...cluster, ...stateOptions(conditions) };
+  return (await inWorld(options, (world) => new Run(world, scenario, point, conditions).go())).value;
 }
 
 /** One migration with writes before, during and after it. There are few, so that its steps can be enumerated. */
@@ -54,12 +59,14 @@ class Run {
   readonly #points: string[] = [];
   readonly #world: World;
   readonly #way: CrashScenario;
+  readonly #target: MigrationTarget;
   readonly #point: string | null;
   readonly #acknowledged: string[] = [];
   #dead: NodeId | null = null;
 
-  constructor(world: World, scenario: CrashScenario, point: string | null) {
+  constructor(world: World, scenario: CrashScenario, point: string | null, conditions: StateConditions) {
     this.#world = world;
+    this.#target = { mechanism: scenario.to, ...featuresFor(conditions) };
     this.#way = scenario;
     this.#point = point;
   }
@@ -115,10 +122,13 @@ class Run {
     }
   }
 
+  /** Under the Byzantine fault model, further members must be asked as well. */
   async #ask(id: NodeId): Promise<void> {
-    await Promise.allSettled([
-      this.#world.node(id).migration.start({ mechanism: this.#way.to }, { allowWeaker: true }),
-    ]);
+    const world = this.#world;
+    const { descriptor, epoch } = world.node(id);
+    const others = NODES.filter((one) => one !== id && one !== this.#dead && !this.#hasArrived(one));
+    const asked = [id, ...(requiredAuthorizers(descriptor, epoch.members, epoch.config) > 1 ? others : [])];
+    await Promise.allSettled(asked.map((one) => world.node(one).migration.start(this.#target, { allowWeaker: true })));
   }
 
   /** Names each step by its kind and its ordinal among the steps of that kind. */

@@ -1,7 +1,7 @@
 import { sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { encodeGenesis } from '../../src/epoch/epoch.ts';
-import type { CommandLog } from './command-log.ts';
+import { commandsOf } from './states.ts';
 import type { World } from './world.ts';
 
 /** M12: the time limit for a connected quorum to migrate, and for a returning member to catch up, in simulated ms. */
@@ -12,16 +12,16 @@ export function assertSameGenesis(world: World, nodes: readonly NodeId[]): void 
   world.oracle.sameGenesis(nodes.map((id) => sha512Hex(encodeGenesis(world.node(id).member.genesis))));
 }
 
-/** Checks M5 after all writes have stopped, for members that run a `CommandLog`. */
+/** Checks M5 after all writes have stopped. Each write must have had its own key. */
 export async function assertOneHistory(
   world: World,
   nodes: readonly NodeId[],
   acknowledged: readonly string[],
 ): Promise<void> {
-  const commands = (id: NodeId): readonly string[] => (world.node(id).member.state.machine as CommandLog).commands;
-  const agree = (): boolean => new Set(nodes.map((id) => commands(id).join())).size === 1;
+  const commands = (id: NodeId): readonly string[] | null => commandsOf(world.node(id));
+  const agree = (): boolean => new Set(nodes.map((id) => commands(id)?.join() ?? id)).size === 1;
   await world.waitFor(agree, IN_TIME_MS, 'members do not hold the same commands');
-  world.oracle.history(commands(nodes[0]!), acknowledged);
+  world.oracle.history(commands(nodes[0]!)!, acknowledged);
 }
 
 /** Checks that members in the same epoch eventually keep no earlier epoch. */

@@ -1,5 +1,7 @@
 import { fromUtf8 } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import type { Node } from '../../src/node/node.ts';
+import { commandsOf } from './states.ts';
 import type { World } from './world.ts';
 
 const TIMEOUT = { timeoutMs: 2_000 };
@@ -7,7 +9,7 @@ const TIMEOUT = { timeoutMs: 2_000 };
 export interface LoadOptions {
   /** The longest pause between two calls of a client, in ms. */
   readonly pauseMs: number;
-  /** Whether to read too. This needs total order in every epoch, and nodes that run a `CommandLog`. */
+  /** Whether to read too. This needs total order in every epoch. */
   readonly reads: boolean;
 }
 
@@ -59,8 +61,9 @@ export class Load {
       const before = Math.max(seen, this.acknowledged.length);
       const node = this.#world.node(nodes[turn % nodes.length]!);
       const answer = await node.read('', { level: 'linearizable', ...TIMEOUT }).catch(() => null);
-      if (answer !== null) {
-        seen = Number(fromUtf8(answer.values[0]!));
+      const count = answer === null ? undefined : countIn(answer.values, node);
+      if (count !== undefined) {
+        seen = count;
         if (seen < before) throw new Error(`${node.id} shows ${seen} commands after ${before} were there`);
         this.reads++;
       }
@@ -72,4 +75,9 @@ export class Load {
     const { simulation } = this.#world;
     return simulation.pass(simulation.random.between(1, this.#pauseMs));
   }
+}
+
+/** A `CommandLog` answers with the number of commands. The built-in state is inspected right after the read instead. */
+function countIn([value]: readonly Uint8Array[], node: Node): number | undefined {
+  return value === undefined ? (node.store.status?.keys ?? commandsOf(node)?.length) : Number(fromUtf8(value));
 }

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { concatBytes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { AbiWriter, type MechanismPlugin, type NodeId } from '@hypersync/interface';
 import { OPERATIONS } from '../../src/sandbox/abi.ts';
+import type { BlobStore } from '../../src/checkpoint/blob-store.ts';
 import type { KeyRing } from '../../src/driver/key-ring.ts';
 import { memoryStorage, type NodeStorage } from '../../src/datadir/node-storage.ts';
 import type { Realm } from '../../src/sandbox/plugin-worker.ts';
@@ -42,7 +43,7 @@ export class SimulatedDataDirectory {
     this.#open.clear();
     return {
       storageIds: this.#kept.storageIds,
-      blobs: this.#kept.blobs,
+      blobs: this.#openBlobs(incarnation),
       latest: () => this.#kept.latest(),
       begin: async (entry) => {
         const { number } = entry.genesis.epoch;
@@ -73,6 +74,22 @@ export class SimulatedDataDirectory {
     incarnation.step(what, about);
     if (incarnation.isOver) throw new Error('the machine is off');
     if (incarnation.isFull && what.startsWith('before')) throw new HyperSyncError('HS-2027', 'No space is left.');
+  }
+
+  /** The index is in memory, so every incarnation rebuilds it. */
+  #openBlobs(incarnation: Incarnation): BlobStore {
+    const { blobs } = this.#kept;
+    const change = async (what: string, work: () => Promise<void>): Promise<void> => {
+      await this.#reach(incarnation, `before ${what}`);
+      await work();
+      await this.#reach(incarnation, `after ${what}`);
+    };
+    return {
+      ...blobs,
+      write: (name, bytes) => change('a blob is written', () => blobs.write(name, bytes)),
+      writeRoot: (bytes) => change('the root is written', () => blobs.writeRoot(bytes)),
+      remove: (name) => change('a blob is removed', () => blobs.remove(name)),
+    };
   }
 
   async #openDisk(incarnation: Incarnation, epoch: number): Promise<Disk> {

@@ -1,10 +1,10 @@
 // The command behind `npm run migrations`; see README.md.
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { crashAt, SCENARIOS, type CrashScenario } from './crash-points.ts';
+import { crashAt, scenarios, SCENARIOS, type CrashScenario } from './crash-points.ts';
 import { allPairs, tryPair, type PairResult } from './pairs.ts';
 import { runRounds, type Rounds } from './rounds.ts';
-import type { Conditions } from './simulation.ts';
+import { STATES, type StateConditions as Conditions, type StateKind } from './states.ts';
 import { storm } from './storms.ts';
 
 const USAGE = `usage: npm run migrations -- [--pairs | --crashes | --storms N | --rounds N] [options]
@@ -16,6 +16,8 @@ const USAGE = `usage: npm run migrations -- [--pairs | --crashes | --storms N | 
   --between A,B  use only these mechanisms (repeatable; storms accept more than two;
                  the default for rounds is raft,paxos and raft,pbft)
   --at WHO,STEP  run only this crash point, as named in a failure
+  --state KIND   the state in crashes, storms and rounds: ${Object.keys(STATES).join(', ')}
+                 (default inline, which is feature version 1)
   --seed N       the random seed; the same seed gives the same run (default 1)
   --story        print the execution trace
   --ledger       write the results to pairs.md, crash-points.md or rounds.md
@@ -26,7 +28,7 @@ Exits with 0 if no write was lost or duplicated and all members agreed. A failur
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 function failed(what: string, again: string, seed: number): void {
-  say(`${what}\n  reproduce: npm run migrations -- ${again} --seed ${seed} --story`);
+  say(`${what}\n  reproduce: npm run migrations -- ${again} --state ${values.state} --seed ${seed} --story`);
   process.exitCode = 1;
 }
 
@@ -64,10 +66,11 @@ async function pairs(conditions: Conditions, between: readonly string[] | undefi
 
 async function crashes(conditions: Conditions, between: readonly string[] | undefined): Promise<void> {
   const [, who, step] = /^(\w+),(.*)$/.exec(values.at ?? '') ?? [];
-  const isWanted = ({ from, to, victim }: CrashScenario): boolean =>
-    (between?.includes(`${from},${to}`) ?? true) && (who ?? victim) === victim;
+  const isWanted = ({ victim }: CrashScenario): boolean => (who ?? victim) === victim;
+  const scenariosOf = (pair: string): CrashScenario[] =>
+    scenarios(...(pair.split(',') as [string, string]), 'leader', 'follower', 'asked');
   const rows: string[] = [];
-  for (const scenario of SCENARIOS.filter(isWanted)) {
+  for (const scenario of (between?.flatMap(scenariosOf) ?? SCENARIOS).filter(isWanted)) {
     const name = `${scenario.from} to ${scenario.to}`;
     const points = step === undefined ? (await crashAt(scenario, null, conditions)).points : [step];
     const times: number[] = [];
@@ -159,13 +162,19 @@ const { values } = parseArgs({
     storms: { type: 'string' },
     between: { type: 'string', multiple: true },
     at: { type: 'string' },
+    state: { type: 'string', default: 'inline' },
     seed: { type: 'string', default: '1' },
     story: { type: 'boolean', default: false },
     ledger: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
 });
-const conditions = { seed: Number(values.seed), story: values.story ? say : undefined };
+if (!(values.state in STATES)) throw new Error(`There is no kind of state "${values.state}".`);
+const conditions = {
+  seed: Number(values.seed),
+  state: values.state as StateKind,
+  story: values.story ? say : undefined,
+};
 if (values.help) process.stdout.write(USAGE);
 else if (values.pairs) await pairs(conditions, values.between);
 else if (values.crashes) await crashes(conditions, values.between);

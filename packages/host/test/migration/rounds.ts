@@ -1,8 +1,9 @@
 import type { NodeId } from '@hypersync/interface';
-import { CommandLog } from './command-log.ts';
+import type { MigrationTarget } from '../../src/migration/coordinator.ts';
 import { Load } from './load.ts';
 import { assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
-import type { Conditions, Simulated } from './simulation.ts';
+import type { Simulated } from './simulation.ts';
+import { featuresFor, stateOptions, type StateConditions } from './states.ts';
 import { inWorld, type World } from './world.ts';
 
 const NODES: readonly NodeId[] = ['a', 'b', 'c', 'd'];
@@ -26,9 +27,9 @@ export interface Rounds {
 export function runRounds(
   between: readonly string[],
   migrations: number,
-  conditions: Conditions,
+  conditions: StateConditions,
 ): Promise<Simulated<Rounds>> {
-  const options = { ...conditions, mechanisms: between, nodes: NODES, machine: () => new CommandLog() };
+  const options = { ...conditions, mechanisms: between, nodes: NODES, ...stateOptions(conditions) };
   return inWorld(options, async (world) => {
     const load = new Load(world, NODES, { pauseMs: 10, reads: true });
     await world.waitFor(() => load.acknowledged.length > 0, IN_TIME_MS, 'nothing is acknowledged');
@@ -36,7 +37,7 @@ export function runRounds(
     let [crashes, outdated] = [0, 0];
     for (let epoch = 2; epoch <= migrations + 1; epoch++) {
       const start = world.simulation.ms;
-      await move(world, load, epoch, between[(epoch - 1) % 2]!);
+      await move(world, load, epoch, { mechanism: between[(epoch - 1) % 2]!, ...featuresFor(conditions) });
       gaps.push(load.gapSince(start));
       for (const id of NODES.filter((one) => world.isDead(one))) {
         crashes++;
@@ -68,7 +69,7 @@ export function runRounds(
  * Migrates and waits for acknowledged commands in the next epoch. With probability 1/2, a member crashes at a random
  * step.
  */
-async function move(world: World, load: Load, epoch: number, mechanism: string): Promise<void> {
+async function move(world: World, load: Load, epoch: number, target: MigrationTarget): Promise<void> {
   const { random } = world.simulation;
   const victim = random.chance(1, 2) ? random.pick(NODES) : null;
   let steps = random.nextInt(60);
@@ -77,8 +78,8 @@ async function move(world: World, load: Load, epoch: number, mechanism: string):
   };
   const others = NODES.filter((id) => id !== victim).map((id) => world.node(id));
   const arrived = (): boolean => others.every((node) => node.epoch.number === epoch);
-  for (const node of others.slice(0, 2)) node.migration.start({ mechanism }, { allowWeaker: true }).catch(() => {});
-  await world.waitFor(arrived, IN_TIME_MS, `epoch ${epoch} of ${mechanism} does not begin`);
+  for (const node of others.slice(0, 2)) node.migration.start(target, { allowWeaker: true }).catch(() => {});
+  await world.waitFor(arrived, IN_TIME_MS, `epoch ${epoch} of ${target.mechanism} does not begin`);
   const there = load.acknowledged.length;
   const goesOn = (): boolean =>
     load.acknowledged.length > there + 2 && others.every(({ migration }) => migration.phase !== 'sealing');

@@ -3,13 +3,13 @@ import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../../src/epoch/epoch.ts';
 import type { MigrationTarget } from '../../src/migration/coordinator.ts';
 import { requiredAuthorizers, assessMigration } from '../../src/migration/compatibility.ts';
-import { CommandLog } from './command-log.ts';
 import { Load } from './load.ts';
 import { assertOnlyCurrentEpoch, assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
-import type { Conditions, Simulated } from './simulation.ts';
+import { ORDERED } from './mechanisms.ts';
+import type { Simulated } from './simulation.ts';
+import { featuresFor, stateOptions, type StateConditions } from './states.ts';
 import { inWorld, type World } from './world.ts';
 
-const ORDERED = ['raft', 'paxos', 'pbft', 'simple-bft', 'tendermint', 'hotstuff', 'proof-of-stake'];
 /** The mechanisms without total order that store values by key. */
 const KEYED = ['quorum', 'crdt', 'merkle-tree', 'vector-clock'];
 const FAULTS = 8;
@@ -31,7 +31,7 @@ export interface Storm {
  * chooses everything, except the mechanisms if `between` is given; one of those must provide total order. Throws if a
  * guarantee is violated.
  */
-export function storm(conditions: Conditions, between?: readonly string[]): Promise<Simulated<Storm>> {
+export function storm(conditions: StateConditions, between?: readonly string[]): Promise<Simulated<Storm>> {
   const random = new Prng(conditions.seed, 2);
   const nodes = ['a', 'b', 'c', 'd', 'e'].slice(0, random.between(4, 5));
   const mechanisms = random.shuffle(
@@ -39,10 +39,10 @@ export function storm(conditions: Conditions, between?: readonly string[]): Prom
   );
   const isOrdered = mechanisms.every((id) => ORDERED.includes(id));
   const weather = random.chance(1, 2) ? { stalls: random.pick([50, 500]) } : {};
-  const cluster = { mechanisms, nodes, machine: () => new CommandLog(), member: (id: NodeId) => ({ publicKey: id }) };
+  const cluster = { mechanisms, nodes, ...stateOptions(conditions), member: (id: NodeId) => ({ publicKey: id }) };
   return inWorld({ ...conditions, ...weather, ...cluster }, async (world) => {
     const load = new Load(world, nodes, { pauseMs: 100, reads: isOrdered });
-    const operator = new Operator(world, nodes, mechanisms, isOrdered && nodes.length > 4);
+    const operator = new Operator(world, nodes, mechanisms, isOrdered && nodes.length > 4, conditions);
     const asking = operator.work();
     for (let i = 0; i < FAULTS; i += 2) await Promise.all([strike(world, nodes), strike(world, nodes)]);
     const calm = world.simulation.ms;
@@ -107,6 +107,7 @@ class Operator {
   readonly #world: World;
   readonly #nodes: readonly NodeId[];
   readonly #mechanisms: readonly string[];
+  readonly #conditions: StateConditions;
   readonly #everybody: Epoch['members'];
   /** Members are removed only under total order. Otherwise writes known only to them would be lost. */
   readonly #removes: boolean;
@@ -114,7 +115,14 @@ class Operator {
   readonly #wanted = new Map<number, MigrationTarget>();
   #leastEpoch = Number.POSITIVE_INFINITY;
 
-  constructor(world: World, nodes: readonly NodeId[], mechanisms: readonly string[], removes: boolean) {
+  constructor(
+    world: World,
+    nodes: readonly NodeId[],
+    mechanisms: readonly string[],
+    removes: boolean,
+    conditions: StateConditions,
+  ) {
+    this.#conditions = conditions;
     this.#everybody = world.node('a').epoch.members;
     this.#removes = removes;
     this.#world = world;
@@ -158,7 +166,7 @@ class Operator {
     const { random } = simulation;
     const out = this.#removes && !isLast && random.chance(1, 2) ? random.pick(this.#nodes) : null;
     const members = this.#everybody.filter(({ id }) => id !== out);
-    return { mechanism: random.pick(this.#mechanisms.filter(suits)), members };
+    return { mechanism: random.pick(this.#mechanisms.filter(suits)), members, ...featuresFor(this.#conditions) };
   }
 
   async #ask(target: MigrationTarget): Promise<void> {

@@ -13,7 +13,7 @@ import { nextFeatures } from '../../src/epoch/features.ts';
 import type { Geometry } from '../../src/store/settings.ts';
 import { KeyValue } from '../../src/state/key-value.ts';
 import type { StateMachine } from '../../src/state/state-machine.ts';
-import { systemTime } from '../../src/primitives/time.ts';
+import { systemTime, type Time } from '../../src/primitives/time.ts';
 import { Oracle } from './oracle.ts';
 import { SimulatedDataDirectory, openRealm, simulatedKeys, type Incarnation } from './machine.ts';
 import { mechanismsAt, type Installed } from './mechanisms.ts';
@@ -48,6 +48,12 @@ export interface WorldOptions extends Partial<Conditions> {
   readonly featureVersion?: number;
   readonly store?: Epoch['store'];
   readonly geometry?: Geometry;
+  /** Makes the mechanisms keep as little of their logs as they can, so that a member that lags needs a snapshot. */
+  readonly shortLogs?: true;
+  /** The nodes that are not members at first. `join` starts them. */
+  readonly joiners?: readonly NodeId[];
+  /** How many times as fast as the others' the monotonic clock of a node runs. */
+  readonly clockRates?: Readonly<Record<NodeId, number>>;
   /** Makes the nodes exchange progress reports, as networked nodes do. */
   readonly reporting?: true;
   /** Wraps the mechanism on the nodes that are Byzantine. */
@@ -58,7 +64,7 @@ export interface WorldOptions extends Partial<Conditions> {
  * Starts a cluster in a new simulation, runs the scenario and stops the cluster. The same options give the same run.
  */
 export async function inWorld<T>(options: WorldOptions, scenario: (world: World) => Promise<T>): Promise<Simulated<T>> {
-  const installed = await mechanismsAt(options.mechanisms);
+  const installed = await mechanismsAt(options.mechanisms, options.shortLogs);
   return Simulation.run({ ...options, seed: options.seed ?? SEED }, async (simulation) => {
     const world = new World(simulation, installed, options);
     await world.start();
@@ -66,6 +72,14 @@ export async function inWorld<T>(options: WorldOptions, scenario: (world: World)
     await world.stop();
     return value;
   });
+}
+
+function timeAt(rate: number): Time {
+  return {
+    ...systemTime,
+    monotonic: () => rate * systemTime.monotonic(),
+    wake: (at, callback) => systemTime.wake(Math.ceil(at / rate), callback),
+  };
 }
 
 /** A simulated cluster whose nodes can crash between any two effects, lose their unflushed writes and restart. */
@@ -77,6 +91,8 @@ export class World {
   readonly oracle = new Oracle();
   onBoundary: Boundary = () => {};
   onEvent: (event: NodeEvent) => void = () => {};
+  /** Returns what a node sends in place of a control message. */
+  forge: (sent: SentMessage) => Uint8Array = ({ bytes }) => bytes;
   /** A sample of recent mechanism messages, to be replayed in later epochs. */
   readonly sentMessages: SentMessage[] = [];
   readonly #options: WorldOptions;
@@ -92,7 +108,8 @@ export class World {
     this.installed = installed;
     this.#options = options;
     this.#network = new SimulatedNetwork(simulation);
-    this.#folders = new Map(options.nodes.map((id) => [id, new SimulatedDataDirectory(simulation)]));
+    const ids = [...options.nodes, ...(options.joiners ?? [])];
+    this.#folders = new Map(ids.map((id) => [id, new SimulatedDataDirectory(simulation)]));
   }
 
   /** Returns a node's latest incarnation. */
@@ -117,6 +134,11 @@ export class World {
   async start(): Promise<void> {
     const nodes = await Promise.all(this.#options.nodes.map((id) => this.#load(id)));
     await Promise.all(nodes.map((node) => node.run()));
+  }
+
+  /** Starts a node that waits to be made a member. */
+  async join(id: NodeId): Promise<void> {
+    await (await this.#load(id)).run();
   }
 
   /** Crashes a node: nothing more from this incarnation reaches the disk or the network. */
@@ -213,7 +235,7 @@ export class World {
       {
         self: id,
         bootstrap: { epoch, transferred: { kind: 'nothing' } },
-        joins: false,
+        joins: !nodes.includes(id),
         plugin: (wanted) => host.plugin(wanted),
         admit: () => {},
         openRealm: (plugin) => openRealm(simulation, wrap(plugins.get(plugin.id)!)),
@@ -223,7 +245,7 @@ export class World {
         keys: () => simulatedKeys(simulation),
         machine: machine(),
         ...(geometry && { geometry }),
-        time: systemTime,
+        time: timeAt(this.#options.clockRates?.[id] ?? 1),
         random: { bytes: (length) => Uint8Array.from({ length }, () => simulation.random.nextInt(256)) },
         autoRestart: true,
         ...(reporting && { reporting: { runtimeVersion: host.runtimeVersion, address: '' } }),
@@ -277,7 +299,9 @@ export class World {
           this.#step(from, incarnation, `sends to ${to}`, `epoch ${channel}`, sent);
           this.#keep(sent);
         }
-        return !incarnation.isOver && transport.send(to, channel, bytes, lane);
+        return (
+          !incarnation.isOver && transport.send(to, channel, channel === PEER_CHANNEL ? this.forge(sent) : bytes, lane)
+        );
       },
     };
   }
