@@ -31,6 +31,7 @@ export class HostCluster {
   readonly #vendor: Vendor;
   readonly #hosts: string[] = [];
   readonly #processes = new Map<string, ChildProcess>();
+  readonly #outputs = new Map<string, () => string>();
   /** Installer flags that select the registry. */
   #registry: Promise<readonly string[]> | null = null;
   #mounted: string | null = null;
@@ -122,7 +123,8 @@ export class HostCluster {
     this.#processes.set(host, child);
     let said = '';
     for (const output of [child.stdout, child.stderr])
-      output.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-4000)));
+      output.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-16_000)));
+    this.#outputs.set(host, () => said);
     const first = once(createInterface({ input: child.stdout }), 'line');
     const ended = once(child, 'exit').then(([code]) =>
       Promise.reject(new Error(`${host} ended with ${code}: ${said}`)),
@@ -130,6 +132,11 @@ export class HostCluster {
     const [line] = (await Promise.race([first, ended])) as [string];
     if ((JSON.parse(line) as { readonly kind: string }).kind === 'error') await ended;
     ended.catch(() => {});
+  }
+
+  /** The end of what the host's latest process has printed. */
+  outputOf(host: string): string {
+    return this.#outputs.get(host)!();
   }
 
   async end(host: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {

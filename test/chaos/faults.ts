@@ -164,6 +164,26 @@ function fill(path: string): void {
   }
 }
 
+/** More than raft keeps of its log, and enough for several checkpoints. */
+const MISSED_MIB = 32;
+
+const outrun: Fault = {
+  name: 'killed, then sent a checkpoint',
+  async strike(blow) {
+    const { cluster, host } = blow;
+    await cluster.end(host, 'SIGKILL');
+    const client = cluster.client(others(blow)[0]!);
+    const value = new Uint8Array(512 * 1024);
+    for (let i = 0; i < 2 * MISSED_MIB; i++) await client.propose(`large-${i % 16}`, value, { timeoutMs: 60_000 });
+    client.close();
+    return async () => {
+      await cluster.serve(host);
+      await cluster.back(host);
+      if (!cluster.outputOf(host).includes('state-transfer')) throw new Error(`${host} fetched no checkpoint`);
+    };
+  },
+};
+
 const torn: Fault = {
   name: 'killed, torn write at the end of the log',
   async strike({ cluster, host }) {
@@ -323,6 +343,7 @@ export const FAULTS: readonly Fault[] = [
   badLine,
   clock,
   full,
+  outrun,
   torn,
   damaged,
   expired,

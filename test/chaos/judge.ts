@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock, toUtf8 } from '@hypersync/base';
 import { runLincheck } from '../../packages/testkit/src/lincheck/program.ts';
+import { checkStoreHistory, type StoreHistory } from '../../packages/testkit/src/lincheck/store-history.ts';
 import type { Load } from './load.ts';
 
 /** Where a history that fails the check is saved. */
@@ -17,4 +18,12 @@ export function judge({ lines }: Pick<Load, 'lines'>): string {
   if (code === 0) return said.trim();
   writeFileSync(HISTORY, history);
   throw new Error(`no order explains what clients were told; the history is in ${HISTORY}\n${said}`);
+}
+
+/** Throws unless the transactions, watches, leases and locks in a history kept their guarantees. */
+export function judgeStore(history: StoreHistory): void {
+  const violations = checkStoreHistory(history);
+  if (violations.length === 0) return;
+  writeFileSync(HISTORY, `${JSON.stringify(history)}\n`);
+  throw new Error(`the store broke a guarantee; the history is in ${HISTORY}\n${violations.slice(0, 9).join('\n')}`);
 }

@@ -22,6 +22,7 @@ export function ledgerText(run: {
     '',
     `Raft on four hosts ${network}, mutual TLS, four clients; ${minutes} minutes, seed ${seed}, ${rounds.length} sequential faults.`,
     `${sum(({ operations }) => operations)} operations, ${sum(({ unknown }) => unknown)} with unknown outcome. The history is linearizable, and no acknowledged write was lost.`,
+    `Also checked: ${sum(({ store }) => store.transactions)} transactions and range reads, ${sum(({ store }) => store.changes)} changes reported by watches, ${sum(({ store }) => store.leases)} leases and ${sum(({ store }) => store.locks)} lock acquisitions.`,
     ...(missing.length === 0 ? [] : ['', `Skipped: ${missing.join('; ')}.`]),
     '',
     'Times are in seconds (median, maximum). The write pause is the longest time without an acknowledged write. Recovery is the time from the end of the fault until the affected host answers again.',

@@ -3,9 +3,10 @@ import { Prng } from '@hypersync/consensus-kit';
 import type { Vendor } from '../e2e/vendor.ts';
 import { HostCluster } from './cluster.ts';
 import type { Fault } from './faults.ts';
-import { judge } from './judge.ts';
+import { judge, judgeStore } from './judge.ts';
 import type { Lan } from './lan.ts';
 import { Load, type Pace } from './load.ts';
+import { StoreLoad } from './store-load.ts';
 
 const HOSTS = ['a', 'b', 'c', 'd'];
 /** Number of writes before a fault, and the minimum number during it. */
@@ -23,6 +24,8 @@ export interface Round {
   readonly back: number;
   readonly operations: number;
   readonly unknown: number;
+  /** The numbers of checked transactions, watched changes, leases and lock acquisitions. */
+  readonly store: Readonly<Record<'transactions' | 'changes' | 'leases' | 'locks', number>>;
 }
 
 interface Plan {
@@ -40,6 +43,7 @@ export class Trial {
   readonly #random: Prng;
   readonly #cluster: HostCluster;
   readonly #loads: Load[] = [];
+  #storeLoad: StoreLoad | null = null;
   #clients: readonly Client[] = [];
 
   constructor(vendor: Vendor, lan: Lan, plan: Plan) {
@@ -80,7 +84,7 @@ export class Trial {
   }
 
   async end(): Promise<void> {
-    const stopped = this.#loads.map((load) => load.stop());
+    const stopped = [...this.#loads.map((load) => load.stop()), this.#storeLoad?.stop().catch(() => {})];
     for (const client of this.#clients) client.close();
     await Promise.all(stopped);
     await this.#cluster.remove();
@@ -93,6 +97,7 @@ export class Trial {
     const load = new Load(this.#clients, this.#plan.pace, `${number}`);
     this.#loads.push(load);
     await load.progress(FEW, PATIENCE_MS);
+    const storeLoad = await this.#startStoreLoad(`${number}`);
     const host = await this.#victim(fault, number <= this.#plan.faults.length);
     try {
       const start = performance.now();
@@ -105,12 +110,25 @@ export class Trial {
       await load.progress(FEW, PATIENCE_MS);
       const gap = load.gapSince(start);
       await load.stop();
+      await storeLoad.settle();
       await this.#judge(load);
+      judgeStore(storeLoad.history);
+      const { transactions, watches, leases, holds } = storeLoad.history;
+      const changes = watches.reduce((sum, watch) => sum + watch.changes.length, 0);
+      const store = { transactions: transactions.length, changes, leases: leases.length, locks: holds.length };
       const unknown = load.lines.filter(({ info }) => info === true).length;
-      return { fault: fault.name, host, gap, back, operations: load.lines.length, unknown };
+      return { fault: fault.name, host, gap, back, operations: load.lines.length, unknown, store };
     } catch (cause) {
       throw new Error(`round ${number}, ${host} ${fault.name}: ${(cause as Error).message}`, { cause });
     }
+  }
+
+  /** Compacts the history of the earlier rounds first, so that the members also reclaim space during the faults. */
+  async #startStoreLoad(name: string): Promise<StoreLoad> {
+    const client = this.#clients[0]!;
+    const { revision } = await client.execute({ type: 'leases' });
+    await client.execute({ type: 'compact', revision });
+    return (this.#storeLoad = new StoreLoad(this.#clients, 3 * this.#plan.pace.beatMs, name, revision));
   }
 
   /**
