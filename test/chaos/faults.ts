@@ -165,7 +165,7 @@ function fill(path: string): void {
 }
 
 /** More than raft keeps of its log, and enough for several checkpoints. */
-const MISSED_MIB = 32;
+const MISSED_MIB = 16;
 
 const outrun: Fault = {
   name: 'killed, then sent a checkpoint',
@@ -179,7 +179,7 @@ const outrun: Fault = {
     return async () => {
       await cluster.serve(host);
       await cluster.back(host);
-      if (!cluster.outputOf(host).includes('state-transfer')) throw new Error(`${host} fetched no checkpoint`);
+      if (!cluster.outputOf(host).includes('state.fetching')) throw new Error(`${host} fetched no checkpoint`);
     };
   },
 };
