@@ -14,3 +14,11 @@ it('a plugin may hold a few copies of a state that exceeds its memory limit, but
   await expect(pass()).resolves.toBeDefined();
   await expect(Promise.all([pass(), pass(), pass(), pass()])).rejects.toMatchObject({ details: { reason: 'memory' } });
 });
+
+it('the timeout of a small call allows for the state that an earlier one passed in', async () => {
+  const worker = new PluginWorker(await runtimeParts(), { ...DEFAULT_LIMITS, stepTimeoutMs: 100 });
+  const source = `export default { descriptor: {}, describeMessage(bytes) { while (bytes.length === 0); return ''; } };`;
+  const realm = await worker.open('slow', toUtf8(source));
+  await realm.call('describeMessage', new Uint8Array(8 * MIB));
+  await expect(realm.call('describeMessage', new Uint8Array())).rejects.toMatchObject({ details: { limitMs: 1124 } });
+});

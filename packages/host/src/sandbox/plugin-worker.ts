@@ -16,7 +16,12 @@ export interface SandboxCode {
 
 /** Time and memory limits for a plugin. */
 export interface PluginLimits {
-  /** Timeout for one call into the plugin, in ms. It grows by 1 ms per 8 KiB of input. @default 5000 */
+  /**
+   * Timeout for one call into the plugin, in ms. It grows by 1 ms per 8 KiB of the largest input so far, because a
+   * later call may return that state.
+   *
+   * @default 5000
+   */
   readonly stepTimeoutMs: number;
   /**
    * Timeout for starting the worker and evaluating the plugin, and for creating its mechanism from the disk's contents,
@@ -74,6 +79,7 @@ export class PluginWorker {
   readonly #channel = new SharedMemoryChannel();
   #watchdog: NodeJS.Timeout | null = null;
   #lastId = 0;
+  #largestRequest = 0;
   #nextSlot = 1;
   #ended: HyperSyncError | null = null;
 
@@ -145,7 +151,9 @@ export class PluginWorker {
     const fastReply = isIdle && operation === 'step' ? this.#channel.call(call) : 'closed';
     if (typeof fastReply !== 'string') return contentOf(fastReply, name, operation);
     const { stepTimeoutMs, loadTimeoutMs } = this.#limits;
-    const limitMs = (operation === 'create' ? loadTimeoutMs : stepTimeoutMs) + Math.ceil(bytes.length / BYTES_PER_MS);
+    this.#largestRequest = Math.max(this.#largestRequest, bytes.length);
+    const copyMs = Math.ceil(this.#largestRequest / BYTES_PER_MS);
+    const limitMs = (operation === 'create' ? loadTimeoutMs : stepTimeoutMs) + copyMs;
     if (fastReply === 'closed') {
       const own = transfer ? bytes : new Uint8Array(bytes);
       this.#post({ t: 'call', ...call, bytes: own }, own);
