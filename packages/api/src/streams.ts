@@ -26,8 +26,8 @@ const RECONNECT_MS = 1000;
 const MEDIA_TYPE = 'text/event-stream; charset=utf-8';
 
 /**
- * Turns "service unavailable" or a timeout into a stream that ends at once, and rethrows any other error. An EventSource reconnects
- * when a stream ends, but gives up for good on any status other than 200.
+ * Turns "service unavailable" or a timeout into a stream that ends at once, and rethrows any other error. An
+ * EventSource reconnects when a stream ends, but gives up for good on any status other than 200.
  */
 export function askToReconnect(error: unknown): RawResponse {
   if (!isHyperSyncError(error) || ![503, 504].includes(ERRORS[error.code].http)) throw error;

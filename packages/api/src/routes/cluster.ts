@@ -1,7 +1,15 @@
 import type { Clock } from '@hypersync/base';
-import { reportOf, describeEvent, type MemberReport, type Node, type NumberedEvent } from '@hypersync/host';
+import {
+  reportOf,
+  describeEvent,
+  featureVersionOf,
+  storeSettingsOf,
+  type Epoch,
+  type MemberReport,
+  type Node,
+  type NumberedEvent,
+} from '@hypersync/host';
 import type { Handler } from '../call.ts';
-import { featuresAsJson } from '../features-as-json.ts';
 import type { StreamedEvent } from '../streams.ts';
 
 export const getCluster: Handler = async (_call, { node, clock }) => clusterAsJson(node(), clock);
@@ -22,6 +30,12 @@ export const getMechanismInUse: Handler = async (_call, { node }) => {
     ...featuresAsJson(epoch),
   };
 };
+
+/** Returns an epoch's feature version, and the settings of the store that are in force in it. */
+function featuresAsJson(epoch: Epoch): object {
+  const featureVersion = featureVersionOf(epoch);
+  return featureVersion === 1 ? { featureVersion } : { featureVersion, store: storeSettingsOf(epoch) };
+}
 
 export const listMembers: Handler = async (_call, { node }) => {
   const haveKeys = node().epoch.members.every(({ publicKey }) => publicKey !== '');

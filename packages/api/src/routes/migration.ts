@@ -10,7 +10,6 @@ import {
 } from '@hypersync/host';
 import { canonicalSettings } from '@hypersync/manifest';
 import type { Handler, Selection } from '../call.ts';
-import { featuresAsJson } from '../features-as-json.ts';
 
 interface TargetBody {
   readonly mechanism: string;
@@ -123,13 +122,7 @@ function matchesTarget({ epoch }: Node, target: MigrationTarget): boolean {
 function planAsJson({ from, to, move, askers, members, problem }: MigrationPlan): object {
   return {
     from,
-    to: {
-      epoch: to.number,
-      mechanism: to.mechanism,
-      config: to.config,
-      members: to.members.map(({ id }) => id),
-      ...featuresAsJson(to),
-    },
+    to: { epoch: to.number, mechanism: to.mechanism, config: to.config, members: to.members.map(({ id }) => id) },
     kind: move.kind,
     losses: move.kind === 'consent' ? move.losses : [],
     askers,

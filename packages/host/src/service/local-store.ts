@@ -1,4 +1,4 @@
-/** @file Reads of this node's copy of the built-in store, for callers that need more than `NodeStore.execute` offers. */
+/** @file Reads of this node's copy of the built-in store, for needs that `NodeStore.execute` does not meet. */
 import type { Position } from '@hypersync/interface';
 import { checkStoreRequest, type KeyEntry, type RangeRequest, type StoreResponse } from '@hypersync/network';
 import type { Node } from '../node/node.ts';

@@ -1,7 +1,7 @@
 import { codes } from '@hypersync/base';
 import { CURSOR_PATTERN } from '@hypersync/network';
 import type { Operation } from '../operation.ts';
-import { CALL_ERRORS, KEY_IN_PATH, positive, QUERY, READ_ERRORS, REVISION } from './common.ts';
+import { CALL_ERRORS, KEY_IN_PATH, positive, QUERY, READ_ERRORS, REVISION } from './store-parameters.ts';
 
 /** Operations on the cluster's data. */
 export const DATA = {

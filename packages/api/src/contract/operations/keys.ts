@@ -1,6 +1,16 @@
 import { codes, LIMITS } from '@hypersync/base';
 import type { Operation } from '../operation.ts';
-import { KEY_IN_PATH, option, positive, QUERY, RANGE, READ_ERRORS, REVISION, TIMEOUT, WRITE_ERRORS } from './common.ts';
+import {
+  KEY_IN_PATH,
+  option,
+  positive,
+  QUERY,
+  RANGE,
+  READ_ERRORS,
+  REVISION,
+  TIMEOUT,
+  WRITE_ERRORS,
+} from './store-parameters.ts';
 
 const PREVIOUS = { previous: option('Returns the entries that were deleted.') };
 

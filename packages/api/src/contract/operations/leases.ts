@@ -1,6 +1,6 @@
 import { codes } from '@hypersync/base';
 import type { Operation } from '../operation.ts';
-import { CALL_ERRORS, option, positive, QUERY, TIMEOUT, WRITE_ERRORS } from './common.ts';
+import { CALL_ERRORS, option, positive, QUERY, TIMEOUT, WRITE_ERRORS } from './store-parameters.ts';
 
 const LEASE = { lease: { in: 'path', description: 'Lease ID.', schema: positive(), example: 7001 } } as const;
 

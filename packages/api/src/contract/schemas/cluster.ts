@@ -228,17 +228,12 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
   ),
   MigrationPlan: object('What a migration would do. Planning changes nothing.', {
     from: object('The current epoch.', { epoch: count('Epoch number.'), mechanism: text('Mechanism ID.') }),
-    to: object(
-      'The next epoch.',
-      {
-        epoch: count('Epoch number.'),
-        mechanism: text('Mechanism ID.'),
-        config: CONFIG,
-        members: list(text('Node ID.'), 'Sorted by node ID.'),
-        ...FEATURES,
-      },
-      Object.keys(FEATURES),
-    ),
+    to: object('The next epoch.', {
+      epoch: count('Epoch number.'),
+      mechanism: text('Mechanism ID.'),
+      config: CONFIG,
+      members: list(text('Node ID.'), 'Sorted by node ID.'),
+    }),
     kind: choice(
       ['direct', 'consent', 'refused'],
       '`direct` keeps all guarantees, `consent` loses some and requires `allowWeaker`, and `refused` is not possible.',
