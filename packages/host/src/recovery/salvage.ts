@@ -27,9 +27,9 @@ import { simulateMember } from './simulated-member.ts';
 const EPOCH_JUMP = 100_000;
 
 /**
- * Atomically starts a new epoch from the result of `salvage`, in the salvaged data directory or an empty one. The epoch
- * number is far ahead, so that leftover members follow it or are refused. It is also partly random, so that if two
- * survivors are both recovered, one follows the other.
+ * Atomically starts a new epoch from the result of `salvage`, in the salvaged data directory, which holds its
+ * checkpoint. The epoch number is far ahead, so that leftover members follow it or are refused. It is also partly
+ * random, so that if two survivors are both recovered, one follows the other.
  *
  * @throws HS-2051 if the directory is in a different epoch.
  */
