@@ -84,7 +84,9 @@ export class Trial {
   }
 
   async end(): Promise<void> {
-    const stopped = [...this.#loads.map((load) => load.stop()), this.#storeLoad?.stop().catch(() => {})];
+    const stopped = this.#loads.map((load) => load.stop());
+    // Closing the clients makes its watches fail.
+    if (this.#storeLoad !== null) stopped.push(this.#storeLoad.stop().catch(() => {}));
     for (const client of this.#clients) client.close();
     await Promise.all(stopped);
     await this.#cluster.remove();

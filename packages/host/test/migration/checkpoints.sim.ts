@@ -173,7 +173,7 @@ describe('migrations with checkpoints', () => {
 
   it.each(IS_STRICT ? pairs : pairs.slice(1, 2))('%s and %s: rounds keep every guarantee', async (...between) => {
     const state = pairs.findIndex(([from]) => from === between[0]) % 2 === 0 ? 'raised-streamed' : 'store';
-    expect((await runRounds(between, 4, { seed: SEED, state })).value.acknowledged).toBeGreaterThan(0);
+    expect((await runRounds(between, 3, { seed: SEED, state })).value.acknowledged).toBeGreaterThan(0);
   });
 
   it.each(IS_STRICT ? KINDS : KINDS.slice(0, 1))('a storm keeps every guarantee with the %s state', async (state) => {

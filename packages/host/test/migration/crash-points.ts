@@ -3,7 +3,7 @@ import type { NodeId } from '@hypersync/interface';
 import { requiredAuthorizers } from '../../src/migration/compatibility.ts';
 import type { MigrationTarget } from '../../src/migration/coordinator.ts';
 import { assertOnlyCurrentEpoch, assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
-import { featuresFor, stateOptions, type StateConditions } from './states.ts';
+import { featuresFor, isRaise, stateOptions, type StateConditions } from './states.ts';
 import { inWorld, type World } from './world.ts';
 
 const NODES: readonly NodeId[] = ['a', 'b', 'c', 'd'];
@@ -110,7 +110,7 @@ class Run {
   /** Repeats the request until the migration is done, through another member if the first has crashed. */
   async #askUntil(isOver: () => boolean, first: NodeId, second: NodeId): Promise<void> {
     const world = this.#world;
-    const needsAll = needsAllToSeal(world.node(first).descriptor);
+    const needsAll = needsAllToSeal(world.node(first).descriptor) || isRaise(world.node(first), this.#target);
     const isStuck = (): boolean => needsAll && this.#dead !== null;
     for (let whom = first; !isOver();) {
       if (isStuck()) await this.#revive();

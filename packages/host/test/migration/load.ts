@@ -4,13 +4,13 @@ import type { Node } from '../../src/node/node.ts';
 import { commandsOf } from './states.ts';
 import type { World } from './world.ts';
 
-const TIMEOUT = { timeoutMs: 2_000 };
-
 export interface LoadOptions {
   /** The longest pause between two calls of a client, in ms. */
   readonly pauseMs: number;
   /** Whether to read too. This needs total order in every epoch. */
   readonly reads: boolean;
+  /** The timeout of each call. The default is 2000 ms. */
+  readonly timeoutMs?: number;
 }
 
 /** A writing client on every node, and one reader that checks that reads never go back in time (M4, M14). */
@@ -19,13 +19,15 @@ export class Load {
   reads = 0;
   readonly #world: World;
   readonly #pauseMs: number;
+  readonly #timeoutMs: number;
   readonly #times: number[] = [];
   readonly #work: Promise<unknown>;
   #over = false;
 
-  constructor(world: World, nodes: readonly NodeId[], { pauseMs, reads }: LoadOptions) {
+  constructor(world: World, nodes: readonly NodeId[], { pauseMs, reads, timeoutMs = 2000 }: LoadOptions) {
     this.#world = world;
     this.#pauseMs = pauseMs;
+    this.#timeoutMs = timeoutMs;
     const clients = [...nodes.map((id) => this.#write(id)), ...(reads ? [this.#read(nodes)] : [])];
     this.#work = Promise.all(clients).catch((thrown: unknown) => world.simulation.fail(thrown));
   }
@@ -45,7 +47,7 @@ export class Load {
     const world = this.#world;
     for (let n = 0; !this.#over; n++) {
       const [key, node] = [`${id}${n}`, world.node(id)];
-      const done = await node.propose({ key, value: 'v' }, TIMEOUT).catch(() => null);
+      const done = await node.propose({ key, value: 'v' }, { timeoutMs: this.#timeoutMs }).catch(() => null);
       // A crashed node acknowledges nothing.
       if (done !== null && node.ended === null && !world.isDead(id)) {
         this.acknowledged.push(key);
@@ -60,7 +62,7 @@ export class Load {
     for (let seen = 0, turn = 0; !this.#over; turn++) {
       const before = Math.max(seen, this.acknowledged.length);
       const node = this.#world.node(nodes[turn % nodes.length]!);
-      const answer = await node.read('', { level: 'linearizable', ...TIMEOUT }).catch(() => null);
+      const answer = await node.read('', { level: 'linearizable', timeoutMs: this.#timeoutMs }).catch(() => null);
       const count = answer === null ? undefined : countIn(answer.values, node);
       if (count !== undefined) {
         seen = count;

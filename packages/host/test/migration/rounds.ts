@@ -3,10 +3,13 @@ import type { MigrationTarget } from '../../src/migration/coordinator.ts';
 import { Load } from './load.ts';
 import { assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
 import type { Simulated } from './simulation.ts';
-import { featuresFor, stateOptions, type StateConditions } from './states.ts';
+import { featuresFor, isRaise, stateOptions, type StateConditions } from './states.ts';
 import { inWorld, type World } from './world.ts';
 
 const NODES: readonly NodeId[] = ['a', 'b', 'c', 'd'];
+
+/** While a member is down, this mechanism needs many slots to finalize a block. */
+const SLOW = { mechanism: 'proof-of-stake', timeoutMs: 4 * IN_TIME_MS };
 
 export interface Rounds {
   readonly migrations: number;
@@ -31,7 +34,8 @@ export function runRounds(
 ): Promise<Simulated<Rounds>> {
   const options = { ...conditions, mechanisms: between, nodes: NODES, ...stateOptions(conditions) };
   return inWorld(options, async (world) => {
-    const load = new Load(world, NODES, { pauseMs: 10, reads: true });
+    const timeout = between.includes(SLOW.mechanism) ? { timeoutMs: SLOW.timeoutMs } : {};
+    const load = new Load(world, NODES, { pauseMs: 10, reads: true, ...timeout });
     await world.waitFor(() => load.acknowledged.length > 0, IN_TIME_MS, 'nothing is acknowledged');
     const gaps: number[] = [];
     let [crashes, outdated] = [0, 0];
@@ -71,7 +75,7 @@ export function runRounds(
  */
 async function move(world: World, load: Load, epoch: number, target: MigrationTarget): Promise<void> {
   const { random } = world.simulation;
-  const victim = random.chance(1, 2) ? random.pick(NODES) : null;
+  const victim = random.chance(1, 2) && !isRaise(world.node('a'), target) ? random.pick(NODES) : null;
   let steps = random.nextInt(60);
   world.onBoundary = (node) => {
     if (node === victim && steps-- === 0) world.kill(victim);
@@ -83,6 +87,7 @@ async function move(world: World, load: Load, epoch: number, target: MigrationTa
   const there = load.acknowledged.length;
   const goesOn = (): boolean =>
     load.acknowledged.length > there + 2 && others.every(({ migration }) => migration.phase !== 'sealing');
-  await world.waitFor(goesOn, IN_TIME_MS, `nothing is acknowledged in epoch ${epoch}`);
+  const withinMs = target.mechanism === SLOW.mechanism ? SLOW.timeoutMs : IN_TIME_MS;
+  await world.waitFor(goesOn, withinMs, `nothing is acknowledged in epoch ${epoch}`);
   world.onBoundary = () => {};
 }

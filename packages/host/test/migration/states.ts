@@ -32,6 +32,10 @@ export function featuresFor({ state = 'inline' }: StateConditions): Pick<Migrati
   return state === 'inline' ? {} : { featureVersion: 2 };
 }
 
+/** Whether a migration raises the feature version, for which every member must answer. */
+export const isRaise = ({ epoch }: Node, target: MigrationTarget): boolean =>
+  (target.featureVersion ?? 1) > (epoch.featureVersion ?? 1);
+
 /**
  * Returns the key of each write that a node has applied, as often as it was applied, or null while it loads its state.
  * The store gives them in the order of their revisions.

@@ -134,10 +134,10 @@ export class Model {
       restore.bytes = new Uint8Array(Buffer.concat([restore.bytes, command.bytes]));
     const { entries, rest } = decodeSavedEntries(restore.bytes, Number.POSITIVE_INFINITY);
     const revision = Math.max(this.revision, restore.revision, ...entries.map(({ modRevision }) => modRevision)) + 1;
-    const restored = ({ ttlSeconds: _, ...entry }: SavedEntry): KeyEntry =>
-      restore.exact && entry.modRevision !== 0
-        ? entry
-        : { ...entry, createRevision: revision, modRevision: revision, version: 1 };
+    const restored = ({ key, value, lease, createRevision, modRevision, version }: SavedEntry): KeyEntry =>
+      restore.exact && modRevision !== 0
+        ? { key, value, lease, createRevision, modRevision, version }
+        : { key, value, lease, createRevision: revision, modRevision: revision, version: 1 };
     const staged = new Map(entries.map((entry) => [hex(entry.key), restored(entry)]));
     if (sizeOf(staged) > limit) abandon('restore-full');
     if (command.type === 'restore-chunk') return { type: 'restore-chunk', offset: restore.bytes.length };

@@ -15,6 +15,8 @@ export class Workload {
   readonly #random: Prng;
   readonly #model: Model;
   #backup: Uint8Array = NOTHING;
+  /** The percentage of commands that belong to the current restore. A slow one lasts until its records are swept. */
+  #pace = 0;
 
   constructor(random: Prng, model: Model) {
     this.#random = random;
@@ -27,7 +29,7 @@ export class Workload {
     if (draw < 5) return { type: 'grant', lease: this.lease(), ttlSeconds: 5, holdsHistory: random.chance(1, 4) };
     if (draw < 8) return { type: random.pick(['keep-alive', 'keep-alive', 'revoke'] as const), lease: this.lease() };
     if (draw < 10) return { type: 'compact', revision: this.revision() };
-    if (draw < (this.#model.restore === null ? 11 : 35)) return this.#restoreStep();
+    if (draw < 10 + (this.#model.restore === null ? 1 : this.#pace)) return this.#restoreStep();
     for (;;) {
       const request = this.#request(0);
       if (request.type !== 'range' && isValid(request)) return request;
@@ -100,6 +102,7 @@ export class Workload {
     const draw = random.nextInt(40);
     if (restore === null) {
       this.#backup = Buffer.concat(Array.from({ length: random.pick([0, 3, 20]) }, () => this.#savedEntry()));
+      this.#pace = random.pick([25, 25, 2]);
       const saved = random.pick([0, 1, revision + 5]);
       return { type: 'restore-begin', id: random.between(100, 101), exact: random.chance(1, 3), revision: saved };
     }
