@@ -140,7 +140,7 @@ export class Keyspace {
     return this.index.leased(lease).filter((key) => this.get(key)?.lease === lease);
   }
 
-  /** Puts or deletes a key as part of the current revision. Returns the version that it replaces, if the key existed. */
+  /** Puts or deletes a key as part of the current revision. Returns the version that it replaces, if any. */
   write(key: Key, value: Uint8Array | null, lease: number): Version | undefined {
     const { revision, active, former, staged, compactRevision } = this.state;
     const latest = this.#latest(key);

@@ -9,7 +9,7 @@ import type { WorldOptions } from './world.ts';
 /** So small that a checkpoint follows every few commands. */
 const CHECKPOINTS = { geometry: { bytes: 2048, records: 6 }, shortLogs: true } as const;
 
-/** The kinds of state that a scenario can run with. The first migration raises the feature version of a `raised` one. */
+/** The kinds of state for a scenario. The first migration raises the feature version of a `raised` one. */
 export const STATES = {
   inline: { machine: () => new CommandLog() },
   store: { ...CHECKPOINTS, featureVersion: 2 },
