@@ -13,13 +13,15 @@ import type { Capture, Persistence } from './persistence.ts';
 
 /** The blobs of this many checkpoints are kept, because a mechanism may offer an older one than the latest. */
 const RETAINED = 4;
-/** A checkpoint that a peer is fetching is kept until it has been silent this long, or this many others have followed. */
+/**
+ * A checkpoint that a peer is fetching is kept until it has been silent this long, or this many others have followed.
+ */
 const PIN_MS = 30_000;
 const PIN_CHECKPOINTS = 1024;
 
 /**
- * A node's checkpoints. It writes them one at a time, in order, and deletes the blobs that no recent one needs. The root
- * changes only after all blobs are durable, so a crash at any point leaves a complete checkpoint.
+ * A node's checkpoints. It writes them one at a time, in order, and deletes the blobs that no recent one needs. The
+ * root changes only after all blobs are durable, so a crash at any point leaves a complete checkpoint.
  */
 export class CheckpointLog {
   readonly blobs: BlobStore;

@@ -3,7 +3,9 @@ import type { Decision, Install, Lane, Membership, Misbehaviour, NodeId, Sealed,
 
 /** The driver's outputs. They are called in the order given at `NodeDriver`. */
 export interface NodePort {
-  /** Called first. If it returns a promise, no effect of the step is carried out, and no step runs, until that resolves. */
+  /**
+   * Called first. If it returns a promise, no effect of the step is carried out, and no step runs, until that resolves.
+   */
   prepare?(install: Install | null): Promise<void> | null;
   /** Sends to one node, or to all other members if `to` is `all`. */
   send(to: NodeId, bytes: Uint8Array, lane: Lane): void;

@@ -85,14 +85,17 @@ export class StoreHousekeeping {
     return (this.#node.leader ?? this.#node.id) === this.#node.id;
   }
 
-  /** Returns the leases that had expired at a time, and for which this node has not voted. */
+  /** Returns the leases that had expired at a time, and that need this node's vote. */
   #overdue({ leases }: StoreState, at: number): Lease[] {
     const { id, member } = this.#node;
     const delayMs = member.descriptor.faults.model === 'crash' && !this.#leads ? FOLLOWER_DELAY_MS : 0;
+    const { machine } = member.state;
+    // Votes that were too few may suffice in a later epoch. Repeating one then ends the lease.
+    const needsVote = ({ votes }: Lease): boolean => !votes.includes(id) || (machine as Store).rules.mayExpire(votes);
     const overdue: Lease[] = [];
     for (const lease of leases.values()) {
       if (overdue.length === LEASES_PER_VOTE) break;
-      if (this.remainingMs(lease, at) <= -delayMs && !lease.votes.includes(id)) overdue.push(lease);
+      if (this.remainingMs(lease, at) <= -delayMs && needsVote(lease)) overdue.push(lease);
     }
     return overdue;
   }

@@ -55,6 +55,8 @@ const CHECKPOINTER = `
 /** SQLITE_CORRUPT and SQLITE_NOTADB. */
 const DAMAGE_CODES = [11, 26];
 
+const RECENT_LOOKUPS = 1024;
+
 type Row = readonly [number, number, number, number, number, number, Uint8Array];
 
 /**
@@ -65,6 +67,9 @@ export class IndexFile {
   readonly #path: string;
   readonly #database: DatabaseSync;
   readonly #sql: Readonly<Record<keyof typeof STATEMENTS, StatementSync>>;
+  /** Recent results of `get`, all from one key space. A transaction looks each key up twice. */
+  readonly #recent = new Map<Key, Version | undefined>();
+  #recentSpace = 0;
   #checkpointer: Worker | null = null;
   /** Set once SQLite has found the file corrupt. */
   #damage: HyperSyncError | null = null;
@@ -75,7 +80,7 @@ export class IndexFile {
     const sqlite = process.getBuiltinModule('node:sqlite');
     this.#database = this.#run(() => new sqlite.DatabaseSync(path, { timeout: 10_000 }));
     try {
-      this.#database.exec(SCHEMA);
+      this.#database.exec(`${SCHEMA} BEGIN`);
       const prepared = Object.entries(STATEMENTS).map(([name, sql]) => [name, this.#database.prepare(sql)] as const);
       for (const [, statement] of prepared) statement.setReturnArrays(true);
       this.#sql = Object.fromEntries(prepared) as Record<keyof typeof STATEMENTS, StatementSync>;
@@ -100,8 +105,13 @@ export class IndexFile {
   }
 
   get(space: number, key: Key): Version | undefined {
+    if (space === this.#recentSpace && this.#recent.has(key)) return this.#recent.get(key);
     const row = this.#run(() => this.#sql.get.get(space, blobOf(key))) as unknown as Row | undefined;
-    return row === undefined ? undefined : versionIn(space, row);
+    const version = row === undefined ? undefined : versionIn(space, row);
+    if (space !== this.#recentSpace || this.#recent.size >= RECENT_LOOKUPS) this.#recent.clear();
+    this.#recentSpace = space;
+    this.#recent.set(key, version);
+    return version;
   }
 
   *scan(space: number, { from, to }: Bounds): Generator<IndexEntry> {
@@ -121,27 +131,21 @@ export class IndexFile {
 
   /** Writes entries and the progress in one transaction. */
   write(entries: readonly IndexEntry[], { through, upTo, hash }: IndexProgress): void {
-    this.#run(() => this.#database.exec('BEGIN'));
-    try {
+    this.#change(() => {
       for (const [key, { space, locator, createRevision, modRevision, version, lease, size }] of entries)
         this.#sql.put.run(space, blobOf(key), locator, createRevision, modRevision, version, lease, size);
       this.#sql.setProgress.run(through, upTo, hash);
-      this.#database.exec('COMMIT');
-    } catch (thrown) {
-      throw this.#failure(thrown);
-    } finally {
-      if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
-    }
+    });
   }
 
   /** Removes up to `limit` keys that were deleted before a revision. Returns how many. */
   removeDeleted(before: number, limit: number): number {
-    return Number(this.#run(() => this.#sql.removeDeleted.run(before, limit)).changes);
+    return Number(this.#change(() => this.#sql.removeDeleted.run(before, limit)).changes);
   }
 
   /** Removes up to `limit` keys of the spaces from `from` up to but excluding `to`. Returns how many. */
   removeSpaces(from: number, to: number, limit: number): number {
-    return Number(this.#run(() => this.#sql.removeSpaces.run(from, to, limit)).changes);
+    return Number(this.#change(() => this.#sql.removeSpaces.run(from, to, limit)).changes);
   }
 
   /** Empties the write-ahead log. Calls must not overlap. */
@@ -166,6 +170,27 @@ export class IndexFile {
   async close(): Promise<void> {
     await this.#checkpointer?.terminate();
     this.#database.close();
+  }
+
+  /**
+   * Runs a write transaction. Between them a read transaction stays open, because taking its lock for every lookup
+   * costs more than the lookup. It ends first, since SQLite reuses its log only in a transaction that began after a
+   * checkpoint.
+   */
+  #change<T>(statements: () => T): T {
+    const database = this.#database;
+    this.#recent.clear();
+    return this.#run(() => {
+      try {
+        database.exec(database.isTransaction ? 'COMMIT; BEGIN' : 'BEGIN');
+        const result = statements();
+        database.exec('COMMIT; BEGIN');
+        return result;
+      } catch (thrown) {
+        if (database.isTransaction) database.exec('ROLLBACK');
+        throw thrown;
+      }
+    });
   }
 
   #run<T>(statement: () => T): T {

@@ -85,16 +85,24 @@ function checkTxn({ compare, success, failure }: TxnRequest): Writes {
   }
   const branches = [success, failure].flatMap((requests) => {
     const writes = requests.map((request) => checkKeyRequest(request, true));
-    for (const one of writes) for (const other of writes) if (one !== other) checkDisjoint(one, other);
+    checkDisjoint(writes);
     return writes;
   });
   return { puts: branches.flatMap(({ puts }) => puts), deletes: branches.flatMap(({ deletes }) => deletes) };
 }
 
-function checkDisjoint({ puts }: Writes, other: Writes): void {
-  const isWritten = (key: Uint8Array): boolean =>
-    other.puts.some((put) => Buffer.compare(put, key) === 0) || other.deletes.some((range) => contains(range, key));
-  if (puts.some(isWritten)) throw invalid('A transaction cannot put a key that it also puts or deletes elsewhere.');
+function checkDisjoint(all: readonly Writes[]): void {
+  const writers = new Map<string, Writes>();
+  const deleting = all.filter(({ deletes }) => deletes.length > 0);
+  for (const one of all) {
+    for (const key of one.puts) {
+      const name = Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
+      const isDeleted = deleting.some((other) => other !== one && other.deletes.some((range) => contains(range, key)));
+      if (isDeleted || (writers.get(name) ?? one) !== one)
+        throw invalid('A transaction cannot put a key that it also puts or deletes elsewhere.');
+      writers.set(name, one);
+    }
+  }
 }
 
 function contains({ key: start, end }: KeyRange, key: Uint8Array): boolean {
