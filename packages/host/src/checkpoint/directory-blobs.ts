@@ -5,7 +5,8 @@ import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
 import { damagedBlob, type BlobStore } from './blob-store.ts';
 
-const OPEN_FILES = 128;
+/** Enough for the segments of the largest state, since a scan in key order reads from all of them. */
+const OPEN_FILES = 4096;
 const ROOT_BYTES = 1024;
 const HASH = /^[0-9a-f]{64}$/;
 

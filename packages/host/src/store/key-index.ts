@@ -3,11 +3,22 @@ import { IndexFile } from './index-file.ts';
 import { Memtable, merged, type Bounds, type IndexEntry } from './memtable.ts';
 import { versionOf, type Key, type Version } from './record.ts';
 import type { Segment, SegmentLog } from './segment-log.ts';
+import type { Geometry } from './settings.ts';
 
 /** Rows written per turn of the event loop, which takes about 10 ms. */
 const SLICE_ROWS = 2048;
-/** Entries sorted together when indexing stored segments. Larger batches rewrite fewer pages. */
-const REBUILD_ENTRIES = 65_536;
+/**
+ * Entries go to the file in sorted batches, of this many segments or half as many full ones. With random keys, each
+ * write of the file rewrites most of its pages, so writing every segment by itself would saturate the disk.
+ */
+const BATCH_SEGMENTS = 16;
+
+/** The entries of consecutive segments. */
+interface Batch {
+  readonly table: Memtable;
+  readonly first: number;
+  last: Segment;
+}
 
 /** The entries that the index no longer needs. */
 export interface Obsolete {
@@ -18,26 +29,38 @@ export interface Obsolete {
 }
 
 /**
- * Maps each key to its latest record, which may be a delete. Recent entries are in memory, one table per segment, and
- * move to the index file once their segment is part of a durable checkpoint. The index is local: nothing replicated
- * may depend on whether it still has an obsolete entry.
+ * Maps each key to its latest record, which may be a delete. Recent entries are in memory, and move to the index file
+ * some time after their segment has become part of a durable checkpoint. The index is local: nothing replicated may
+ * depend on whether it still has an obsolete entry.
  */
 export class KeyIndex {
   readonly #path: string;
+  readonly #batchEntries: number;
   /** Null if no entry has been written yet. */
   #file: IndexFile | null = null;
   #active = new Memtable();
-  /** The tables of sealed segments, newest first. */
+  /** The tables of sealed segments that are not durable yet, newest first. */
   #frozen: readonly { readonly table: Memtable; readonly segment: Segment }[] = [];
+  /** The batch that is being filled, and the one before it while that is being written. */
+  #filling: Batch | null = null;
+  #writing: Batch | null = null;
+  #background: Promise<void> = Promise.resolve();
+  #isClosed = false;
 
-  constructor(path: string) {
+  constructor(path: string, { records }: Geometry) {
     this.#path = path;
+    this.#batchEntries = (BATCH_SEGMENTS / 2) * records;
   }
 
   get(space: number, key: Key): Version | undefined {
     let found = this.#active.get(space, key);
     for (let i = 0; found === undefined && i < this.#frozen.length; i++) found = this.#frozen[i]!.table.get(space, key);
-    return found ?? this.#file?.get(space, key);
+    return (
+      found ??
+      this.#filling?.table.get(space, key) ??
+      this.#writing?.table.get(space, key) ??
+      this.#file?.get(space, key)
+    );
   }
 
   set(key: Key, version: Version): void {
@@ -60,13 +83,27 @@ export class KeyIndex {
     this.#active = new Memtable();
   }
 
-  /** Moves the entries of the segments up to a number into the file. Calls must not overlap. */
+  /**
+   * Call when the segments up to a number are durable. A full batch is written in the background; only the next one
+   * waits for it. Calls must not overlap.
+   */
   async flush(upTo: number, obsolete: Obsolete): Promise<void> {
     for (const { table, segment } of this.#frozen.filter((one) => one.segment.number <= upTo).reverse()) {
-      await this.#write(table, segment.number, segment);
+      const batch = this.#extend(segment);
+      for (const [key, version] of table.unsorted()) batch.table.set(key, version);
       this.#frozen = this.#frozen.slice(0, -1);
     }
-    await this.#remove(obsolete);
+    const batch = this.#filling;
+    if (batch === null) return;
+    if (this.#file === null) return this.#writeFirst(batch);
+    if (batch.table.size < this.#batchEntries && batch.last.number - batch.first + 1 < BATCH_SEGMENTS) return;
+    await this.#background;
+    // A batch that is still there has failed. This time its error reaches the caller.
+    if (this.#writing !== null) await this.#write(this.#writing);
+    [this.#writing, this.#filling] = [batch, null];
+    this.#background = this.#write(batch)
+      .then(() => this.#remove(obsolete))
+      .catch(() => {});
   }
 
   /**
@@ -79,32 +116,53 @@ export class KeyIndex {
       await this.#catchUp(log);
     } catch (thrown) {
       if (this.#file?.isDamaged !== true) throw thrown;
-      await this.close();
+      await this.#closeFile();
       await this.#catchUp(log);
     }
   }
 
+  /** Abandons a write in progress, which the next `open` repeats. */
   async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#background;
+    await this.#closeFile();
+  }
+
+  async #closeFile(): Promise<void> {
     const file = this.#file;
     this.#file = null;
     await file?.close();
   }
 
   get #sources(): readonly (Memtable | IndexFile)[] {
-    return [this.#active, ...this.#frozen.map(({ table }) => table), ...(this.#file === null ? [] : [this.#file])];
+    const older = [this.#filling?.table, this.#writing?.table, this.#file].filter((source) => source != null);
+    return [this.#active, ...this.#frozen.map(({ table }) => table), ...older];
+  }
+
+  /** The first batch is written whatever its size, so that a file which SQLite cannot use is noticed early. */
+  async #writeFirst(batch: Batch): Promise<void> {
+    await this.#write(batch);
+    this.#filling = null;
+  }
+
+  #extend(segment: Segment): Batch {
+    this.#filling ??= { table: new Memtable(), first: segment.number, last: segment };
+    this.#filling.last = segment;
+    return this.#filling;
   }
 
   async #catchUp(log: SegmentLog): Promise<void> {
-    const { segments } = log;
     const through = await this.#resume(log);
-    let [table, first] = [new Memtable(), through + 1];
-    for (const segment of segments.filter(({ number }) => number > through)) {
-      for (const record of log.records(segment.number)) table.set(record.key, versionOf(record, record.locator));
+    this.#filling = null;
+    for (const segment of log.segments.filter(({ number }) => number > through)) {
+      const batch = this.#extend(segment);
+      for (const record of log.records(segment.number)) batch.table.set(record.key, versionOf(record, record.locator));
       await endOfTurn();
-      if (table.size < REBUILD_ENTRIES && segment !== segments.at(-1)) continue;
-      await this.#write(table, first, segment);
-      [table, first] = [new Memtable(), segment.number + 1];
+      if (batch.table.size < 2 * this.#batchEntries) continue;
+      await this.#write(batch);
+      this.#filling = null;
     }
+    if (this.#file === null && this.#filling !== null) await this.#writeFirst(this.#filling);
   }
 
   /** Returns the number of the last segment that need not be indexed. */
@@ -118,12 +176,11 @@ export class KeyIndex {
     } catch {
       // The file is rebuilt. If the disk is at fault, that reports the error.
     }
-    await this.close();
+    await this.#closeFile();
     return beforeFirst;
   }
 
-  /** Writes the entries of the segments from number `first` to `last`. */
-  async #write(table: Memtable, first: number, { number, hash }: Segment): Promise<void> {
+  async #write({ table, first, last: { number, hash } }: Batch): Promise<void> {
     if (this.#file === null) IndexFile.remove(this.#path);
     const file = (this.#file ??= new IndexFile(this.#path));
     const entries = [...table.entries()];
@@ -133,13 +190,15 @@ export class KeyIndex {
       known !== null && known.upTo > number ? { upTo: known.upTo, hash: known.hash } : { upTo: number, hash };
     for (let at = 0; at < entries.length; at += SLICE_ROWS) {
       await endOfTurn();
+      if (this.#isClosed) return;
       const isLast = at + SLICE_ROWS >= entries.length;
       file.write(entries.slice(at, at + SLICE_ROWS), { ...reach, through: isLast ? number : first - 1 });
     }
+    this.#writing = null;
     await file.checkpoint();
   }
 
-  /** Removes a bounded number of obsolete entries, more than one checkpoint can add. */
+  /** Removes a bounded number of obsolete entries, about twice as many as a batch adds. */
   async #remove({ deletedBefore, spaces }: Obsolete): Promise<void> {
     const file = this.#file;
     if (file === null) return;
@@ -148,6 +207,6 @@ export class KeyIndex {
       ...spaces.map((space, i) => () => file.removeSpaces((spaces[i - 1] ?? -1) + 1, space, SLICE_ROWS)),
     ];
     for (const remove of removals)
-      for (let slice = 0; slice < 32 && remove() === SLICE_ROWS; slice++) await endOfTurn();
+      for (let slice = 0; slice < 64 && !this.#isClosed && remove() === SLICE_ROWS; slice++) await endOfTurn();
   }
 }

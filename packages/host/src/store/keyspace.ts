@@ -79,7 +79,7 @@ export class Keyspace {
 
   constructor(blobs: BlobStore, geometry: Geometry, state: KeyspaceState) {
     this.log = new SegmentLog(blobs, geometry);
-    this.index = new KeyIndex(blobs.indexFile);
+    this.index = new KeyIndex(blobs.indexFile, geometry);
     this.state = state;
   }
 

@@ -69,6 +69,10 @@ export class Memtable {
       yield [keys[i]!, versions.get(keys[i]!)!];
   }
 
+  *unsorted(): Generator<IndexEntry> {
+    for (const { versions } of this.#spaces.values()) yield* versions;
+  }
+
   /** Yields all entries, in key order within each space. */
   *entries(): Generator<IndexEntry> {
     for (const space of this.#spaces.keys()) yield* this.scan(space, { from: '', to: null });
