@@ -9,7 +9,7 @@ import { megabytesOf, mustRun, withLab } from './lab.ts';
 import { backUpEtcd } from './load-targets.ts';
 import type { BenchmarkRow } from './result.ts';
 
-const SIZES_MIB = [200, 2048];
+const SIZES_MIB = [2048, 200];
 const IN_FLIGHT = 16;
 /** Long enough for several snapshots. */
 const STEADY_MS = 10_000;
@@ -70,8 +70,10 @@ async function measure(cluster: Store, keys: number, program: string): Promise<F
   const places = kind === 'hypersync' ? [leader, follower, (leader + 2) % 3] : [leader];
   const figures: Figures = { fillTime: await secondsOf(() => client.order({ action: 'fill', keys }, places)) };
   await client.order({ action: 'keep-writing', keys, depth: IN_FLIGHT }, places);
+  const showProgress = (): void => console.error(`bench: ${kind} with ${keys} keys: ${JSON.stringify(figures)}`);
   /** Returns the longest stall during some work and shortly after it, and the duration of the work. */
   const stallDuring = async (work: () => Promise<unknown>): Promise<[number, number]> => {
+    showProgress();
     await client.order({ action: 'gap' }, places);
     const seconds = await secondsOf(work);
     await setTimeout(SETTLE_MS);
@@ -97,7 +99,9 @@ async function measure(cluster: Store, keys: number, program: string): Promise<F
   });
   if (kind === 'hypersync')
     [figures.migration] = await stallDuring(() => hypersync('migrate', 'start', '--to', 'pbft'));
-  return { ...figures, memory: Math.max(peakBeforeRestart, peak()) };
+  figures.memory = Math.max(peakBeforeRestart, peak());
+  showProgress();
+  return figures;
 }
 
 async function backUp(cluster: Store, place: number): Promise<void> {
