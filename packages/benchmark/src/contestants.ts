@@ -39,6 +39,8 @@ export interface Contestant {
 
 /** A cluster that can grow and be backed up. */
 export interface Store extends Contestant {
+  /** `flags` are for etcd. */
+  readonly start: (place: number, flags?: readonly string[]) => Promise<ChildProcess>;
   /** Adds and starts a fourth member. */
   readonly join: () => Promise<ChildProcess>;
   /** Returns the URL of a member's HTTP API. */
@@ -112,13 +114,15 @@ export function etcd(folder: string, flags: readonly string[] = []): Store {
       if (!answer.ok) throw new Error(await answer.text());
       return cluster.start(JOINER);
     },
-    start: async (place) => {
+    start: async (place, more = []) => {
       const [peer, client] = [url(PORTS.etcdPeers, place), url(PORTS.etcdClients, place)];
       const [initial, state] = place === JOINER ? [members, 'existing'] : [members.slice(0, JOINER), 'new'];
       const args = `--name ${names[place]} --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}
         --listen-client-urls ${client} --advertise-client-urls ${client} --initial-cluster ${initial.join()}
         --initial-cluster-state ${state}`.split(/\s+/);
-      const child = spawn('etcd', [...args, ...flags, '--data-dir', join(folder, names[place]!)], { stdio: 'ignore' });
+      const child = spawn('etcd', [...args, ...flags, ...more, '--data-dir', join(folder, names[place]!)], {
+        stdio: 'ignore',
+      });
       for (let tries = 0; ; tries++) {
         const leader = await status(place).then(
           (said) => said.leader,
