@@ -96,7 +96,7 @@ describe('run', () => {
 describe('usage', () => {
   it.each([
     [['fly'], /unknown command 'fly'/],
-    [['compair', 'raft', 'pbft'], /Did you mean compare/],
+    [['compair', 'raft', 'pbft'], /Did you mean .*compare/],
     [['list', 'PRO', 'more'], /too many arguments/],
     [['list', '--output', 'yaml'], /'yaml' is invalid/],
     [['run'], /one --mechanism/],

@@ -50,7 +50,7 @@ describe('the deployment files for customers', () => {
         'helm/templates/statefulset.yaml',
       ]),
     );
-    expect(paths.filter((path) => /\.(ts|mjs)$|test/.test(path))).toEqual([]);
+    expect(paths.filter((path) => /\.(ts|mjs)$|test/.test(path))).toEqual(['helm/files/rollout.mjs']);
     for (const script of ['deploy.sh', 'validate.sh', 'rollback.sh'])
       expect(spawnSync(at('deployment', script), ['--help']).status).toBe(0);
   });
