@@ -12,8 +12,11 @@ import { IS_STRICT } from './strict.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const bin = join(root, 'node_modules', '.bin');
 
-/** The budget for a whole run: ten minutes on two cores. It is in CPU seconds so that other load does not count. */
-const CPU_BUDGET = 2 * 600;
+/**
+ * The budget for a whole run on two cores: ten minutes, or twenty with the slow suites of strict mode. It is in CPU
+ * seconds so that other load does not count.
+ */
+const CPU_BUDGET = 2 * (IS_STRICT ? 1200 : 600);
 /** A run that exceeds its budget prints a warning. It fails at this multiple, adjusted for the machine's speed. */
 const FAILING_MULTIPLE = 2;
 
@@ -47,11 +50,11 @@ const STAGES: readonly (readonly Part[])[] = [
   IS_STRICT ? [UNIT] : [],
   [
     ...(IS_STRICT ? [] : [UNIT]),
-    { name: 'crash', budget: 100, what: 'killed at every file-system operation' },
+    { name: 'crash', budget: 100, what: 'killed at every file-system operation', isStrictOnly: true },
     { name: 'sim', budget: 130, what: 'mechanisms under seeded faults' },
     { name: 'e2e', budget: 100, what: 'real processes with a vendor’s installer' },
-    { name: 'chaos', budget: 60, what: 'crashes and partitions under load' },
-    { name: 'clients', budget: 40, what: 'stock npm, pnpm and Verdaccio' },
+    { name: 'chaos', budget: 60, what: 'crashes and partitions under load', isStrictOnly: true },
+    { name: 'clients', budget: 40, what: 'stock npm, pnpm and Verdaccio', isStrictOnly: true },
   ],
   [{ name: 'compat', budget: 240, what: 'compatibility with every released commit', isStrictOnly: true }],
 ];
