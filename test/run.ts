@@ -150,7 +150,7 @@ function main(wanted: readonly string[]): number {
   const isSelected = ({ name, isStrictOnly }: Part): boolean =>
     wanted.length === 0 ? IS_STRICT || isStrictOnly !== true : wanted.includes(name);
   const stages = STAGES.map((parts) => parts.filter(isSelected));
-  if (wanted.length === 0) fetchClients();
+  if (wanted.length === 0 && IS_STRICT) fetchClients();
   const slowness = watchPace();
   const rows = stages.filter((parts) => parts.length > 0).flatMap((parts) => runStage(parts, folder));
   rmSync(folder, { recursive: true, force: true });
