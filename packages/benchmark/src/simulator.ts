@@ -1,7 +1,7 @@
 import type { Guarantee } from '@hypersync/interface';
 import { loadCatalog } from '@hypersync/manifest';
 import { runSimulation, type ComplianceOptions, type SimulationReport } from '@hypersync/testkit/consensus';
-import { mutations } from './curves.ts';
+import { mutations } from './mechanisms/curves.ts';
 import { simulationOf } from './plugins.ts';
 import type { BenchmarkRow } from './result.ts';
 

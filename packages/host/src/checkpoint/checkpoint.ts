@@ -1,6 +1,6 @@
 /**
  * @file The format of a checkpoint. Its descriptor names a head blob by hash, and the head names all other blobs by
- * hash. Whoever trusts a descriptor can therefore verify every blob on its own, from any source.
+ * hash. A node that trusts a descriptor can therefore verify each blob separately, from any source.
  */
 import { AbiReader, AbiWriter } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/network';

@@ -1,3 +1,4 @@
+import { endOfTurn } from '../primitives/time.ts';
 import type { StreamingStateMachine } from '../state/state-machine.ts';
 import { readVerified, refOf, type BlobRef, type BlobStore } from './blob-store.ts';
 
@@ -59,6 +60,6 @@ async function* chunksOf(blobs: BlobStore, refs: readonly BlobRef[]): AsyncGener
   for (const ref of refs) {
     yield Uint8Array.from(readVerified(blobs, ref));
     // Let the node answer its peers between chunks.
-    await new Promise((resolve) => setImmediate(resolve));
+    await endOfTurn();
   }
 }

@@ -204,7 +204,7 @@ export class ProgressExchange {
   }
 
   #onAccused(from: NodeId, { epoch, run }: Extract<ProgressMessage, { t: 'outdated' }>): void {
-    // A delayed report of an earlier run can look outdated too, so the verdict must name this run.
+    // A peer may be answering a delayed report from before this node restarted, so the message must name this process.
     if (epoch !== this.#epoch?.number || run !== this.#deps.run) return;
     const { accusers, model } = this.#epoch;
     accusers.add(from);

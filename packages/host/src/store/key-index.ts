@@ -8,8 +8,8 @@ import type { Geometry } from './settings.ts';
 /** Rows written per turn of the event loop, which takes about 10 ms. */
 const SLICE_ROWS = 2048;
 /**
- * Entries go to the file in sorted batches, of this many segments or half as many full ones. With random keys, each
- * write of the file rewrites most of its pages, so writing every segment by itself would saturate the disk.
+ * Entries go to the file in sorted batches. A batch ends after this many segments, or at half as many keys as they can
+ * hold. Random keys touch most pages of the file, so writing each segment by itself would saturate the disk.
  */
 const BATCH_SEGMENTS = 16;
 

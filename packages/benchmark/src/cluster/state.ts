@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { ClientProcess, etcd, JOINER, ours, type Store } from './contestants.ts';
-import { megabytesOf, mustRun, withLab } from './lab.ts';
+import { megabytesOf, mustRun, withLab } from '../lab.ts';
 import { backUpEtcd } from './load-targets.ts';
-import type { BenchmarkRow } from './result.ts';
+import type { BenchmarkRow } from '../result.ts';
 
 const SIZES_MIB = (process.env['BENCH_STATE_MIB'] ?? '200,2048').split(',').map(Number);
 const SYSTEMS = (process.env['BENCH_STATE_SYSTEMS'] ?? 'hypersync,etcd').split(',');

@@ -2,7 +2,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { setTimeout as pause } from 'node:timers/promises';
-import { askProcess } from './ask-process.ts';
+import { askProcess } from '../ask-process.ts';
 import type { Contact } from './replica-links.ts';
 
 /** A replica's startup configuration. */

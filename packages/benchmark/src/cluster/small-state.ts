@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { ClientProcess, ours } from './contestants.ts';
-import { mustRun, withLab, withReleasedLab, type Lab, type ReleasedLab } from './lab.ts';
-import { pairedRatio } from './paired.ts';
-import { median, type BenchmarkRow } from './result.ts';
+import { mustRun, withLab, withReleasedLab, type Lab, type ReleasedLab } from '../lab.ts';
+import { pairedRatio } from '../paired.ts';
+import { median, type BenchmarkRow } from '../result.ts';
 
 const ROUNDS = 7;
 const ROUND_MS = 1000;

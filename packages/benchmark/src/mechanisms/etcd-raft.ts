@@ -3,8 +3,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const SOURCE = fileURLToPath(new URL('../peers/etcd-raft.go', import.meta.url));
-const CACHE = fileURLToPath(new URL('../../../node_modules/.cache/hypersync-peers/', import.meta.url));
+const SOURCE = fileURLToPath(new URL('../../peers/etcd-raft.go', import.meta.url));
+const CACHE = fileURLToPath(new URL('../../../../node_modules/.cache/hypersync-peers/', import.meta.url));
 /** Where Debian's golang-etcd-server-dev puts the library. */
 const GOPATH = '/usr/share/gocode';
 

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
 import { clientOf, ours } from './contestants.ts';
-import { mustRun, withLab } from './lab.ts';
-import { median, type BenchmarkRow } from './result.ts';
+import { mustRun, withLab } from '../lab.ts';
+import { median, type BenchmarkRow } from '../result.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 const IN_FLIGHT = 16;

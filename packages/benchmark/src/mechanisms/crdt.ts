@@ -1,7 +1,7 @@
 import { collectGarbage } from '@hypersync/testkit/consensus';
-import { inTurn, pairedRatio } from './paired.ts';
-import { importPeer, nameOfPeer, type Peer } from './peers.ts';
-import { median, type BenchmarkRow } from './result.ts';
+import { inTurn, pairedRatio } from '../paired.ts';
+import { importPeer, nameOfPeer, type Peer } from '../peers.ts';
+import { median, type BenchmarkRow } from '../result.ts';
 
 /** A common interface to the CRDT libraries: documents that exchange binary updates. */
 interface Library {

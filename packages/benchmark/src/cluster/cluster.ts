@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bare, ClientProcess, etcd, ours, type Contestant, type Load, type Measured } from './contestants.ts';
-import { megabytesOf, mustRun, withLab } from './lab.ts';
-import { pairedRatio } from './paired.ts';
-import { median, type BenchmarkRow } from './result.ts';
+import { megabytesOf, mustRun, withLab } from '../lab.ts';
+import { pairedRatio } from '../paired.ts';
+import { median, type BenchmarkRow } from '../result.ts';
 
 const DEPTHS = [1, 16, 64, 256, 1024];
 /** Many short rounds, because the speed of a shared machine changes within seconds. */

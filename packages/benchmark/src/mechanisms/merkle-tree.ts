@@ -1,8 +1,8 @@
 import { createHash, hash } from 'node:crypto';
 import type { ConsensusMechanism, Effects, Input, MechanismPlugin } from '@hypersync/interface';
-import { inTurn, pairedRatio } from './paired.ts';
-import { importPeer, nameOfPeer } from './peers.ts';
-import { median, type BenchmarkRow } from './result.ts';
+import { inTurn, pairedRatio } from '../paired.ts';
+import { importPeer, nameOfPeer } from '../peers.ts';
+import { median, type BenchmarkRow } from '../result.ts';
 
 type G = 'convergent';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { linesChart } from './svg.ts';
 
-const PAGES = fileURLToPath(new URL('../../docs/benchmarks/', import.meta.url));
+const PAGES = fileURLToPath(new URL('../../../docs/benchmarks/', import.meta.url));
 
 /** The measurement for one cluster size. */
 export interface Cell {

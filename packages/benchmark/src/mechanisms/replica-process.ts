@@ -3,7 +3,7 @@
 import { createPublicKey, generateKeyPairSync, sign, verify, type KeyObject } from 'node:crypto';
 import type { ConsensusMechanism, Effects, Input, MechanismPlugin, Send } from '@hypersync/interface';
 import { ByzantineGuard } from '@hypersync/governance';
-import { pluginOf } from './plugins.ts';
+import { pluginOf } from '../plugins.ts';
 import type { Command, Figures, Setup } from './process-cluster.ts';
 import { ReplicaLinks, sessionKeyOf, type Contact } from './replica-links.ts';
 

@@ -7,9 +7,9 @@ import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { connect, type Client } from '@hypersync/client';
-import { askProcess } from './ask-process.ts';
+import { askProcess } from '../ask-process.ts';
 import type { Way } from './bare-streams.ts';
-import { mustRun } from './lab.ts';
+import { mustRun } from '../lab.ts';
 
 const LOAD = fileURLToPath(new URL('cluster-load.ts', import.meta.url));
 const BARE = fileURLToPath(new URL('bare-replica.ts', import.meta.url));

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
-import { median } from './result.ts';
+import { median } from '../result.ts';
 
 const REPLICAS = [0, 1, 2, 3];
 /** The JVM's JIT compiler takes longer to warm up than V8's. */

@@ -1,5 +1,5 @@
 import { bftSmartRate } from './bft-smart.ts';
-import { median, type BenchmarkRow } from './result.ts';
+import { median, type BenchmarkRow } from '../result.ts';
 import { runCluster, type ClusterFigures, type ClusterRun } from './process-cluster.ts';
 
 /** Young and old generation of a replica's heap, MiB: without a limit V8 takes as much as the machine has. */

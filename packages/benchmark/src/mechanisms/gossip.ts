@@ -1,7 +1,7 @@
 import type { ConsensusMechanism, Effects, Input, MechanismPlugin, Micros } from '@hypersync/interface';
 import { allOf, someOf, type Acquaintances } from './acquaintances.ts';
-import { pluginOf } from './plugins.ts';
-import { median, type BenchmarkRow } from './result.ts';
+import { pluginOf } from '../plugins.ts';
+import { median, type BenchmarkRow } from '../result.ts';
 
 type G = 'convergent';
 

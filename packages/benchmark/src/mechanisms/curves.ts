@@ -4,9 +4,9 @@ import { fileURLToPath } from 'node:url';
 import type { Complexity, ConvergentOp, Guarantee, MechanismPlugin } from '@hypersync/interface';
 import { loadCatalog } from '@hypersync/manifest';
 import { runSimulation, type SimulationReport } from '@hypersync/testkit/consensus';
-import { growth } from './growth.ts';
-import { pluginOf } from './plugins.ts';
-import type { BenchmarkRow } from './result.ts';
+import { growth } from '../growth.ts';
+import { pluginOf } from '../plugins.ts';
+import type { BenchmarkRow } from '../result.ts';
 import { lineChart } from './svg.ts';
 
 const SIZES = [4, 8, 16, 32];
@@ -22,9 +22,9 @@ const INCLUDES_IDLE_TRAFFIC = 'gossip';
  * needs longer for its slots.
  */
 const DURATION = { usual: 1_000_000, 'proof-of-stake': 60_000_000 } as const;
-const PAGES = fileURLToPath(new URL('../../docs/benchmarks/', import.meta.url));
+const PAGES = fileURLToPath(new URL('../../../docs/benchmarks/', import.meta.url));
 /** The same figures as data, for `hypersync compare` and `recommend`. */
-const COSTS = new URL('../../../manifests/measured-costs.yaml', import.meta.url);
+const COSTS = new URL('../../../../manifests/measured-costs.yaml', import.meta.url);
 
 /** The largest growth exponent accepted for each declared complexity, with a margin for lower-order terms. */
 const ALLOWED: Readonly<Record<Complexity, number>> = {
