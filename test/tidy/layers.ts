@@ -81,12 +81,13 @@ export const PACKAGES: readonly PackageRules[] = [
     'pino @prometheus-io/client',
   ),
   rules(3, 'packages/client', 'base interface network'),
+  rules(4, 'packages/federation', 'base manifest client', 'fastify jose @prometheus-io/client'),
   rules(5, 'packages/api', 'base interface schemas manifest network host', 'fastify ajv'),
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
   rules(
     6,
     'packages/cli',
-    'base interface consensus-kit governance manifest docs network client host api',
+    'base interface consensus-kit governance manifest docs network client host api federation',
     'commander',
   ),
   rules(1, 'packages/docs', 'base'),
@@ -102,7 +103,12 @@ export const PACKAGES: readonly PackageRules[] = [
     'vitest fast-check tar @tufjs/models @sigstore/sign',
   ),
   rules(5, 'packages/examples', 'client host consensus-kit governance mechanism-crdt mechanism-pbft', 'yaml'),
-  rules(6, 'packages/benchmark', 'client base interface governance host manifest trust store testkit', '@grpc/grpc-js'),
+  rules(
+    6,
+    'packages/benchmark',
+    'client federation base interface governance host manifest trust store testkit',
+    '@grpc/grpc-js',
+  ),
 ];
 
 /** The folders of the large packages, lowest first. A file may import only from its own folder and earlier ones. */
@@ -134,6 +140,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'embedded',
     '.',
   ],
+  'packages/federation/src': ['generated', 'view', 'protocol', 'role', 'election', 'containers', 'forge', 'agent', '.'],
   'packages/network/src': [
     'generated',
     'primitives',

@@ -1,8 +1,9 @@
 import { Command, CommanderError, Option } from 'commander';
 import about from '../package.json' with { type: 'json' };
-import type { Add } from './command-line/add.ts';
+import type { Add, AddGroup } from './command-line/add.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
+import { addFederation } from './command-line/federation.ts';
 import { addSnapshot } from './command-line/snapshot.ts';
 import { addNodes } from './command-line/nodes.ts';
 import { addDiagnostics } from './command-line/diagnostics.ts';
@@ -30,15 +31,22 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
     .showSuggestionAfterError()
     .showHelpAfterError('(add --help for usage)')
     .addHelpText('after', EXAMPLES);
-  const add: Add = (usage, summary, perform) => {
-    const command = program.command(usage).description(summary);
-    command.action(() => {
-      const flags = command.opts<Parameters<typeof perform>[1]>();
-      const args = command.processedArgs.flat().filter((arg) => typeof arg === 'string');
-      found = { name: command.name(), flags, perform: (context) => perform(context, flags, args) };
-    });
-    return command;
-  };
+  const runnable: Command[] = [];
+  const addTo =
+    (parent: Command): Add =>
+    (usage, summary, perform) => {
+      const command = parent.command(usage).description(summary);
+      runnable.push(command);
+      command.action(() => {
+        const flags = command.opts<Parameters<typeof perform>[1]>();
+        const args = command.processedArgs.flat().filter((arg) => typeof arg === 'string');
+        const name = parent === program ? command.name() : `${parent.name()} ${command.name()}`;
+        found = { name, flags, perform: (context) => perform(context, flags, args) };
+      });
+      return command;
+    };
+  const add = addTo(program);
+  const addGroup: AddGroup = (name, summary) => addTo(program.command(name).description(summary));
   program.commandsGroup('Choose a mechanism:');
   addCatalogue(add);
   program.commandsGroup('Run a cluster:');
@@ -46,18 +54,20 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   program.commandsGroup('Work with a cluster:');
   addCluster(add);
   addSnapshot(add);
+  program.commandsGroup('Coordinate applications:');
+  addFederation(addGroup);
   program.commandsGroup('Test, diagnose and recover:');
   addDiagnostics(add);
   add('completion <shell>', 'print the completion script for bash, zsh or fish', async (context, _, [shell]) =>
     (await import('./commands/offline.ts')).completion(context, program, shell!),
   );
-  for (const command of program.commands) {
+  for (const command of runnable) {
     command
       .option('--root <dir>', 'installation root (default: the installation that contains this program)')
       .addOption(new Option('--output <form>', 'output format').choices(['text', 'json']))
       .option('--verbose', 'print stack traces for errors');
   }
-  for (const command of [program, ...program.commands]) {
+  for (const command of new Set([program, ...program.commands, ...runnable])) {
     command.exitOverride();
     command.configureOutput({ writeOut: (text) => out.write(text), writeErr: (text) => err.write(text) });
   }

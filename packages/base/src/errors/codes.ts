@@ -2,6 +2,9 @@ import { API_CODES } from './api.ts';
 import { BASE_CODES } from './base.ts';
 import { CONSENSUS_CODES } from './consensus.ts';
 import { ENTITLEMENT_CODES } from './entitlement.ts';
+import { FORGE_CODES } from './forge.ts';
+import { ELECTION_CODES } from './election.ts';
+import { CONTAINER_CODES } from './containers.ts';
 import { HOST_CODES } from './host.ts';
 import { INSTALLER_CODES } from './installer.ts';
 import { MANIFEST_CODES } from './manifest.ts';
@@ -21,6 +24,9 @@ export const codes = {
   ...BASE_CODES,
   ...CONSENSUS_CODES,
   ...ENTITLEMENT_CODES,
+  ...FORGE_CODES,
+  ...ELECTION_CODES,
+  ...CONTAINER_CODES,
   ...HOST_CODES,
   ...INSTALLER_CODES,
   ...MANIFEST_CODES,

@@ -3,6 +3,9 @@ import { BASE_ERRORS } from './base.ts';
 import { CONSENSUS_ERRORS } from './consensus.ts';
 import { ENTITLEMENT_ERRORS } from './entitlement.ts';
 import type { ErrorEntry } from './entry.ts';
+import { FORGE_ERRORS } from './forge.ts';
+import { ELECTION_ERRORS } from './election.ts';
+import { CONTAINER_ERRORS } from './containers.ts';
 import { HOST_ERRORS } from './host.ts';
 import { INSTALLER_ERRORS } from './installer.ts';
 import { MANIFEST_ERRORS } from './manifest.ts';
@@ -36,6 +39,9 @@ export const ERRORS = {
   ...NETWORK_ERRORS,
   ...API_ERRORS,
   ...STATE_ERRORS,
+  ...FORGE_ERRORS,
+  ...ELECTION_ERRORS,
+  ...CONTAINER_ERRORS,
 } as const;
 
 /** A stable error code, such as `HS-1001`. */

@@ -1,0 +1,2 @@
+/** @file Leader election among agents, roles, container handover and the forge. */
+export {};
