@@ -67,7 +67,7 @@ export default defineConfig({
         '**/compile-validators.ts',
         // Benchmarks and examples run as separate programs, and the dashboard runs in a browser.
         'packages/{benchmark,examples}/**',
-        'packages/api/src/dashboard/**',
+        'packages/{api/src/dashboard,federation/src/view,web/src/browser}/**',
       ],
       include: ['{packages,packages/mechanisms}/*/src/**/*.ts', '{registry,installer}/src/**/*.ts'],
     },

@@ -52,6 +52,7 @@ export const PACKAGES: readonly PackageRules[] = [
     'base schemas manifest',
     '@sigstore/verify @sigstore/bundle @sigstore/protobuf-specs tuf-js @tufjs/models',
   ),
+  rules(1, 'packages/web', 'base', 'fastify'),
   rules(1, 'packages/entitlement', 'base', 'jose'),
   rules(2, 'packages/registry-client', 'base manifest entitlement', 'npm-registry-fetch'),
   rules(3, 'packages/store', 'base manifest trust'),
@@ -81,8 +82,8 @@ export const PACKAGES: readonly PackageRules[] = [
     'pino @prometheus-io/client',
   ),
   rules(3, 'packages/client', 'base interface network'),
-  rules(4, 'packages/federation', 'base manifest client', 'fastify jose @prometheus-io/client'),
-  rules(5, 'packages/api', 'base interface schemas manifest network host', 'fastify ajv'),
+  rules(4, 'packages/federation', 'base manifest web client', 'fastify jose @prometheus-io/client'),
+  rules(5, 'packages/api', 'base interface schemas manifest web network host', 'fastify ajv'),
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
   rules(
     6,

@@ -1,6 +1,7 @@
 import type { SecureContextOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
+import { addPages } from '@hypersync/web';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { Call, Handler, ApiContext } from './call.ts';
 import { RawResponse } from './raw-response.ts';
@@ -10,7 +11,7 @@ import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
 import type { Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
 import { IdempotencyCache, requestOf } from './idempotency.ts';
-import { addPages } from './pages.ts';
+import { PAGE_FILES } from './generated/dashboard-files.ts';
 import { limitPipelining } from './pipelining.ts';
 import { errorOf, problemOf } from './problem.ts';
 import { HANDLERS } from './routes/index.ts';
@@ -85,7 +86,7 @@ export function createServer(deps: ServerDeps): FastifyInstance {
     // Reject here, because Fastify would first read the body of an unauthenticated request.
     if (request.is404) throw routeError(request, reply);
   });
-  addPages(app);
+  addPages(app, PAGE_FILES);
   app.setErrorHandler((error, _request, reply) => refuse(reply, error, logger));
   const pipeline = new Pipeline(context, authenticator);
   for (const [id, operation] of Object.entries(OPERATIONS) as [OperationId, Operation][]) {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
+import { buildPages } from '@hypersync/web/build';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { expect, it } from 'vitest';
-import { buildDashboard } from '../build-dashboard.ts';
 import { openApi30 } from '../src/contract/document-30.ts';
 import { openApi31 } from '../src/contract/document.ts';
 
@@ -23,5 +23,5 @@ it.each([
 });
 
 it('the dashboard that is served is the one in `src/dashboard` (run `npm run docs`)', () => {
-  expect(committed('src/generated/dashboard-files.ts')).toBe(buildDashboard());
+  expect(committed('src/generated/dashboard-files.ts')).toBe(buildPages(new URL('../src/dashboard/', import.meta.url)));
 });

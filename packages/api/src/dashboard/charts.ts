@@ -1,5 +1,5 @@
-import { g, h, type Child } from './dom.ts';
-import { clock } from './format.ts';
+import { g, h, type Child } from '@hypersync/web/dom';
+import { clock } from '@hypersync/web/format';
 
 const WIDTH = 240;
 

@@ -1,7 +1,7 @@
+import { command, quiet, section, table } from '@hypersync/web/components';
+import { h, type Child } from '@hypersync/web/dom';
 import type { Comparison, Recommendation } from './api-types.ts';
-import { h, type Child } from './dom.ts';
 import type { Feed, FeedState } from './feed.ts';
-import { command, quiet, section, table } from './components.ts';
 
 const CONSISTENCY = [
   ['order', 'total order'],

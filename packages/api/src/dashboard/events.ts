@@ -1,8 +1,8 @@
+import { quiet } from '@hypersync/web/components';
+import { h, type Child } from '@hypersync/web/dom';
+import { ago, clock } from '@hypersync/web/format';
 import type { NodeEvent } from './api-types.ts';
-import { h, type Child } from './dom.ts';
 import type { FeedState } from './feed.ts';
-import { ago, clock } from './format.ts';
-import { quiet } from './components.ts';
 
 const MARKS = { info: '', warn: 'warning', error: 'error' } as const;
 

@@ -1,7 +1,7 @@
+import { ago, plural, quoted, word } from '@hypersync/web/format';
 import type { Cluster } from './api-types.ts';
-import { ago, plural, quoted, word } from './format.ts';
-import { leaderOf } from './members.ts';
 import { titleOf, type FeedState } from './feed.ts';
+import { leaderOf } from './members.ts';
 
 /** Summary of the cluster's health, shown in the banner. */
 export interface Health {

@@ -1,7 +1,7 @@
+import { facts, quiet, table } from '@hypersync/web/components';
+import { h, type Child } from '@hypersync/web/dom';
+import { ago, bytes, figure } from '@hypersync/web/format';
 import type { Entry, Page, Value } from './api-types.ts';
-import { facts, quiet, table } from './components.ts';
-import { h, type Child } from './dom.ts';
-import { ago, bytes, figure } from './format.ts';
 import { keysBefore, type BrowserState, type KeyBrowser, type OpenKey } from './key-browser.ts';
 import { bytesOf, keyText, SHOWN_BYTES, valueText } from './stored-bytes.ts';
 

@@ -1,8 +1,9 @@
+import { h, morph, type Child } from '@hypersync/web/dom';
+import { clock } from '@hypersync/web/format';
 import { choose } from './choose.ts';
-import { h, morph, type Child } from './dom.ts';
 import { events } from './events.ts';
 import { Feed } from './feed.ts';
-import { clock } from './format.ts';
+import { assess, type Health } from './health.ts';
 import { KeyBrowser } from './key-browser.ts';
 import { keys } from './keys.ts';
 import { mechanism } from './mechanism.ts';
@@ -11,7 +12,6 @@ import { migration } from './migration.ts';
 import { overview } from './overview.ts';
 import { tiers } from './tiers.ts';
 import { trust } from './trust.ts';
-import { assess, type Health } from './health.ts';
 
 /** The pages. Each has a stable URL fragment, such as `#/members`. */
 const PAGES: readonly (readonly [path: string, title: string, draw: (now: number) => Child])[] = [

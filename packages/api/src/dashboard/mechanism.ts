@@ -1,10 +1,10 @@
+import { facts, quiet, section, table } from '@hypersync/web/components';
+import type { Child } from '@hypersync/web/dom';
+import { ago, clock, figure } from '@hypersync/web/format';
 import type { NodeEvent } from './api-types.ts';
 import { leaderTimeline, type LeaderTerm } from './charts.ts';
-import type { Child } from './dom.ts';
 import { titleOf, type FeedState } from './feed.ts';
-import { ago, clock, figure } from './format.ts';
 import { figures } from './overview.ts';
-import { facts, quiet, section, table } from './components.ts';
 
 const GUARANTEES: Readonly<Record<string, string>> = {
   'total-order': 'total order',

@@ -1,8 +1,8 @@
+import { quiet, section, table } from '@hypersync/web/components';
+import { g, h, type Child } from '@hypersync/web/dom';
+import { bytes, duration, figure, plural } from '@hypersync/web/format';
 import type { Cluster, MemberHealth, Peer } from './api-types.ts';
-import { g, h, type Child } from './dom.ts';
 import type { FeedState } from './feed.ts';
-import { bytes, duration, figure, plural } from './format.ts';
-import { quiet, section, table } from './components.ts';
 
 export function members({ cluster }: FeedState): Child {
   if (cluster === null) return quiet('The node has not reported its members yet.');

@@ -1,9 +1,9 @@
+import { command, quiet, section, table } from '@hypersync/web/components';
+import { h, type Child } from '@hypersync/web/dom';
+import { plural, quoted, sentence } from '@hypersync/web/format';
 import type { Cluster } from './api-types.ts';
-import { h, type Child } from './dom.ts';
 import { eventList } from './events.ts';
 import { titleOf, type FeedState } from './feed.ts';
-import { plural, quoted, sentence } from './format.ts';
-import { command, quiet, section, table } from './components.ts';
 
 const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
   ['preparing', 'Prepare', 'Every member loads the target mechanism and reports whether it is ready.'],

@@ -1,11 +1,11 @@
+import { measure, quiet, section } from '@hypersync/web/components';
+import { h, type Child } from '@hypersync/web/dom';
+import { ago, bytes, day, duration, figure, plural } from '@hypersync/web/format';
 import type { Cluster, MemberHealth, Second } from './api-types.ts';
 import { memberDots, sparkline } from './charts.ts';
-import { h, type Child } from './dom.ts';
 import { eventList } from './events.ts';
 import type { FeedState } from './feed.ts';
-import { ago, bytes, day, duration, figure, plural } from './format.ts';
 import { leaderOf, memberTable } from './members.ts';
-import { measure, quiet, section } from './components.ts';
 
 /** A chart spans at least this many seconds, and grows to five minutes as the node's history does. */
 const MIN_WINDOW = 60;

@@ -1,7 +1,7 @@
-import { h, type Child } from './dom.ts';
+import { facts, quiet, section, table } from '@hypersync/web/components';
+import { h, type Child } from '@hypersync/web/dom';
+import { day, figure } from '@hypersync/web/format';
 import { titleOf, type FeedState } from './feed.ts';
-import { day, figure } from './format.ts';
-import { facts, quiet, section, table } from './components.ts';
 
 /** Page with the installed tier, what the next tier adds, and the mechanisms of every tier. */
 export function tiers(known: FeedState): Child {

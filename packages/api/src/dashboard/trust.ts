@@ -1,7 +1,7 @@
-import { h, type Child } from './dom.ts';
+import { command, facts, quiet, section, table } from '@hypersync/web/components';
+import { h, type Child } from '@hypersync/web/dom';
+import { day, figure, plural } from '@hypersync/web/format';
 import type { FeedState } from './feed.ts';
-import { day, figure, plural } from './format.ts';
-import { command, facts, quiet, section, table } from './components.ts';
 
 /** Page with every plugin that this node can run and the keys that signed it. */
 export function trust({ installation }: FeedState): Child {

@@ -1,7 +1,6 @@
 import { sha256Hex, toUtf8 } from '@hypersync/base';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { gzipSync } from 'node:zlib';
-import { DASHBOARD_FILES } from './generated/dashboard-files.ts';
 
 const TYPES: Readonly<Record<string, string>> = {
   html: 'text/html',
@@ -24,22 +23,31 @@ const POLICY = [
   "frame-ancestors 'none'",
 ].join('; ');
 
-/**
- * Adds the dashboard's static files. They are public because they contain no data: the dashboard calls the API like any
- * other client, with a token if one is required.
- */
-export function addPages(app: FastifyInstance): void {
-  app.get('/', (_request, reply) => page(_request, reply, 'index.html'));
-  for (const name of Object.keys(DASHBOARD_FILES))
-    if (name !== 'index.html') app.get(`/ui/${name}`, (request, reply) => page(request, reply, name));
+interface Packed {
+  readonly etag: string;
+  readonly whole: Uint8Array;
+  readonly gzip: Uint8Array;
 }
 
-const packed = new Map<string, { readonly etag: string; readonly whole: Uint8Array; readonly gzip: Uint8Array }>();
+/**
+ * Serves the files that `buildPages` produced: `index.html` at `/`, and the others below `/ui/`. They are public
+ * because they contain no data: the page calls the API like any other client, with a token if one is required.
+ */
+export function addPages(app: FastifyInstance, files: Readonly<Record<string, string>>): void {
+  for (const [name, text] of Object.entries(files)) {
+    let file: Packed | undefined;
+    app.get(name === 'index.html' ? '/' : `/ui/${name}`, (request, reply) =>
+      send(request, reply, name, (file ??= pack(text))),
+    );
+  }
+}
 
-function page({ headers }: FastifyRequest, reply: FastifyReply, name: string): FastifyReply {
-  const whole = toUtf8(DASHBOARD_FILES[name]!);
-  const file = packed.get(name) ?? { etag: `"${sha256Hex(whole).slice(0, 32)}"`, whole, gzip: gzipSync(whole) };
-  packed.set(name, file);
+function pack(text: string): Packed {
+  const whole = toUtf8(text);
+  return { etag: `"${sha256Hex(whole).slice(0, 32)}"`, whole, gzip: gzipSync(whole) };
+}
+
+function send({ headers }: FastifyRequest, reply: FastifyReply, name: string, file: Packed): FastifyReply {
   void reply.headers({ 'content-security-policy': POLICY, 'cache-control': 'no-cache', etag: file.etag });
   if (headers['if-none-match'] === file.etag) return reply.code(304).send();
   void reply.type(`${TYPES[name.split('.').at(-1)!]}; charset=utf-8`).header('vary', 'accept-encoding');
