@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { errorsOf, type Operation, type Schema } from '../api/src/contract/operation.ts';
 import { OPERATIONS } from '../api/src/contract/operations/index.ts';
-import { NODE_SETTINGS } from '../manifest/src/node-setting-names.ts';
+import { NODE_SETTINGS } from '../manifest/src/settings/node-setting-names.ts';
 
 const MARK = '<!-- Generated from the schemas by `npm run docs`. Do not edit. -->';
 

@@ -54,7 +54,7 @@ export {
   type NodeConfiguration,
   type PeerConfiguration,
 } from './node-configuration.ts';
-export type { NodeSettingSources } from './node-settings.ts';
+export type { SettingSources, SettingSources as NodeSettingSources } from './settings/sources.ts';
 export { interfaceAccepts, newestVersion } from './compatibility.ts';
 export { isOlderVersion, planChanges, type PlanChange, type PlanChanges } from './plan-changes.ts';
 export { SCHEMA_IDS, validateDocument } from './validate.ts';

@@ -5,7 +5,8 @@ import { nearestOf } from './explain-problem.ts';
 import { canonicalSetting, canonicalSettings } from './mechanism-settings.ts';
 import { defaultMechanismIn, isLoopback, loopbackBeside, PORT_OFFSETS } from './node-defaults.ts';
 import { featuresOf, type FeatureConfiguration } from './node-features.ts';
-import { NodeSettings, type NodeSettingSources } from './node-settings.ts';
+import { NodeSettings } from './settings/node-settings.ts';
+import type { SettingSources } from './settings/sources.ts';
 import { configurationProblems, type Rules } from './rules.ts';
 
 type LogLevel = 'debug' | 'info' | 'warn' | 'error';
@@ -128,7 +129,7 @@ export interface MechanismOffer {
  * @throws HS-1007 for the first invalid setting, with its file, line and column; HS-1002 if that setting is a flag;
  * HS-1104 for malformed YAML.
  */
-export function readNodeConfiguration(sources: NodeSettingSources, offer: MechanismOffer): NodeConfiguration {
+export function readNodeConfiguration(sources: SettingSources, offer: MechanismOffer): NodeConfiguration {
   const settings = new NodeSettings(sources);
   const { consensus } = settings.document;
   const { node_id: nodeId, protocol, security, fault_tolerance: faults } = consensus;

@@ -1,5 +1,6 @@
 import { codes, fromUtf8, HyperSyncError, type JsonValue } from '@hypersync/base';
 import {
+  isAlias,
   isCollection,
   isMap,
   isPair,
@@ -45,8 +46,11 @@ export function parseYaml(bytes: Uint8Array, limits: YamlLimits): JsonValue {
   return parsePositionedYaml(bytes, limits).value;
 }
 
-/** Like {@link parseYaml}, but keeps source positions for error messages. */
-export function parsePositionedYaml(bytes: Uint8Array, limits: YamlLimits): PositionedYaml {
+/**
+ * Like {@link parseYaml}, but keeps source positions for error messages.
+ * @param section The only top-level key to keep. The others belong to other programs, and may use anchors and tags.
+ */
+export function parsePositionedYaml(bytes: Uint8Array, limits: YamlLimits, section?: string): PositionedYaml {
   const { source, maxDepth } = limits;
   if (bytes.length > limits.maxBytes) {
     throw new HyperSyncError(
@@ -58,6 +62,7 @@ export function parsePositionedYaml(bytes: Uint8Array, limits: YamlLimits): Posi
   const lines = new LineCounter();
   try {
     const document = parseDocument(text, { ...STRICT, lineCounter: lines });
+    if (section !== undefined) keepOnly(document, section);
     const problem = document.errors[0] ?? document.warnings[0];
     // The parser is recursive, so a stack overflow means that the depth limit was exceeded.
     if (problem?.code === 'RESOURCE_EXHAUSTION') throw tooDeep(source, maxDepth);
@@ -84,6 +89,18 @@ const STRICT = {
   stringKeys: true,
   logLevel: 'error',
 } as const;
+
+/** Removes the other top-level entries and the warnings about them. An entry without a value is removed too. */
+function keepOnly(document: Document, section: string): void {
+  const { contents } = document;
+  if (!isMap(contents)) return;
+  contents.items = contents.items.filter(
+    ({ key, value }) => isScalar(key) && key.value === section && !(isScalar(value) && value.value === null),
+  );
+  const [kept] = contents.items;
+  const [start, end] = [startOf((kept?.key as Node) ?? null), (kept?.value as Node | undefined)?.range?.[1] ?? 0];
+  document.warnings = document.warnings.filter(({ pos }) => pos[0] >= start && pos[0] < end);
+}
 
 /** Returns the text offset of the node at `path`. A mapping entry starts at its key. */
 function offsetOf(root: Node | null, path: readonly (string | number)[]): number {
@@ -118,7 +135,7 @@ function refuseUnsafe(document: Document, maxDepth: number, source: string, line
       // `path` has two elements per mapping (the mapping and the pair) and one per list, so count collections only.
       const depth = path.filter((step) => isCollection(step)).length;
       if (depth > maxDepth) throw tooDeep(source, maxDepth);
-      // Rejecting anchors also rules out aliases.
+      if (isAlias(node)) refuse('an alias', node.range?.[0]);
       if ('anchor' in node && node.anchor !== undefined) refuse('an anchor', node.range?.[0]);
     },
   });
