@@ -90,6 +90,18 @@ export const LIMITS = {
   epochBytes: 64 * KIB,
   /** An epoch's initial record and state, as received from a peer. */
   beginningBytes: 1024 * MIB,
+  /** The body of a request to the forge. */
+  federationMessageBytes: 16 * KIB,
+  /** Seals accepted at the same time. */
+  federationSeals: 8,
+  /** Peers listed in the answer to a heartbeat. */
+  federationPeers: 16,
+  /** What one forge keeps: environments, agents in all of them, unexpired nonces, history and unforwarded entries. */
+  forgeEnvironments: 1000,
+  forgeAgents: 10_000,
+  forgeNonces: 1_000_000,
+  forgeHistoryEntries: 10_000,
+  forgeOutboxEntries: 100_000,
   /** A node's buffer of recent decisions and events, for watches that reconnect or lag. */
   journalBytes: 4 * MIB,
   /** The size at which an audit log file is rotated. `auditLineBytes` limits one entry. */

@@ -1,0 +1,195 @@
+/** @file The messages between agents and the forge. Points in time are ISO 8601 strings by the forge's clock. */
+
+export const ELECTION_METHODS = ['highest-epoch', 'consensus-lease'] as const;
+export type ElectionMethod = (typeof ELECTION_METHODS)[number];
+
+/** The form of node IDs, instance IDs and environment names. */
+export const NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/;
+
+export const ROUTES = {
+  heartbeat: '/federation/heartbeat',
+  consensus: '/federation/consensus',
+  leave: '/federation/leave',
+  leader: '/federation/leader',
+  status: '/federation/status',
+  history: '/federation/history',
+  keys: '/federation/keys',
+} as const;
+
+/** Identifies one agent process. */
+export interface AgentIdentity {
+  readonly environment: string;
+  readonly nodeId: string;
+  /** Random for each process. It tells a second agent with the same node ID from the first. */
+  readonly instanceId: string;
+}
+
+/** What an election ranks a node by. */
+export interface Candidate {
+  readonly nodeId: string;
+  /** The agent's start time in Unix seconds, unless configured. */
+  readonly epoch: number;
+  readonly priority: number;
+  /** Whether this node is configured as the preferred leader. */
+  readonly preferred: boolean;
+}
+
+/** A period during which an agent led without reaching the forge. It is relative, so clock skew does not matter. */
+export interface OfflineLeadership {
+  readonly startedMsAgo: number;
+  /** Zero if the agent still leads. */
+  readonly endedMsAgo: number;
+}
+
+/** The body of `POST /federation/heartbeat`. */
+export interface Heartbeat extends AgentIdentity, Candidate {
+  readonly method: ElectionMethod;
+  /** The URL of the agent's API, to which witnesses refer deploys. */
+  readonly address: string | null;
+  /** The silence after which the forge considers this agent stale. */
+  readonly staleAfterMs: number;
+  /** The longest time between two signed requests of this agent: its poll interval, or else its heartbeat interval. */
+  readonly contactIntervalMs: number;
+  /** The term (fencing token) under which the agent acts as the leader now, or null if it is a witness. */
+  readonly leadingTerm: number | null;
+  /** Sent until one heartbeat or report has been answered. */
+  readonly ledOffline?: OfflineLeadership | undefined;
+}
+
+/** The body of `POST /federation/consensus`: the result of an agent's election. It also counts as a heartbeat. */
+export interface ConsensusReport extends Heartbeat {
+  /** The winner's node ID, or null if the agent knows of none. With `consensus-lease`, only `leadingTerm` counts. */
+  readonly leader: string | null;
+}
+
+/** The answer of `GET /federation/leader`. */
+export interface LeaderAnswer {
+  readonly environment: string;
+  /** Null until an agent of this environment has been heard. */
+  readonly method: ElectionMethod | null;
+  /** The leader's node ID. */
+  readonly leader: string | null;
+  readonly instanceId: string | null;
+  readonly address: string | null;
+  /** The fencing token of the current or last leader. It is 0 before the first. */
+  readonly term: number;
+  readonly since: string | null;
+  /** Only in the answer to a signed request of the leader itself. */
+  readonly lease: Lease | null;
+}
+
+/** A signed lease token. Each heartbeat of the leader renews it. */
+export interface Lease {
+  readonly token: string;
+  readonly expiresInMs: number;
+}
+
+export interface Peer extends Candidate {
+  readonly address: string | null;
+  /** The time since the node's last heartbeat. */
+  readonly silentMs: number;
+}
+
+/** The answer to a heartbeat. Its size does not depend on the number of agents. */
+export interface HeartbeatAnswer {
+  /** The best-ranked active nodes, best first, at most `LIMITS.federationPeers`. The sender may be among them. */
+  readonly peers: readonly Peer[];
+  readonly activePeers: number;
+  readonly stalePeers: number;
+  readonly leader: LeaderAnswer;
+}
+
+/** The answer to a report. The agent follows `leader`, whatever it reported. */
+export interface ReportAnswer extends HeartbeatAnswer {
+  /** Whether the reported winner is the forge's leader. */
+  readonly accepted: boolean;
+}
+
+export type NodeHealth = 'active' | 'stale';
+
+export interface NodeStatus extends Peer {
+  readonly health: NodeHealth;
+  readonly role: 'leader' | 'witness';
+  /** Whether the node's last heartbeat said that it leads. */
+  readonly claimsLeadership: boolean;
+  readonly lastSeen: string;
+}
+
+export interface SplitBrain {
+  readonly since: string;
+  /** The nodes that led at the same time, in alphabetical order. */
+  readonly nodes: readonly string[];
+}
+
+export const HISTORY_KINDS = ['leader-elected', 'leader-lost', 'split-brain-detected', 'split-brain-healed'] as const;
+export const HISTORY_REASONS = [
+  'election',
+  'lease',
+  'leader-stale',
+  'leader-left',
+  'leader-restarted',
+  'leader-resigned',
+  'concurrent-claims',
+  'led-during-partition',
+  'reconciled',
+] as const;
+
+export interface HistoryEntry {
+  /** Rises by one with each entry of the forge, across all environments. */
+  readonly sequence: number;
+  readonly at: string;
+  readonly environment: string;
+  readonly kind: (typeof HISTORY_KINDS)[number];
+  readonly reason: (typeof HISTORY_REASONS)[number];
+  /** The leader and the term after this event. */
+  readonly leader: string | null;
+  readonly term: number;
+  /** The leader that this event replaced, if any. */
+  readonly previous: string | null;
+  /** The nodes involved in a split brain. Empty for other events. */
+  readonly nodes: readonly string[];
+}
+
+export interface EnvironmentStatus {
+  readonly environment: string;
+  readonly method: ElectionMethod;
+  readonly leader: string | null;
+  readonly address: string | null;
+  readonly term: number;
+  readonly since: string | null;
+  readonly activePeers: number;
+  readonly stalePeers: number;
+  /** Best-ranked first. */
+  readonly nodes: readonly NodeStatus[];
+  readonly splitBrain: SplitBrain | null;
+  /** The latest 20 entries, newest first. */
+  readonly history: readonly HistoryEntry[];
+}
+
+/** The answer of `GET /federation/status`. */
+export interface FederationStatus {
+  readonly now: string;
+  /** In alphabetical order. */
+  readonly environments: readonly EnvironmentStatus[];
+  /** Null unless ledger forwarding is configured. */
+  readonly ledger: { readonly pending: number; readonly lastError: string | null } | null;
+}
+
+export interface HistoryQuery {
+  readonly environment?: string | undefined;
+  /** @default 100 */
+  readonly limit?: number | undefined;
+  /** Returns only entries with a lower sequence number, for paging. */
+  readonly before?: number | undefined;
+}
+
+/** The answer of `GET /federation/history`. */
+export interface HistoryAnswer {
+  /** Newest first. */
+  readonly entries: readonly HistoryEntry[];
+}
+
+/** The answer of `GET /federation/keys`: a JSON Web Key Set with the public key of the lease tokens. */
+export interface LeaseKeys {
+  readonly keys: readonly Readonly<Record<'kty' | 'crv' | 'x' | 'kid' | 'alg' | 'use', string>>[];
+}
