@@ -113,6 +113,8 @@ export const LIMITS = {
   /** An operation history given to the linearizability checker. `historyLineBytes` limits one line. */
   historyBytes: 256 * MIB,
   historyLineBytes: 1 * MIB,
+  /** Each output stream of a guarded command. The rest is discarded. */
+  guardedOutputBytes: 1 * MIB,
 } as const;
 
 export type Limits = typeof LIMITS;

@@ -13,6 +13,8 @@ export interface Renewal {
   readonly ttlSeconds: number;
   /** When the confirmed request was first sent, by `performance.now()`. No node starts the TTL before then. */
   readonly sentAt: number;
+  /** The same moment by `Date.now()`. */
+  readonly sentAtWall: number;
 }
 
 /**
@@ -25,16 +27,18 @@ export class Lease implements AsyncDisposable {
   readonly #store: StoreAccess;
   readonly #ended = new AbortController();
   #validUntil: number;
+  #validUntilWall: number;
   #renewAt: number;
   #timer: NodeJS.Timeout | undefined;
   #lastError: HyperSyncError | undefined;
 
   /** @internal */
-  constructor(store: StoreAccess, { id, ttlSeconds, sentAt }: Renewal) {
+  constructor(store: StoreAccess, { id, ttlSeconds, sentAt, sentAtWall }: Renewal) {
     this.id = id;
     this.ttlSeconds = ttlSeconds;
     this.#store = store;
     this.#validUntil = sentAt + this.#validMs;
+    this.#validUntilWall = sentAtWall + this.#validMs;
     this.#renewAt = sentAt + this.#intervalMs;
     this.#tick();
   }
@@ -44,6 +48,16 @@ export class Lease implements AsyncDisposable {
     // The timer may be late, as after a long synchronous task.
     this.#checkDeadline();
     return this.#ended.signal;
+  }
+
+  /**
+   * How much longer the lease is valid without a renewal, in ms; 0 once it has ended. Unlike `signal`, it also consults
+   * the wall clock, because the monotonic clock stops while the machine is suspended. A step of the wall clock can
+   * shorten the result until the next renewal, but cannot extend it.
+   */
+  get remainingMs(): number {
+    if (this.signal.aborted) return 0;
+    return Math.max(0, Math.min(this.#validUntil - performance.now(), this.#validUntilWall - Date.now()));
   }
 
   /** Stops renewing the lease, and leaves it to expire. */
@@ -86,10 +100,14 @@ export class Lease implements AsyncDisposable {
   }
 
   async #renew(sentAt: number): Promise<void> {
+    const sentAtWall = Date.now();
     try {
       const timeoutMs = Math.min(this.#validMs, MAX_TIMER_MS / 2);
       await this.#store.execute({ type: 'keep-alive', lease: this.id }, { timeoutMs });
-      this.#validUntil = Math.max(this.#validUntil, sentAt + this.#validMs);
+      if (sentAt + this.#validMs > this.#validUntil) {
+        this.#validUntil = sentAt + this.#validMs;
+        this.#validUntilWall = sentAtWall + this.#validMs;
+      }
       this.#lastError = undefined;
     } catch (error) {
       this.#lastError = errorFrom(error);

@@ -38,8 +38,8 @@ export class Leases {
 
   /** Renews an existing lease, and from then on keeps it alive like `grant`. */
   async keepAlive(id: number, options: CommandOptions = {}): Promise<Lease> {
-    const sentAt = performance.now();
-    return this.#keep({ id, ttlSeconds: await this.renew(id, options), sentAt });
+    const sent = { sentAt: performance.now(), sentAtWall: Date.now() };
+    return this.#keep({ id, ttlSeconds: await this.renew(id, options), ...sent });
   }
 
   /** Renews a lease once, and returns its TTL in seconds. */
@@ -75,10 +75,10 @@ export class Leases {
     for (let attempt = 1; ; attempt++) {
       // 48 bits have at most 15 decimal digits, which every JSON parser and shell represents exactly.
       const id = Buffer.from(this.#random.bytes(6)).readUIntBE(0, 6) + 1;
-      const sentAt = performance.now();
+      const sent = { sentAt: performance.now(), sentAtWall: Date.now() };
       try {
         await this.#store.execute({ type: 'grant', lease: id, ttlSeconds }, options);
-        return { id, ttlSeconds, sentAt };
+        return { id, ttlSeconds, ...sent };
       } catch (error) {
         if (errorFrom(error).code !== codes.leaseExists || attempt === GRANT_ATTEMPTS) throw error;
       }
