@@ -29,8 +29,8 @@ function project(name: string, include: string[], timeoutSeconds: number, exclud
 const COMPLIANCE = 'packages/mechanisms/*/test/compliance.test.ts';
 /** Checks the output of `npm run docs`. It belongs to `tidy` so that `npm run check` finds a stale page. */
 const GENERATED = 'packages/*/test/generated.test.ts';
-/** A real browser against a running cluster. */
-const BROWSER = 'packages/api/test/dashboard.test.ts';
+/** A real browser against a running cluster or forge. */
+const BROWSER = 'packages/{api/test/dashboard,federation/test/view}.test.ts';
 
 export default defineConfig({
   test: {

@@ -1,4 +1,4 @@
-# Alerting rules for the metrics that nodes export at /metrics. Each description gives the impact and a first step.
+# Alerting rules for the metrics that nodes, forges and agents export at /metrics. Each description gives the impact and a first step.
 # increase() extrapolates a little, so "more than 5" is written > 5.5.
 # promtool check rules alerts.yaml; promtool test rules alerts*.test.yaml
 groups:
@@ -153,3 +153,45 @@ groups:
         annotations:
           summary: "Nodes have been running different releases for more than a day"
           description: "An upgrade may be incomplete. Run hyper-install generations on each host to find those on the older release."
+
+  # These metrics come from hypersync federation forge and hypersync federation agent.
+  - name: hypersync-federation
+    rules:
+      # A split brain often heals between two scrapes, so the counter is checked as well.
+      - alert: HyperSyncFederationSplitBrain
+        expr: hypersync_federation_split_brain == 1 or increase(hypersync_federation_split_brains_total[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "More than one agent has acted as the leader of {{ $labels.environment }}"
+          description: "Run hypersync federation history, and check what each leader deployed. The consensus-lease method prevents this."
+
+      - alert: HyperSyncFederationNoLeader
+        expr: hypersync_federation_has_leader == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The environment {{ $labels.environment }} has no leader"
+          description: "Deploys are refused, and running containers are not affected. Check that an agent runs and can reach the forge or the cluster."
+
+      - alert: HyperSyncFederationLeaderChanges
+        expr: increase(hypersync_federation_leader_changes_total[15m]) > 3.5
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader of {{ $labels.environment }} changed more than three times in 15 minutes"
+          description: "An agent may be restarting repeatedly or losing its network. Run hypersync federation history to find it."
+
+      - alert: HyperSyncFederationStalePeers
+        expr: hypersync_federation_stale_peers > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} of the agents of {{ $labels.environment }} stopped sending heartbeats"
+          description: "A stale agent cannot take over. Run hypersync federation status to find it."
+
+      - alert: HyperSyncFederationForgeUnreachable
+        expr: hypersync_federation_agent_forge_reachable == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The agent {{ $labels.instance }} cannot reach the forge"
+          description: "With the highest-epoch method, the agent may elect itself beside the current leader. Its log gives the cause."

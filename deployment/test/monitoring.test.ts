@@ -34,7 +34,7 @@ const { groups } = parse(read('alerts.yaml')) as {
 };
 const alerts = groups.flatMap(({ rules }) => rules);
 
-const CASES = ['alerts.test.yaml', 'alerts-slow.test.yaml'];
+const CASES = ['alerts.test.yaml', 'alerts-slow.test.yaml', 'alerts-federation.test.yaml'];
 
 interface AlertCases {
   readonly input_series: readonly { readonly series: string }[];
@@ -48,6 +48,8 @@ const exported = new Set(
       type === 'histogram' ? ['_bucket', '_sum', '_count'].map((suffix) => `${name}${suffix}`) : [name],
   ),
 );
+/** The federation's tests compare these names with a running forge and agent. */
+const isFederation = (name: string): boolean => name.startsWith('hypersync_federation_');
 const namesIn = (text: string): readonly string[] =>
   text.match(/\b(hypersync|weighted_voting|adaptive_quorum|multisig|fork_detector)_\w+/g) ?? [];
 
@@ -56,7 +58,7 @@ describe('monitoring', () => {
     const variables = dashboard.templating.list.map(({ query }) => JSON.stringify(query));
     const asked = [...alerts.map(({ expr }) => expr), ...queries, ...variables].flatMap(namesIn);
     expect(asked.length).toBeGreaterThan(40);
-    expect(asked.filter((name) => !exported.has(name))).toEqual([]);
+    expect(asked.filter((name) => !exported.has(name) && !isFederation(name))).toEqual([]);
   });
 
   it('ships the dashboard that was type-checked against the Grafana schema (npm run docs writes it)', () => {

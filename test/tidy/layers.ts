@@ -141,7 +141,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'embedded',
     '.',
   ],
-  'packages/federation/src': ['generated', 'view', 'protocol', 'role', 'election', 'containers', 'forge', 'agent', '.'],
+  'packages/federation/src': ['generated', 'protocol', 'view', 'role', 'election', 'containers', 'forge', 'agent', '.'],
   'packages/network/src': [
     'generated',
     'primitives',

@@ -1,8 +1,8 @@
 import { facts, quiet, section, table } from '@hypersync/web/components';
 import type { Child } from '@hypersync/web/dom';
 import { ago, clock, figure } from '@hypersync/web/format';
+import { leaderTimeline, type LeaderTerm } from '@hypersync/web/timeline';
 import type { NodeEvent } from './api-types.ts';
-import { leaderTimeline, type LeaderTerm } from './charts.ts';
 import { titleOf, type FeedState } from './feed.ts';
 import { figures } from './overview.ts';
 

@@ -1,0 +1,86 @@
+import { facts, quiet, section, table } from '@hypersync/web/components';
+import { h, type Child } from '@hypersync/web/dom';
+import { ago, clock, day, figure, quoted } from '@hypersync/web/format';
+import { leaderTimeline, type LeaderTerm } from '@hypersync/web/timeline';
+import type { EnvironmentStatus, FederationStatus, HistoryEntry, NodeStatus } from '../protocol/messages.ts';
+
+const MAX_NODE_ROWS = 100;
+
+/** Draws the leader, the health of the nodes and the leader history of one environment. */
+export function environmentPage(status: EnvironmentStatus, { now, ledger }: FederationStatus): Child {
+  const { method, term, since, address, nodes, history } = status;
+  return [
+    facts([
+      ['Election method', method],
+      ['Fencing token', figure(term)],
+      ['Leader for', since === null ? '–' : ago(Date.parse(now) - Date.parse(since))],
+      ['Leader address', address ?? '–'],
+      ...(ledger === null ? [] : [['Waiting for the ledger', figure(ledger.pending)] as const]),
+    ]),
+    section('Nodes', nodeTable(nodes)),
+    section(
+      'Leader history',
+      history.length === 0
+        ? quiet('No leader has been elected yet.')
+        : [
+            leaderTimeline(termsOf(history, Date.parse(now))),
+            table('The latest events, newest first.', ['Time', 'Event', 'Reason', '>Token'], history.map(historyRow)),
+          ],
+    ),
+  ];
+}
+
+/** Lists the nodes in their rank order. If there are too many, the leaders and the stale nodes come first. */
+function nodeTable(nodes: readonly NodeStatus[]): HTMLElement {
+  const urgency = ({ role, claimsLeadership, health }: NodeStatus): number =>
+    role === 'leader' || claimsLeadership ? 2 : Number(health === 'stale');
+  const isCut = nodes.length > MAX_NODE_ROWS;
+  const shown = isCut ? nodes.toSorted((a, b) => urgency(b) - urgency(a)).slice(0, MAX_NODE_ROWS) : nodes;
+  const caption = isCut
+    ? `${MAX_NODE_ROWS} of ${figure(nodes.length)} nodes. The command hypersync federation status lists all of them.`
+    : 'The nodes, in the order in which an election ranks them.';
+  return table(caption, ['Node', 'Health', '>Last heard', '>Priority', '>Epoch', 'Address'], shown.map(nodeRow));
+}
+
+function nodeRow(node: NodeStatus): readonly Child[] {
+  const { nodeId, role, claimsLeadership, preferred, health, silentMs, priority, epoch, address } = node;
+  const tags = [
+    role === 'leader' && 'leader',
+    role !== 'leader' && claimsLeadership && health === 'active' && 'claims to lead',
+    preferred && 'preferred',
+  ];
+  return [
+    [nodeId, tags.map((tag) => (tag === false ? null : h('em', { class: 'tag' }, tag)))],
+    health === 'stale' ? h('strong', { class: 'bad' }, health) : health,
+    `${ago(silentMs)} ago`,
+    priority,
+    epoch,
+    address ?? '–',
+  ];
+}
+
+function historyRow(entry: HistoryEntry): readonly Child[] {
+  return [`${day(entry.at)}, ${clock(entry.at)}`, describe(entry), entry.reason.replaceAll('-', ' '), entry.term];
+}
+
+function describe({ kind, leader, previous, nodes }: HistoryEntry): Child {
+  switch (kind) {
+    case 'leader-elected':
+      return `Node "${leader}" became the leader.`;
+    case 'leader-lost':
+      return `Node "${previous}" stopped leading.`;
+    case 'split-brain-detected':
+      return h('strong', { class: 'bad' }, `The nodes ${quoted(nodes)} led at the same time.`);
+    case 'split-brain-healed':
+      return 'The split brain ended.';
+  }
+}
+
+/** Converts the history, which is newest first, to the periods in which each leader held office. */
+function termsOf(history: readonly HistoryEntry[], now: number): readonly LeaderTerm[] {
+  const changes = history.filter(({ kind }) => kind.startsWith('leader-')).toReversed();
+  return changes.flatMap(({ leader, term, at }, i) => {
+    const next = changes[i + 1];
+    return leader === null ? [] : [{ leader, term, from: Date.parse(at), to: next ? Date.parse(next.at) : now }];
+  });
+}

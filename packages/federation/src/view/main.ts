@@ -1,0 +1,63 @@
+import { quiet } from '@hypersync/web/components';
+import { h, morph } from '@hypersync/web/dom';
+import { clock } from '@hypersync/web/format';
+import type { EnvironmentStatus, FederationStatus } from '../protocol/messages.ts';
+import { environmentPage } from './environment.ts';
+import { summarize, type Summary } from './summary.ts';
+
+const POLL_MS = 1000;
+const TIMEOUT_MS = 3000;
+
+const root = document.querySelector('#app')!;
+let status: FederationStatus | null = null;
+let isCurrent = true;
+
+async function poll(): Promise<void> {
+  try {
+    // The address is relative, so that the page also works below a reverse proxy's path prefix.
+    const response = await fetch('federation/status', { cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS) });
+    if (response.ok) status = (await response.json()) as FederationStatus;
+    isCurrent = response.ok;
+  } catch {
+    isCurrent = false;
+  }
+  draw();
+  setTimeout(() => void poll(), POLL_MS);
+}
+
+function draw(): void {
+  const environments = status?.environments ?? [];
+  const shown = environments.find(({ environment }) => `#/${environment}` === location.hash) ?? environments[0];
+  const summary = summarize(shown, isCurrent);
+  document.title = `${summary.state === 'healthy' ? '' : '! '}${shown?.environment ?? 'Federation'} · HyperSync`;
+  document.documentElement.dataset['state'] = summary.state;
+  const content =
+    status === null || shown === undefined
+      ? quiet('Start hypersync federation agent with FORGE_DOMINION_ROOT set to the address of this forge.')
+      : environmentPage(shown, status);
+  const main = h('main', { id: 'content', tabindex: -1 }, h('h1', {}, shown?.environment ?? 'Federation'), content);
+  morph(root, h('div', { id: 'app' }, banner(summary), navigation(environments, shown), main));
+}
+
+function banner({ state, headline, reason }: Summary): HTMLElement {
+  return h(
+    'header',
+    { class: state },
+    h('p', { class: 'brand' }, h('b', {}, 'HyperSync'), h('span', {}, 'federation')),
+    h('div', { role: 'status' }, h('p', { class: 'headline' }, headline), h('p', { class: 'reason' }, reason)),
+    h('p', { class: 'asof' }, status === null ? 'no data yet' : `as of ${clock(status.now)}`),
+  );
+}
+
+/** Lists the environments. One that needs attention is marked, so that it is noticed while another is shown. */
+function navigation(environments: readonly EnvironmentStatus[], shown: EnvironmentStatus | undefined): HTMLElement {
+  const item = (one: EnvironmentStatus): HTMLElement => {
+    const mark = summarize(one, true).state === 'healthy' ? null : h('strong', { class: 'bad' }, ' !');
+    const attributes = { href: `#/${one.environment}`, 'aria-current': one === shown && 'page' };
+    return h('li', {}, h('a', attributes, one.environment, mark));
+  };
+  return h('nav', { 'aria-label': 'Environments' }, h('ul', {}, environments.map(item)));
+}
+
+addEventListener('hashchange', draw);
+void poll();
