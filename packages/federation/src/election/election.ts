@@ -2,20 +2,17 @@
 import type { Client } from '@hypersync/client';
 import type { ForgeClient } from '../protocol/forge-client.ts';
 import type { Log } from '../protocol/log.ts';
+import type { Candidate, ElectionMethod } from '../protocol/messages.ts';
 import type { Role } from '../role/role.ts';
 
 /** A candidate of the same environment. */
-export interface Peer {
-  readonly nodeId: string;
+export interface Peer extends Candidate {
   readonly address: string | null;
-  readonly priority: number;
-  /** The agent's start time in Unix seconds, unless it is configured. */
-  readonly epoch: number;
 }
 
 /** Decides who leads an environment, and keeps a `Role` up to date. */
 export interface Election {
-  readonly method: 'highest-epoch' | 'consensus-lease';
+  readonly method: ElectionMethod;
   /**
    * Joins the election. It resolves after the first attempt, and keeps trying if the forge or cluster is unreachable.
    * @throws If the node ID is in use, or the forge or cluster refuses this agent.
@@ -37,7 +34,7 @@ export interface ElectionOptions {
   readonly address?: string | null | undefined;
   /** A higher priority wins. @default 0 */
   readonly priority?: number | undefined;
-  /** The node ID that wins whenever it is active. */
+  /** The node ID that wins whenever it is active. It takes effect in the options of that node. */
   readonly preferredLeader?: string | undefined;
   /** @default The current time in Unix seconds. */
   readonly epoch?: number | undefined;

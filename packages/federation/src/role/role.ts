@@ -1,4 +1,4 @@
-import type { Log } from '../protocol/log.ts';
+import { noLog, type Log } from '../protocol/log.ts';
 import { runGuarded, type GuardedOptions, type GuardedResult } from './guarded-command.ts';
 import { Hooks, type Hook, type HookOptions } from './hooks.ts';
 import { NotLeaderError } from './not-leader-error.ts';
@@ -65,7 +65,7 @@ export class Role {
   #timer: NodeJS.Timeout | undefined;
   #hooksDone = Promise.resolve();
 
-  constructor({ nodeId, log = () => {} }: RoleOptions) {
+  constructor({ nodeId, log = noLog }: RoleOptions) {
     this.nodeId = nodeId;
     this.#log = log;
     this.#promotionHooks = new Hooks('promotion', log);

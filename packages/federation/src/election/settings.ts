@@ -1,0 +1,25 @@
+import { randomUUID } from 'node:crypto';
+import { noLog, type Log } from '../protocol/log.ts';
+import type { Role } from '../role/role.ts';
+import type { ElectionOptions, Peer } from './election.ts';
+
+/** The options that both methods share, with their defaults applied. */
+export interface Settings {
+  readonly role: Role;
+  readonly environment: string;
+  readonly self: Peer;
+  /** Tells this election from another one with the same node ID. */
+  readonly instanceId: string;
+  readonly heartbeatIntervalMs: number;
+  readonly staleAfterMs: number;
+  readonly electionIntervalMs: number;
+  readonly log: Log;
+}
+
+export function settingsOf(options: ElectionOptions): Settings {
+  const { role, environment, address = null, priority = 0, epoch = Math.floor(Date.now() / 1000) } = options;
+  const { heartbeatIntervalMs = 60_000, staleAfterMs = 300_000, electionIntervalMs = 180_000, log = noLog } = options;
+  const self = { nodeId: role.nodeId, address, priority, epoch, preferred: options.preferredLeader === role.nodeId };
+  const instanceId = randomUUID();
+  return { role, environment, self, instanceId, heartbeatIntervalMs, staleAfterMs, electionIntervalMs, log };
+}
