@@ -8,7 +8,8 @@ export interface FileReport {
   readonly seconds: number;
   readonly passed: number;
   readonly failures: readonly string[];
-  readonly skipped: readonly string[];
+  /** A test has a reason if it gave one to `skip()`. */
+  readonly skipped: readonly { readonly name: string; readonly reason: string | undefined }[];
 }
 
 /** Writes the results to the path in HYPERSYNC_REPORT. Vitest's own JSON report does not distinguish projects. */
@@ -19,7 +20,7 @@ export default class FileReporter implements Reporter {
 }
 
 function reportOf(module: TestModule): FileReport {
-  const tests = [...module.children.allTests()].map((test) => ({ name: test.fullName, state: test.result().state }));
+  const tests = [...module.children.allTests()].map((test) => ({ name: test.fullName, ...test.result() }));
   const failures = tests.filter(({ state }) => state === 'failed').map(({ name }) => name);
   if (failures.length === 0 && !module.ok()) {
     // Include the error in the summary, because long logs are often truncated to their end.
@@ -31,6 +32,8 @@ function reportOf(module: TestModule): FileReport {
     seconds: (module.diagnostic().duration + module.diagnostic().collectDuration) / 1000,
     passed: tests.filter(({ state }) => state === 'passed').length,
     failures: failures.map((name) => `${module.relativeModuleId}: ${name}`),
-    skipped: tests.filter(({ state }) => state === 'skipped' || state === 'pending').map(({ name }) => name),
+    skipped: tests
+      .filter(({ state }) => state === 'skipped' || state === 'pending')
+      .map((test) => ({ name: test.name, reason: test.state === 'skipped' ? test.note : undefined })),
   };
 }

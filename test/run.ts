@@ -7,7 +7,7 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { watchPace } from './pace.ts';
 import type { FileReport } from './reporter.ts';
-import { IS_STRICT } from './strict.ts';
+import { IS_STRICT, REAL_ENGINE_TEST } from './strict.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const bin = join(root, 'node_modules', '.bin');
@@ -33,7 +33,7 @@ interface Counts {
   readonly passed: number;
   /** The names of the failed tests. They are repeated at the end of the output. */
   readonly failures: readonly string[];
-  readonly skipped: readonly string[];
+  readonly skipped: FileReport['skipped'];
 }
 
 const UNIT: Part = { name: 'unit', budget: 100, what: 'each package on its own' };
@@ -112,8 +112,9 @@ function runVitest(parts: readonly Part[], folder: string): readonly FileReport[
 function runChecks(): Counts {
   const commands: readonly (readonly string[])[] = [
     ['tsc', '-p', '.'],
-    // The dashboard runs in a browser and has different globals.
+    // The dashboard and the federation view run in a browser and have different globals.
     ['tsc', '-p', 'packages/api/src/dashboard'],
+    ['tsc', '-p', 'packages/federation/src/view'],
     ['oxlint', '--type-aware', '--deny-warnings'],
     ['oxfmt', '--check'],
     ['knip', '--no-progress'],
@@ -174,7 +175,7 @@ function report(rows: readonly Row[], slowness: number): number {
   }
   const skipped = rows.flatMap((row) => row.skipped);
   const failures = rows.flatMap((row) => row.failures);
-  for (const name of skipped) process.stdout.write(`skipped: ${name}\n`);
+  for (const { name, reason } of skipped) process.stdout.write(`skipped: ${name}${reason ? ` (${reason})` : ''}\n`);
   const spent = cpuOfChildren();
   process.stdout.write(`total: ${Math.round(performance.now() / 1000)} s, ${Math.round(spent)} s of CPU`);
   process.stdout.write(spent > CPU_BUDGET ? `, more than ${CPU_BUDGET}\n` : '\n');
@@ -183,7 +184,8 @@ function report(rows: readonly Row[], slowness: number): number {
       `This machine was ${slowness.toFixed(2)} times slower than a typical one on a fixed workload.\n`,
     );
   if (spent / slowness > FAILING_MULTIPLE * CPU_BUDGET) failures.push('the run exceeded its CPU time limit');
-  if (IS_STRICT && skipped.length > 0) failures.push('skips are not allowed here (HYPERSYNC_STRICT=1)');
+  if (IS_STRICT && skipped.some(({ name }) => name !== REAL_ENGINE_TEST))
+    failures.push('skips are not allowed here (HYPERSYNC_STRICT=1)');
   for (const name of failures) process.stdout.write(`failed: ${name}\n`);
   const passed = rows.reduce((sum, row) => sum + row.passed, 0);
   process.stdout.write(`\n${passed} passed, ${failures.length} failed, ${skipped.length} skipped\n`);

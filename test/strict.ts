@@ -3,3 +3,6 @@
  * samples in randomized searches and includes the compatibility suite.
  */
 export const IS_STRICT = process.env['HYPERSYNC_STRICT'] === '1';
+
+/** The name of the only test that may skip in strict mode, because not every machine can run a Docker engine. */
+export const REAL_ENGINE_TEST = 'a real Docker engine meets the handover contract';

@@ -49,6 +49,16 @@ export const LIMITS = {
   clientRequestBytes: 64 * MIB,
   clientAnswerBytes: 64 * MIB,
   clientProposalsPerSecond: 100_000,
+  /** The body of a deploy request, one string in it, and the entries of one of its lists. */
+  deployBytes: 128 * KIB,
+  deployTextBytes: 32 * KIB,
+  deployListed: 256,
+  /** Deploys that one agent runs or queues. */
+  deploysPending: 64,
+  /** Nonces of signed deploy requests that an agent remembers within the signature window. */
+  deployNonces: 10_000,
+  /** A response from a Docker engine. */
+  engineAnswerBytes: 32 * MIB,
   /** A response from a peer discovery source. */
   discoveryBytes: 4 * MIB,
   proposalBytes: 1 * MIB,

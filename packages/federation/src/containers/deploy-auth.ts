@@ -1,0 +1,88 @@
+import { createHash, timingSafeEqual } from 'node:crypto';
+import type { IncomingHttpHeaders } from 'node:http';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { HEADERS, requestContent, SIGNATURE_WINDOW_MS, type Seals } from '../protocol/seal.ts';
+
+export interface DeployAuthOptions {
+  readonly environment: string;
+  readonly nodeId: string;
+  /** Returns the accepted bearer tokens. It is called for each request, so they can be rotated. */
+  readonly deployTokens: () => readonly string[];
+  readonly seals: Seals | null;
+  /** Returns the time in Unix milliseconds. @default Date.now */
+  readonly now?: (() => number) | undefined;
+}
+
+/** Returns the path and query of a signed deploy request. They tie its signature to one agent. */
+export function signedDeployTarget(environment: string, nodeId: string): string {
+  return `/deploy?${new URLSearchParams({ environment, node: nodeId }).toString()}`;
+}
+
+/** Authenticates deploy requests by a bearer token or by a signature with the seal. */
+export class DeployAuthenticator {
+  readonly #options: DeployAuthOptions;
+  readonly #now: () => number;
+  /** Nonces are not kept across a restart, so requests signed before this time are refused. */
+  readonly #startedAt: number;
+  /** For each accepted nonce, the time at which its request leaves the window. */
+  readonly #nonces = new Map<string, number>();
+
+  constructor(options: DeployAuthOptions) {
+    this.#options = options;
+    this.#now = options.now ?? Date.now;
+    this.#startedAt = Math.floor(this.#now() / 1000) * 1000;
+  }
+
+  /** @throws HS-2550 if no credential is configured, or HS-2551 if the request has no valid one. */
+  authenticate(target: string, headers: IncomingHttpHeaders, body: Uint8Array): void {
+    const { deployTokens, seals } = this.#options;
+    const tokens = deployTokens();
+    if (tokens.length === 0 && seals === null)
+      throw new HyperSyncError(codes.deployNotConfigured, 'This agent has neither a deploy token nor a seal.');
+    if (seals !== null && headers[HEADERS.signature] !== undefined)
+      return this.#checkSignature(seals, target, headers, body);
+    const given = /^Bearer +(.+)$/i.exec(headers.authorization ?? '')?.[1];
+    if (given === undefined) throw refusal('The request has no credential that this agent accepts.');
+    // Digests have equal lengths, so the time reveals neither the content nor the length of a token.
+    const digest = (token: string): Buffer => createHash('sha256').update(token).digest();
+    const matches = tokens.filter((token) => timingSafeEqual(digest(token), digest(given)));
+    if (matches.length === 0) throw refusal('The deploy token is wrong.');
+  }
+
+  #checkSignature(seals: Seals, target: string, headers: IncomingHttpHeaders, body: Uint8Array): void {
+    const header = (name: string): string => String(headers[name] ?? '');
+    const [timestamp, nonce] = [header(HEADERS.timestamp), header(HEADERS.nonce)];
+    if (!/^\d{1,12}$/.test(timestamp) || !/^[\w-]{16,64}$/.test(nonce))
+      throw refusal('The timestamp or the nonce of the signed request is missing or malformed.');
+    const content = requestContent({ method: 'POST', target, timestamp, nonce, body });
+    if (seals.verify(content, header(HEADERS.signature)) === null) throw refusal('The signature is wrong.');
+    const expected = signedDeployTarget(this.#options.environment, this.#options.nodeId);
+    if (target !== expected)
+      throw refusal(
+        `The request is not signed for this agent, whose target is ${expected}.`,
+        'Sign and send the request with that path and query.',
+      );
+    this.#checkFreshness(Number(timestamp) * 1000, nonce);
+  }
+
+  #checkFreshness(signedAt: number, nonce: string): void {
+    const now = this.#now();
+    const clockHint = 'Synchronize the clocks of both hosts, and sign the request again.';
+    if (Math.abs(now - signedAt) > SIGNATURE_WINDOW_MS)
+      throw refusal(
+        `The timestamp is ${Math.round(Math.abs(now - signedAt) / 1000)} s from the agent's clock.`,
+        clockHint,
+      );
+    if (signedAt < this.#startedAt) throw refusal('The request was signed before the agent started.', clockHint);
+    if (this.#nonces.has(nonce))
+      throw refusal('The nonce was already used.', 'Sign every request, including a retry, with a new random nonce.');
+    for (const [old, expiry] of this.#nonces) if (expiry < now) this.#nonces.delete(old);
+    if (this.#nonces.size >= LIMITS.deployNonces)
+      throw new HyperSyncError(codes.rateLimited, 'The agent has received too many signed deploy requests.');
+    this.#nonces.set(nonce, signedAt + SIGNATURE_WINDOW_MS);
+  }
+}
+
+function refusal(message: string, hint?: string): HyperSyncError {
+  return new HyperSyncError(codes.deployUnauthenticated, message, hint === undefined ? {} : { hint });
+}

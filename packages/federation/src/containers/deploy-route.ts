@@ -1,0 +1,87 @@
+import { codes, errorFrom, ERRORS, HyperSyncError, isHyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import type { FastifyInstance, FastifyReply } from 'fastify';
+import type { Log } from '../protocol/log.ts';
+import type { Role } from '../role/role.ts';
+import { DeployAuthenticator, type DeployAuthOptions } from './deploy-auth.ts';
+import type { DeployRequest } from './deploy-request.ts';
+import type { Handover } from './handover.ts';
+
+export interface DeployRouteOptions extends DeployAuthOptions {
+  readonly role: Role;
+  readonly handover: Pick<Handover, 'deploy'>;
+  readonly log: Log;
+}
+
+/** Adds `POST /deploy`. Its body parser and error handler do not affect the other routes. */
+export function addDeployRoute(app: FastifyInstance, options: DeployRouteOptions): void {
+  const authenticator = new DeployAuthenticator(options);
+  void app.register(async (scope) => {
+    // A signature covers the bytes as sent. Any content type is read as JSON, so that `curl -d` works.
+    scope.removeAllContentTypeParsers();
+    scope.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
+    scope.setErrorHandler((thrown, request, reply) => refuse(reply, errorOf(thrown), request.ip, options));
+    scope.post<{ Body: Buffer | undefined }>('/deploy', { bodyLimit: LIMITS.deployBytes }, async (request, reply) => {
+      const { url, headers, body = Buffer.alloc(0) } = request;
+      authenticator.authenticate(url, headers, body);
+      return send(reply, 200, 'application/json', await options.handover.deploy(parseBody(body)));
+    });
+  });
+}
+
+/** Parses the JSON, which the handover validates. The parser's message is dropped because it may quote a secret. */
+function parseBody(body: Buffer): DeployRequest {
+  try {
+    return parseJson(body, { maxBytes: LIMITS.deployBytes, maxDepth: 8, source: 'body' }) as unknown as DeployRequest;
+  } catch (cause) {
+    const message = 'The deploy request is not valid JSON in UTF-8, repeats a key, or is nested too deeply.';
+    throw new HyperSyncError(codes.invalidDeployRequest, message, { cause });
+  }
+}
+
+function errorOf(thrown: unknown): HyperSyncError {
+  if (isHyperSyncError(thrown)) return thrown;
+  const { statusCode = 500, message } = thrown as Error & { statusCode?: number };
+  if (statusCode === 413)
+    return new HyperSyncError(codes.limitExceeded, `The deploy request exceeds ${LIMITS.deployBytes} bytes.`);
+  if (statusCode < 500) return new HyperSyncError(codes.invalidDeployRequest, `The request is malformed: ${message}.`);
+  return errorFrom(thrown);
+}
+
+function refuse(
+  reply: FastifyReply,
+  error: HyperSyncError,
+  from: string,
+  { role, log }: DeployRouteOptions,
+): FastifyReply {
+  const { code, message, hint, details, httpStatus: status } = error;
+  if (code === codes.notFederationLeader) {
+    const [leader, leaderAddress] = [role.leaderId(), role.leaderAddress()];
+    return send(reply, status, 'application/json', {
+      status: 'not-leader',
+      reason: message,
+      leader,
+      leaderAddress,
+      code,
+    });
+  }
+  if (status === 401) {
+    log('warn', 'Refused an unauthenticated deploy request.', { from, reason: message });
+    void reply.header('www-authenticate', 'Bearer realm="hypersync"');
+  }
+  if (status === 429 || status === 503) void reply.header('retry-after', '1');
+  const { title } = ERRORS[code];
+  const detail = code === codes.unexpected ? title : message;
+  return send(reply, status, 'application/problem+json', {
+    type: `/errors/${code}`,
+    title,
+    status,
+    detail,
+    code,
+    hint,
+    details,
+  });
+}
+
+function send(reply: FastifyReply, status: number, type: string, body: object): FastifyReply {
+  return reply.code(status).type(`${type}; charset=utf-8`).send(JSON.stringify(body));
+}

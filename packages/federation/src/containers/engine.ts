@@ -1,0 +1,291 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { EngineAddress } from './engine-address.ts';
+import { exchange, type EngineAnswer, type EngineRequest } from './engine-http.ts';
+import type { ImageReference } from './image-reference.ts';
+
+export type Labels = Readonly<Record<string, string>>;
+
+export interface Container {
+  readonly id: string;
+  readonly name: string;
+  readonly labels: Labels;
+  /** The engine's word for it, such as `created`, `running`, `restarting` or `exited`. */
+  readonly state: string;
+}
+
+export interface ContainerDetails extends Container {
+  readonly startedAt: string;
+  readonly exitCode: number;
+  readonly restarts: number;
+  /** `starting`, `healthy` or `unhealthy`, or null if the container has no health check. */
+  readonly health: string | null;
+}
+
+export interface Volume {
+  readonly name: string;
+  readonly labels: Labels;
+}
+
+export interface RegistryCredentials {
+  readonly username: string;
+  readonly password: string;
+}
+
+/** The checks before each call that changes the engine. Either refuses the call by throwing. */
+export interface Guard {
+  /** Runs first, and may query the engine. */
+  readonly prepare?: () => Promise<void>;
+  /** Runs last, when the connection is open and the request is about to be written. */
+  readonly confirm: () => void;
+}
+
+/** The minor numbers of the API versions 1.x in which the calls below are the same. */
+const OLDEST_API = 40;
+const NEWEST_API = 51;
+const PROBE_TIMEOUT_MS = 5000;
+const PULL_TIMEOUT_MS = 15 * 60_000;
+
+type Call = Omit<EngineRequest, 'timeoutMs'> & { readonly timeoutMs?: number };
+
+interface Connection {
+  readonly address: EngineAddress;
+  readonly apiVersion: string;
+  readonly timeoutMs: number;
+}
+
+interface ListedContainer {
+  readonly Id: string;
+  readonly Names: readonly string[] | null;
+  readonly Labels: Labels | null;
+  readonly State: string;
+}
+
+interface InspectedContainer {
+  readonly Id: string;
+  readonly Name: string;
+  readonly RestartCount: number;
+  readonly Config: { readonly Labels: Labels | null };
+  readonly State: {
+    readonly Status: string;
+    readonly StartedAt: string;
+    readonly ExitCode: number;
+    readonly Health?: { readonly Status: string } | null;
+  };
+}
+
+interface ListedVolume {
+  readonly Name: string;
+  readonly Labels: Labels | null;
+}
+
+/** Whether a container has a process, or will get one without being started. */
+export function isActive({ state }: Container): boolean {
+  return state === 'running' || state === 'restarting' || state === 'paused';
+}
+
+/**
+ * A client for the part of the Docker Engine API that handover uses. Every method throws HS-2541 if the engine is
+ * unreachable, and HS-2542 if it refuses the call.
+ */
+export class Engine {
+  readonly #connection: Connection;
+  readonly #guard: Guard | null;
+
+  private constructor(connection: Connection, guard: Guard | null) {
+    this.#connection = connection;
+    this.#guard = guard;
+  }
+
+  /** Asks the engine for its API versions, and chooses the newest that both sides support. */
+  static async connect(address: EngineAddress, timeoutMs: number): Promise<Engine> {
+    const call = { method: 'GET', path: '/version', timeoutMs: Math.min(timeoutMs, PROBE_TIMEOUT_MS) } as const;
+    const answer = accept(call, await exchange(address, call));
+    const { ApiVersion, MinAPIVersion = '1.0' } = parse<{ ApiVersion?: string; MinAPIVersion?: string }>(answer);
+    const minorOf = (version = ''): number => Number(/^1\.(\d+)$/.exec(version)?.[1]);
+    const minor = Math.min(minorOf(ApiVersion), NEWEST_API);
+    if (minor >= Math.max(minorOf(MinAPIVersion), OLDEST_API))
+      return new Engine({ address, apiVersion: `1.${minor}`, timeoutMs }, null);
+    throw new HyperSyncError(
+      codes.engineRequestFailed,
+      `The Docker engine at ${address.url} supports API versions ${MinAPIVersion} to ${ApiVersion}, but the agent needs one from 1.${OLDEST_API} to 1.${NEWEST_API}.`,
+    );
+  }
+
+  get apiVersion(): string {
+    return this.#connection.apiVersion;
+  }
+
+  /** Returns a client for the same engine whose mutating calls must pass `guard`. */
+  guardedBy(guard: Guard): Engine {
+    return new Engine(this.#connection, guard);
+  }
+
+  async hasImage(image: ImageReference): Promise<boolean> {
+    return (await this.#call({ method: 'GET', path: `/images/${image.text}/json` }, [404])).status !== 404;
+  }
+
+  /** @throws HS-2548 if the pull fails. Once it has begun, the engine reports that inside an answer with status 200. */
+  async pull(image: ImageReference, credentials: RegistryCredentials | undefined, signal?: AbortSignal): Promise<void> {
+    const call: Call = {
+      method: 'POST',
+      path: '/images/create',
+      query: { fromImage: image.repository, tag: image.version },
+      timeoutMs: PULL_TIMEOUT_MS,
+      ...(credentials && { headers: { 'x-registry-auth': encodeCredentials(credentials) } }),
+      ...(signal && { signal }),
+    };
+    const answer = await this.#send(call, 'end');
+    const failure = answer.status === 200 ? streamedError(answer.text) : messageOf(answer);
+    if (failure !== undefined)
+      throw new HyperSyncError(codes.imageUnavailable, `The Docker engine cannot pull ${image.text}: ${failure}.`);
+  }
+
+  /** Lists the containers, running or not, that have all of `labels`. */
+  async containers(labels: Labels): Promise<readonly Container[]> {
+    const query = { all: 'true', filters: labelFilter(labels) };
+    const listed = parse<readonly ListedContainer[]>(
+      await this.#call({ method: 'GET', path: '/containers/json', query }),
+    );
+    return listed.map(({ Id, Names, Labels, State }) => ({
+      id: Id,
+      // A linked container has further names of the form /parent/alias.
+      name: Names?.find((name) => name.lastIndexOf('/') === 0)?.slice(1) ?? Id,
+      labels: Labels ?? {},
+      state: State,
+    }));
+  }
+
+  /** Returns null if there is no such container. */
+  async inspect(idOrName: string): Promise<ContainerDetails | null> {
+    const answer = await this.#call({ method: 'GET', path: `/containers/${idOrName}/json` }, [404]);
+    if (answer.status === 404) return null;
+    const { Id, Name, Config, State, RestartCount } = parse<InspectedContainer>(answer);
+    return {
+      id: Id,
+      name: Name.replace(/^\//, ''),
+      labels: Config.Labels ?? {},
+      state: State.Status,
+      startedAt: State.StartedAt,
+      exitCode: State.ExitCode,
+      restarts: RestartCount,
+      health: State.Health?.Status || null,
+    };
+  }
+
+  /** Creates a container and returns its ID. */
+  async create(name: string, config: object): Promise<string> {
+    const answer = await this.#call({ method: 'POST', path: '/containers/create', query: { name }, body: config });
+    return parse<{ Id: string }>(answer).Id;
+  }
+
+  /** Starts a container. Returns null, or the engine's reason if the container cannot start. */
+  async start(id: string): Promise<string | null> {
+    const answer = await this.#send({ method: 'POST', path: `/containers/${id}/start` }, 'all');
+    return answer.status === 204 || answer.status === 304 ? null : messageOf(answer);
+  }
+
+  /** Stops a container, unless it is stopped or gone. The engine kills it after `graceSeconds`. */
+  async stop(id: string, graceSeconds: number): Promise<void> {
+    const timeoutMs = this.#connection.timeoutMs + graceSeconds * 1000;
+    await this.#call(
+      { method: 'POST', path: `/containers/${id}/stop`, query: { t: String(graceSeconds) }, timeoutMs },
+      [304, 404],
+    );
+  }
+
+  async rename(id: string, name: string): Promise<void> {
+    await this.#call({ method: 'POST', path: `/containers/${id}/rename`, query: { name } });
+  }
+
+  /** Kills and removes a container, unless it is gone. Its volumes stay. */
+  async remove(id: string): Promise<void> {
+    await this.#call({ method: 'DELETE', path: `/containers/${id}`, query: { force: 'true' } }, [404]);
+  }
+
+  /** Lists the volumes that have all of `labels`. */
+  async volumes(labels: Labels): Promise<readonly Volume[]> {
+    const answer = await this.#call({ method: 'GET', path: '/volumes', query: { filters: labelFilter(labels) } });
+    return (parse<{ Volumes: readonly ListedVolume[] | null }>(answer).Volumes ?? []).map(volumeOf);
+  }
+
+  /** Creates a volume atomically. If the name exists, the result has the labels that its first creator gave it. */
+  async createVolume(name: string, labels: Labels): Promise<Volume> {
+    const body = { Name: name, Labels: labels };
+    return volumeOf(parse<ListedVolume>(await this.#call({ method: 'POST', path: '/volumes/create', body })));
+  }
+
+  async removeVolume(name: string): Promise<void> {
+    await this.#call({ method: 'DELETE', path: `/volumes/${name}` }, [404]);
+  }
+
+  async #call(call: Call, alsoAccepted: readonly number[] = []): Promise<EngineAnswer> {
+    const answer = await this.#send(call, 'all');
+    return alsoAccepted.includes(answer.status) ? answer : accept(call, answer);
+  }
+
+  async #send(call: Call, keep: 'all' | 'end'): Promise<EngineAnswer> {
+    const { address, apiVersion, timeoutMs } = this.#connection;
+    const guard = call.method === 'GET' ? null : this.#guard;
+    await guard?.prepare?.();
+    const path = `/v${apiVersion}${call.path}`;
+    return exchange(address, { timeoutMs, ...call, path, ...(guard && { beforeSend: guard.confirm }) }, keep);
+  }
+}
+
+function accept({ method, path }: Call, answer: EngineAnswer): EngineAnswer {
+  if (answer.status >= 200 && answer.status < 300) return answer;
+  throw new HyperSyncError(
+    codes.engineRequestFailed,
+    `The Docker engine refused ${method} ${path}: ${messageOf(answer)}.`,
+  );
+}
+
+function parse<Body extends object>({ text }: EngineAnswer): Body {
+  const body = objectIn(text);
+  if (body !== null) return body as Body;
+  throw new HyperSyncError(codes.engineRequestFailed, 'The answer of the Docker engine is not the expected JSON.');
+}
+
+function objectIn(text: string): object | null {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === 'object' ? value : null;
+  } catch {
+    return null;
+  }
+}
+
+function messageOf({ status, text }: EngineAnswer): string {
+  return clause((objectIn(text) as { message?: unknown } | null)?.message) ?? `status ${status}`;
+}
+
+function streamedError(stream: string): string | undefined {
+  return stream
+    .split('\n')
+    .map((line) => objectIn(line) as { error?: unknown; errorDetail?: { message?: unknown } } | null)
+    .map((event) => clause(event?.errorDetail?.message ?? event?.error))
+    .find((message) => message !== undefined);
+}
+
+/** Shortens a message of the engine to one line without a final full stop. */
+function clause(message: unknown): string | undefined {
+  return typeof message === 'string'
+    ? message.slice(0, 1000).replaceAll(/\s+/g, ' ').trim().replace(/\.$/, '')
+    : undefined;
+}
+
+/** The engine expects the URL-safe alphabet with padding, which Node's `base64url` omits. */
+function encodeCredentials({ username, password }: RegistryCredentials): string {
+  return Buffer.from(JSON.stringify({ username, password }))
+    .toString('base64')
+    .replaceAll('+', '-')
+    .replaceAll('/', '_');
+}
+
+function labelFilter(labels: Labels): string {
+  return JSON.stringify({ label: Object.entries(labels).map(([key, value]) => `${key}=${value}`) });
+}
+
+function volumeOf({ Name, Labels }: ListedVolume): Volume {
+  return { name: Name, labels: Labels ?? {} };
+}
