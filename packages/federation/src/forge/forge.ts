@@ -1,14 +1,18 @@
-import { codes, HyperSyncError, type Clock } from '@hypersync/base';
-import type { HttpOptions } from '../protocol/http.ts';
-import type { Log } from '../protocol/log.ts';
+import type { AddressInfo } from 'node:net';
+import { codes, errorFrom, HyperSyncError, systemClock, type Clock } from '@hypersync/base';
+import type { FastifyInstance } from 'fastify';
+import { noLog, type Log, type LogLevel } from '../protocol/log.ts';
+import type { HistoryEntry } from '../protocol/messages.ts';
 import type { Seals } from '../protocol/seal.ts';
+import { Authenticator } from './authenticate.ts';
+import { LeaseIssuer } from './lease-issuer.ts';
+import { LedgerForwarder, ledgerUrl, type LedgerOptions } from './ledger.ts';
+import { ForgeMetrics } from './metrics.ts';
+import { Resolver } from './resolver.ts';
+import type { ServerDeps } from './server.ts';
+import { ForgeStore, type HistoryEvent } from './store.ts';
 
-export interface LedgerOptions extends HttpOptions {
-  /** The HTTP(S) URL to which history entries are posted. */
-  readonly url: string;
-  /** Sent as a bearer token. */
-  readonly token?: string | undefined;
-}
+export type { LedgerOptions };
 
 export interface ForgeOptions {
   readonly host: string;
@@ -22,6 +26,7 @@ export interface ForgeOptions {
   readonly tls?: { readonly cert: string; readonly key: string } | undefined;
   readonly ledger?: LedgerOptions | undefined;
   readonly log?: Log | undefined;
+  /** Replaces both the wall clock and the monotonic clock. */
   readonly clock?: Clock | undefined;
 }
 
@@ -33,7 +38,100 @@ export interface Forge {
   close(): Promise<void>;
 }
 
-/** Opens the data directory and starts to serve. */
-export function startForge(options: ForgeOptions): Promise<Forge> {
-  return Promise.reject(new HyperSyncError(codes.forgeListenFailed, `The forge cannot listen on ${options.host}.`));
+/** How often silent nodes are looked for when no request prompts it. */
+const EXPIRY_INTERVAL_MS = 1000;
+/** Holds the connections of all agents when they return at once after a restart. */
+const LISTEN_BACKLOG = 4096;
+
+const EVENT_LOG: Readonly<Record<HistoryEntry['kind'], readonly [LogLevel, string]>> = {
+  'leader-elected': ['info', 'A leader was elected.'],
+  'leader-lost': ['warn', 'The environment has no leader.'],
+  'split-brain-detected': ['error', 'Split brain detected.'],
+  'split-brain-healed': ['info', 'Split brain healed.'],
+};
+
+/**
+ * Opens the data directory and starts to serve.
+ * @throws HS-2511 if another forge has the directory, HS-2512 if it is damaged, HS-2513 if listening fails.
+ */
+export async function startForge(options: ForgeOptions): Promise<Forge> {
+  const { log = noLog } = options;
+  if (options.ledger !== undefined) ledgerUrl(options.ledger.url);
+  const store = new ForgeStore({
+    directory: options.dataDir,
+    forwards: options.ledger !== undefined,
+    onFailure: ({ message }) => log('error', 'The forge cannot write its data.', { reason: message }),
+  });
+  try {
+    const deps = await assemble(store, options);
+    await store.durable();
+    return running(await listen(deps, options), deps, options);
+  } catch (thrown) {
+    await store.close();
+    throw thrown;
+  }
 }
+
+async function assemble(store: ForgeStore, options: ForgeOptions): Promise<ServerDeps> {
+  const { seals, tls, log = noLog, clock = systemClock } = options;
+  const issuer = await LeaseIssuer.open(store);
+  const metrics = new ForgeMetrics();
+  const ledgerDeps = { store, seals, forgeId: issuer.keyId, clock, log };
+  const ledger = options.ledger === undefined ? null : new LedgerForwarder(options.ledger, ledgerDeps);
+  const resolver = new Resolver(store.environments(), issuer, {
+    clock,
+    monotonic: options.clock ?? performance,
+    log,
+    history: (environment, limit) => store.history({ environment, limit }),
+    append: (event, record) => {
+      const dropped = store.append(event, record);
+      if (dropped > 0) log('error', 'The ledger outbox is full; its oldest entry was dropped.');
+      metrics.recorded(event, dropped);
+      logEvent(log, event);
+      ledger?.wake();
+    },
+  });
+  const authenticator = new Authenticator(seals, store, clock);
+  return { tls, authenticator, resolver, store, issuer, ledger, metrics, clock, log };
+}
+
+function logEvent(log: Log, { kind, environment, reason, leader, previous, term, nodes }: HistoryEvent): void {
+  const involved = nodes.length > 0 ? { nodes: nodes.join(',') } : { previous };
+  log(...EVENT_LOG[kind], { environment, leader, term, reason, ...involved });
+}
+
+async function listen(deps: ServerDeps, { host, port }: ForgeOptions): Promise<FastifyInstance> {
+  const { createServer } = await import('./server.ts');
+  try {
+    const app = createServer(deps);
+    await app.listen({ host, port, backlog: LISTEN_BACKLOG });
+    return app;
+  } catch (cause) {
+    const over = deps.tls === undefined ? '' : ' with TLS';
+    const message = `The forge cannot listen on ${authority(host, port)}${over}: ${errorFrom(cause).message}.`;
+    throw new HyperSyncError(codes.forgeListenFailed, message, { cause });
+  }
+}
+
+function running(app: FastifyInstance, { resolver, ledger, store, tls }: ServerDeps, { host }: ForgeOptions): Forge {
+  const timer = setInterval(() => {
+    try {
+      resolver.current();
+    } catch (thrown) {
+      // The store has logged its failure, and every request now reports it.
+      if (errorFrom(thrown).code !== codes.forgeStorageFailed) throw thrown;
+    }
+  }, EXPIRY_INTERVAL_MS);
+  ledger?.wake();
+  const close = async (): Promise<void> => {
+    clearInterval(timer);
+    await app.close();
+    await ledger?.close();
+    await store.close();
+  };
+  let closed: Promise<void> | undefined;
+  const { port } = app.server.address() as AddressInfo;
+  return { url: `${tls ? 'https' : 'http'}://${authority(host, port)}`, port, close: () => (closed ??= close()) };
+}
+
+const authority = (host: string, port: number): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;

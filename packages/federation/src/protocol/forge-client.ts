@@ -109,7 +109,7 @@ export class ForgeClient {
   }
 
   #refusal(status: number, problem: Record<string, unknown>, authentic: boolean): HyperSyncError {
-    const { code, message, hint, details } = problem;
+    const { code, detail: message, hint, details } = problem;
     if (typeof code !== 'string' || !Object.hasOwn(ERRORS, code) || typeof message !== 'string') {
       return status >= 500 ? this.#unreachable(`HTTP status ${status}`) : this.#invalid(`has HTTP status ${status}`);
     }
@@ -120,7 +120,7 @@ export class ForgeClient {
     if (!authentic && code === codes.messageTooLarge) {
       return new HyperSyncError(code, `The forge at ${this.url} refused the request as too large.`);
     }
-    if (!authentic) return this.#invalid('has no valid signature');
+    if (!authentic) return this.#invalid(`has HTTP status ${status} and no valid signature`);
     return new HyperSyncError(code as ErrorCode, message, {
       ...(typeof hint === 'string' ? { hint } : {}),
       details: { ...(details as object) },

@@ -64,7 +64,8 @@ export interface ConsensusReport extends Heartbeat {
 
 /** The answer of `GET /federation/leader`. */
 export interface LeaderAnswer {
-  readonly environment: string;
+  /** Null if the request named no environment and the forge knows none yet. */
+  readonly environment: string | null;
   /** Null until an agent of this environment has been heard. */
   readonly method: ElectionMethod | null;
   /** The leader's node ID. */

@@ -1,0 +1,165 @@
+/** @file The forge's operations. Requests are validated against the same schemas that the OpenAPI document shows. */
+import type * as m from '../protocol/messages.ts';
+import { ELECTION_METHODS, HISTORY_KINDS, HISTORY_REASONS, NAME_PATTERN, ROUTES } from '../protocol/messages.ts';
+import type { Problem } from '../protocol/problem.ts';
+import { list, nullable, object, type Schema } from './schema.ts';
+import { DEFAULT_HISTORY_LIMIT } from './store.ts';
+
+/** Leaves room to count upwards without losing precision. */
+const LARGEST = 2 ** 52;
+
+const about = (schema: Schema, description: string): Schema => ({ ...schema, description });
+const text: Schema = { type: 'string' };
+const flag: Schema = { type: 'boolean' };
+const count: Schema = { type: 'integer', minimum: 0, maximum: LARGEST };
+const duration: Schema = { type: 'number', minimum: 0, maximum: LARGEST };
+const interval: Schema = { type: 'number', minimum: 1, maximum: 2 ** 32 };
+const name: Schema = { type: 'string', pattern: NAME_PATTERN.source };
+const time = about(text, "An ISO 8601 time by the forge's clock.");
+const method: Schema = { type: 'string', enum: ELECTION_METHODS };
+const address = about(nullable({ type: 'string', pattern: '^[!-~]{1,512}$' }), "The URL of the agent's API.");
+const term = about(count, 'The fencing token of the current or last leader.');
+
+const identity = { environment: name, nodeId: name, instanceId: about(name, 'Random for each agent process.') };
+const candidate = {
+  nodeId: name,
+  epoch: about(count, "The agent's start time in Unix seconds, unless configured."),
+  priority: { type: 'number', minimum: -LARGEST, maximum: LARGEST } satisfies Schema,
+  preferred: about(flag, 'Whether this node is the preferred leader.'),
+};
+const heartbeat = {
+  ...identity,
+  ...candidate,
+  method,
+  address,
+  staleAfterMs: about(interval, 'The silence after which this node is stale.'),
+  contactIntervalMs: about(interval, 'The longest time between two signed requests of this agent.'),
+  leadingTerm: about(nullable(count), 'The term under which the agent leads now, or null.'),
+  ledOffline: about(
+    object<m.OfflineLeadership>({ startedMsAgo: duration, endedMsAgo: duration }),
+    'A period during which the agent led without reaching the forge.',
+  ),
+};
+
+const summary = { leader: nullable(name), address, term, since: nullable(time) };
+const leaderAnswer = object<m.LeaderAnswer>({
+  environment: nullable(name),
+  method: nullable(method),
+  ...summary,
+  instanceId: nullable(name),
+  lease: about(nullable(object<m.Lease>({ token: text, expiresInMs: count })), 'Sent only to the leader itself.'),
+});
+const peer = { ...candidate, address, silentMs: count };
+const counts = { activePeers: count, stalePeers: count };
+const heartbeatAnswer = {
+  peers: about(list(object<m.Peer>(peer)), 'The best-ranked active nodes, best first.'),
+  ...counts,
+  leader: leaderAnswer,
+};
+const entries = list(
+  object<m.HistoryEntry>({
+    sequence: count,
+    at: time,
+    environment: name,
+    kind: { type: 'string', enum: HISTORY_KINDS },
+    reason: { type: 'string', enum: HISTORY_REASONS },
+    leader: nullable(name),
+    term,
+    previous: nullable(name),
+    nodes: list(name),
+  }),
+);
+const nodeStatus = object<m.NodeStatus>({
+  ...peer,
+  health: { type: 'string', enum: ['active', 'stale'] },
+  role: { type: 'string', enum: ['leader', 'witness'] },
+  claimsLeadership: flag,
+  lastSeen: time,
+});
+const environmentStatus = object<m.EnvironmentStatus>({
+  environment: name,
+  method,
+  ...summary,
+  ...counts,
+  nodes: list(nodeStatus),
+  splitBrain: nullable(object<m.SplitBrain>({ since: time, nodes: list(name) })),
+  history: entries,
+});
+
+export const PROBLEM = object<Problem>({
+  type: text,
+  title: text,
+  status: count,
+  detail: text,
+  code: text,
+  hint: text,
+  details: { type: 'object' },
+});
+
+/** An operation with a body is a POST and must be signed. The others are GETs, which may be signed. */
+export interface Operation {
+  readonly path: string;
+  readonly summary: string;
+  readonly body?: Schema;
+  readonly query?: Readonly<Record<string, Schema>>;
+  readonly answer: Schema;
+}
+
+export const OPERATIONS = {
+  heartbeat: {
+    path: ROUTES.heartbeat,
+    summary: 'Announce an agent and list its best-ranked peers',
+    body: object<m.Heartbeat>(heartbeat, ['ledOffline']),
+    answer: object<m.HeartbeatAnswer>(heartbeatAnswer),
+  },
+  report: {
+    path: ROUTES.consensus,
+    summary: 'Report the result of an election',
+    body: object<m.ConsensusReport>({ ...heartbeat, leader: nullable(name) }, ['ledOffline']),
+    answer: object<m.ReportAnswer>({ accepted: flag, ...heartbeatAnswer }),
+  },
+  leave: {
+    path: ROUTES.leave,
+    summary: 'Remove an agent that is stopping',
+    body: object<m.AgentIdentity>(identity),
+    answer: leaderAnswer,
+  },
+  leader: {
+    path: ROUTES.leader,
+    summary: 'Get the leader of an environment',
+    query: { ...identity, environment: about(name, 'Required if the forge serves several environments.') },
+    answer: leaderAnswer,
+  },
+  status: {
+    path: ROUTES.status,
+    summary: 'Get the leaders, nodes and split-brain state',
+    query: { environment: name },
+    answer: object<m.FederationStatus>({
+      now: time,
+      environments: list(environmentStatus),
+      ledger: nullable(object({ pending: count, lastError: nullable(text) })),
+    }),
+  },
+  history: {
+    path: ROUTES.history,
+    summary: 'List leader changes and split brains, newest first',
+    query: {
+      environment: name,
+      limit: about({ type: 'integer', minimum: 1, maximum: 10_000 }, `The default is ${DEFAULT_HISTORY_LIMIT}.`),
+      before: about(count, 'Lists only entries with a lower sequence number.'),
+    },
+    answer: object<m.HistoryAnswer>({ entries }),
+  },
+  keys: {
+    path: ROUTES.keys,
+    summary: 'Get the public key of the lease tokens as a JSON Web Key Set',
+    answer: object<m.LeaseKeys>({
+      keys: list(object({ kty: text, crv: text, x: text, kid: text, alg: text, use: text })),
+    }),
+  },
+  health: {
+    path: '/healthz',
+    summary: 'Check that the forge serves and that no write has failed',
+    answer: object({ status: { type: 'string', enum: ['ok'] } }),
+  },
+} as const satisfies Record<string, Operation>;

@@ -1,0 +1,58 @@
+import { Counter, Gauge, Registry } from '@prometheus-io/client';
+import type { Environment } from './environment.ts';
+import { countsOf } from './resolver.ts';
+import type { HistoryEvent } from './store.ts';
+
+const PREFIX = 'hypersync_federation_';
+
+const GAUGES: readonly (readonly [name: string, help: string, read: (environment: Environment) => number])[] = [
+  ['has_leader', 'Whether the environment has a leader.', ({ leader }) => Number(leader !== null)],
+  ['term', 'The term of the current or last leader.', ({ term }) => term],
+  ['active_peers', 'Nodes with a recent heartbeat.', (environment) => countsOf(environment).activePeers],
+  ['stale_peers', 'Nodes that fell silent without leaving.', (environment) => countsOf(environment).stalePeers],
+  ['split_brain', 'Whether several nodes claim to lead.', ({ splitBrain }) => Number(splitBrain !== null)],
+];
+
+/** The forge's Prometheus metrics. */
+export class ForgeMetrics {
+  readonly #registry = new Registry();
+  readonly #gauges = GAUGES.map(([name, help, read]) => ({ gauge: this.#gauge(name, help, 'environment'), read }));
+  readonly #changes = this.#counter('leader_changes_total', 'Times that another node became leader.', 'environment');
+  readonly #splits = this.#counter('split_brains_total', 'Split brains detected.', 'environment');
+  readonly #refused = this.#counter('refused_requests_total', 'Requests refused, by error code.', 'code');
+  readonly #pending = this.#gauge('ledger_pending', 'History entries that the ledger has not accepted yet.');
+  readonly #dropped = this.#counter('ledger_dropped_total', 'History entries dropped from a full outbox.');
+
+  get contentType(): string {
+    return this.#registry.contentType;
+  }
+
+  recorded({ environment, kind, leader, previous }: HistoryEvent, dropped: number): void {
+    if (kind === 'leader-elected' && leader !== previous) this.#changes.inc({ environment });
+    if (kind === 'split-brain-detected') this.#splits.inc({ environment });
+    this.#dropped.inc(dropped);
+  }
+
+  refused(code: string): void {
+    this.#refused.inc({ code });
+  }
+
+  render(environments: readonly Environment[], pending: number): Promise<string> {
+    for (const environment of environments) {
+      const labels = { environment: environment.name };
+      for (const { gauge, read } of this.#gauges) gauge.set(labels, read(environment));
+      // Prometheus sees the first increase of a counter only if it has seen the zero.
+      for (const counter of [this.#changes, this.#splits]) counter.inc(labels, 0);
+    }
+    this.#pending.set(pending);
+    return this.#registry.metrics();
+  }
+
+  #gauge(name: string, help: string, ...labelNames: string[]): Gauge<string> {
+    return new Gauge({ name: PREFIX + name, help, labelNames, registers: [this.#registry] });
+  }
+
+  #counter(name: string, help: string, ...labelNames: string[]): Counter<string> {
+    return new Counter({ name: PREFIX + name, help, labelNames, registers: [this.#registry] });
+  }
+}

@@ -1,0 +1,139 @@
+import { LIMITS, type HyperSyncError } from '@hypersync/base';
+import type { ElectionMethod, Heartbeat, HistoryEntry, HistoryQuery, SplitBrain } from '../protocol/messages.ts';
+import { Database } from './database.ts';
+
+/** What survives a restart of an environment's state. The other nodes return with their next heartbeat. */
+export interface EnvironmentRecord {
+  readonly environment: string;
+  readonly method: ElectionMethod;
+  readonly leader: string | null;
+  readonly term: number;
+  readonly highestTerm: number;
+  readonly since: string | null;
+  readonly splitBrain: SplitBrain | null;
+  /** The last heartbeats of the leader and of the other nodes that claim to lead. */
+  readonly nodes: readonly Heartbeat[];
+}
+
+export type HistoryEvent = Omit<HistoryEntry, 'sequence'>;
+
+export interface StoreOptions {
+  readonly directory: string;
+  /** Whether new history entries also go into the outbox. */
+  readonly forwards: boolean;
+  readonly onFailure: (error: HyperSyncError) => void;
+  readonly limits?: Readonly<Record<'forgeHistoryEntries' | 'forgeOutboxEntries', number>>;
+}
+
+export const DEFAULT_HISTORY_LIMIT = 100;
+
+const SCHEMA = `
+  CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT NOT NULL);
+  CREATE TABLE IF NOT EXISTS environments (name TEXT PRIMARY KEY, json TEXT NOT NULL);
+  CREATE TABLE IF NOT EXISTS history (sequence INTEGER PRIMARY KEY, environment TEXT NOT NULL, json TEXT NOT NULL);
+  CREATE INDEX IF NOT EXISTS history_by_environment ON history (environment, sequence);
+  CREATE TABLE IF NOT EXISTS outbox (sequence INTEGER PRIMARY KEY, json TEXT NOT NULL);
+  CREATE TABLE IF NOT EXISTS nonces (timestamp INTEGER, nonce TEXT, PRIMARY KEY (timestamp, nonce)) WITHOUT ROWID;`;
+
+/** The forge's durable state. Nothing that depends on a write may be sent before `durable()` has resolved. */
+export class ForgeStore {
+  readonly #database: Database;
+  readonly #options: StoreOptions;
+  #sequence: number;
+  #nonces: number;
+  #pending: number;
+
+  constructor(options: StoreOptions) {
+    this.#database = new Database(options.directory, SCHEMA, options.onFailure);
+    this.#options = options;
+    this.#sequence = this.#number('SELECT coalesce(max(sequence), 0) AS n FROM history');
+    this.#nonces = this.#number('SELECT count(*) AS n FROM nonces');
+    this.#pending = this.#number('SELECT count(*) AS n FROM outbox');
+  }
+
+  get nonces(): number {
+    return this.#nonces;
+  }
+
+  /** The number of entries in the outbox. */
+  get pending(): number {
+    return this.#pending;
+  }
+
+  /** Returns a stored value, which `create` supplies the first time. */
+  setting(name: string, create: () => string): string {
+    const [row] = this.#database.read<{ value: string }>('SELECT value FROM settings WHERE name = ?', name);
+    if (row !== undefined) return row.value;
+    const value = create();
+    this.#database.write('INSERT INTO settings VALUES (?, ?)', name, value);
+    return value;
+  }
+
+  environments(): EnvironmentRecord[] {
+    return this.#documents('SELECT json FROM environments');
+  }
+
+  /**
+   * Stores an event, its outbox entry and the state after it, in one transaction.
+   * @returns The number of entries that a full outbox dropped.
+   */
+  append(event: HistoryEvent, record: EnvironmentRecord): number {
+    const { forwards, limits = LIMITS } = this.#options;
+    const database = this.#database;
+    const sequence = ++this.#sequence;
+    const json = JSON.stringify({ sequence, ...event });
+    database.write('INSERT OR REPLACE INTO environments VALUES (?, ?)', record.environment, JSON.stringify(record));
+    database.write('INSERT INTO history VALUES (?, ?, ?)', sequence, event.environment, json);
+    database.write('DELETE FROM history WHERE sequence <= ?', sequence - limits.forgeHistoryEntries);
+    if (!forwards) return 0;
+    this.#pending += database.write('INSERT INTO outbox VALUES (?, ?)', sequence, json);
+    return this.removeFromOutbox(sequence - limits.forgeOutboxEntries);
+  }
+
+  /** Returns entries, newest first. */
+  history({ environment, limit = DEFAULT_HISTORY_LIMIT, before = Infinity }: HistoryQuery): HistoryEntry[] {
+    const rest = 'sequence < ? ORDER BY sequence DESC LIMIT ?';
+    return environment === undefined
+      ? this.#documents(`SELECT json FROM history WHERE ${rest}`, before, limit)
+      : this.#documents(`SELECT json FROM history WHERE environment = ? AND ${rest}`, environment, before, limit);
+  }
+
+  /** Returns the oldest entries of the outbox. */
+  outbox(limit: number): HistoryEntry[] {
+    return this.#documents('SELECT json FROM outbox ORDER BY sequence LIMIT ?', limit);
+  }
+
+  /** Removes the entries up to a sequence number, and returns how many there were. */
+  removeFromOutbox(through: number): number {
+    const removed = this.#database.write('DELETE FROM outbox WHERE sequence <= ?', through);
+    this.#pending -= removed;
+    return removed;
+  }
+
+  /** Returns false if the nonce is already known. A replay cannot change the timestamp, which is signed too. */
+  rememberNonce(timestamp: number, nonce: string): boolean {
+    const added = this.#database.write('INSERT OR IGNORE INTO nonces VALUES (?, ?)', timestamp, nonce);
+    this.#nonces += added;
+    return added === 1;
+  }
+
+  forgetNoncesBefore(timestamp: number): void {
+    this.#nonces -= this.#database.write('DELETE FROM nonces WHERE timestamp < ?', timestamp);
+  }
+
+  durable(): Promise<void> {
+    return this.#database.durable();
+  }
+
+  close(): Promise<void> {
+    return this.#database.close();
+  }
+
+  #number(sql: string): number {
+    return this.#database.read<{ n: number }>(sql)[0]!.n;
+  }
+
+  #documents<T>(sql: string, ...values: (string | number)[]): T[] {
+    return this.#database.read<{ json: string }>(sql, ...values).map(({ json }) => JSON.parse(json) as T);
+  }
+}

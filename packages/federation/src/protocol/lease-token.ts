@@ -1,0 +1,51 @@
+import { codes, HyperSyncError, systemClock, type Clock } from '@hypersync/base';
+import type { AgentIdentity, LeaseKeys } from './messages.ts';
+
+export const LEASE_ALGORITHM = 'EdDSA';
+export const LEASE_ISSUER = 'hypersync-forge';
+export const LEASE_TYPE = 'hypersync-lease+jwt';
+
+/** What a lease token says. */
+export interface LeaseClaims extends AgentIdentity {
+  /** The fencing token. */
+  readonly term: number;
+  readonly expiresAt: Date;
+}
+
+export interface LeaseExpectations {
+  /** The answer of `GET /federation/keys`. */
+  readonly keys: LeaseKeys;
+  readonly environment: string;
+  /** The highest term accepted so far. Without it, a replaced leader's token is valid until it expires. */
+  readonly minimumTerm?: number | undefined;
+  readonly clock?: Clock | undefined;
+}
+
+/**
+ * Verifies a lease token without contacting the forge.
+ * @throws HS-2514 if it is forged, expired, for another environment or from a term below `minimumTerm`.
+ */
+export async function verifyLeaseToken(token: string, expected: LeaseExpectations): Promise<LeaseClaims> {
+  const { keys, environment, minimumTerm = 0, clock = systemClock } = expected;
+  const { createLocalJWKSet, jwtVerify } = await import('jose');
+  try {
+    const { payload } = await jwtVerify<{ sub: string; exp: number; term: number; instance: string }>(
+      token,
+      createLocalJWKSet({ keys: [...keys.keys] }),
+      {
+        algorithms: [LEASE_ALGORITHM],
+        issuer: LEASE_ISSUER,
+        typ: LEASE_TYPE,
+        audience: environment,
+        requiredClaims: ['sub', 'exp', 'term', 'instance'],
+        currentDate: new Date(clock.now()),
+      },
+    );
+    const { sub: nodeId, instance: instanceId, term, exp } = payload;
+    if (term < minimumTerm) throw new Error(`its term ${term} is lower than ${minimumTerm}`);
+    return { environment, nodeId, instanceId, term, expiresAt: new Date(exp * 1000) };
+  } catch (cause) {
+    const message = `The lease token is invalid: ${(cause as Error).message}.`;
+    throw new HyperSyncError(codes.leaseTokenInvalid, message, { cause });
+  }
+}
