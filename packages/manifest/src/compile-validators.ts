@@ -15,6 +15,8 @@ const SUFFIX = '.schema.json';
 const INSTALLATION = new Set(['lock', 'revocations', 'signer-policy', 'tier-manifest']);
 /** The schema of the node configuration file. */
 const NODE = new Set(['node-configuration']);
+/** The schema of `bridge.runtime.yaml`, which only the federation commands load. */
+const FEDERATION = new Set(['federation-configuration']);
 
 /** Reads the schemas of input documents, or of program output (`output-*`), keyed by name. */
 export function readSchemas(which: 'input' | 'output' = 'input'): ReadonlyMap<string, AnySchemaObject> {
@@ -66,10 +68,12 @@ export function generateValidators(): ReadonlyMap<string, string> {
   };
   const own = names.filter((name) => INSTALLATION.has(name));
   const node = names.filter((name) => NODE.has(name));
-  const others = names.filter((name) => !INSTALLATION.has(name) && !NODE.has(name));
+  const federation = names.filter((name) => FEDERATION.has(name));
+  const others = names.filter((name) => ![...own, ...node, ...federation].includes(name));
   return new Map([
     ['installation-validators.mjs', module('INSTALLATION_VALIDATORS', own)],
     ['node-validators.mjs', module('NODE_VALIDATORS', node)],
+    ['federation-validators.mjs', module('FEDERATION_VALIDATORS', federation)],
     ['vendor-validators.mjs', module('VENDOR_VALIDATORS', others)],
   ]);
 }

@@ -1,0 +1,3 @@
+import type { ValidateFunction } from 'ajv';
+
+export declare const FEDERATION_VALIDATORS: Readonly<Record<'federation-configuration', ValidateFunction>>;
