@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { LIMITS, readUserText, toUtf8 } from '@hypersync/base';
 import type { Credentials } from '@hypersync/network';
 import type { BootstrapOptions, Host } from '@hypersync/host';
-import { readNodeConfiguration, type MechanismOffer, type NodeConfiguration } from '@hypersync/manifest';
+import { readNodeConfiguration, type MechanismOffer, type NodeConfiguration, type SettingSources } from '@hypersync/manifest';
 import { absolute, type Context } from './context.ts';
 
 /** The configuration file and the settings given as flags, under commander's camelCase names. */
@@ -17,13 +17,23 @@ export function readConfiguration(
   flags: ConfigurationFlags,
   offer: MechanismOffer,
 ): NodeConfiguration {
-  const { env, cwd } = environment;
-  const path = findConfiguration({ environment }, flags);
+  return readNodeConfiguration(settingSources(environment, findConfiguration({ environment }, flags), flags), offer);
+}
+
+/**
+ * Collects the configuration file at `path`, if any, the variables and the flags.
+ * @throws HS-1004 or HS-1008 if the file is unreadable or too large.
+ */
+export function settingSources(
+  { env, cwd }: Context['environment'],
+  path: string | null,
+  flags: ConfigurationFlags,
+): SettingSources {
   const file = path === null ? null : { path, bytes: toUtf8(readUserText(path, LIMITS.configBytes)) };
   const named = Object.entries(flags).flatMap(([name, value]) =>
     typeof value === 'string' ? [[kebab(name), value]] : [],
   );
-  return readNodeConfiguration({ file, environment: env, flags: Object.fromEntries(named), cwd }, offer);
+  return { file, environment: env, flags: Object.fromEntries(named), cwd };
 }
 
 const kebab = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);

@@ -31,7 +31,7 @@ export interface Environment {
   readonly catalog: () => Catalog;
   /** Defaults to the real `openHost`. */
   readonly openHost?: typeof openHost;
-  /** Aborted by SIGINT and SIGTERM, and by SIGHUP except in `serve`. */
+  /** Aborted by SIGINT and SIGTERM, and by SIGHUP except in `serve` and in the federation's agent and forge. */
   readonly interrupted: AbortSignal;
   /** Registers a SIGHUP listener. Returns a function that removes it. */
   readonly onHangUp: (listener: () => void) => () => void;

@@ -8,21 +8,25 @@ import { offer } from './offer.ts';
 import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
 
+/** The commands that run until they are stopped. */
+const SERVICES = new Set(['serve', 'federation agent', 'federation forge']);
+
 /**
  * Composition root: runs a command with the real clock, terminal and signals.
  * @param hasHungUp Whether SIGHUP arrived while the program was loading.
  */
 export function runOnThisMachine(line: CommandLine, hasHungUp = (): boolean => false): Promise<number> {
+  const isService = SERVICES.has(line.name);
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
-  // A closing terminal sends SIGHUP, possibly twice, which ends a command. `serve` reloads its certificates instead.
-  if (line.name !== 'serve') process.on('SIGHUP', () => interrupted.abort());
-  if (line.name !== 'serve' && hasHungUp()) interrupted.abort();
+  // A closing terminal sends SIGHUP, possibly twice, which ends a command. A service reloads its secrets instead.
+  if (!isService) process.on('SIGHUP', () => interrupted.abort());
+  if (!isService && hasHungUp()) interrupted.abort();
   // When the event loop ends, Node.js restores the default action of SIGHUP before it exits. `process.exit` does not.
-  if (line.name === 'serve') process.once('beforeExit', () => process.exit());
-  // A closed pipe (`| head`) ends a command, but `serve` keeps running without a reader for its log.
+  if (isService) process.once('beforeExit', () => process.exit());
+  // A closed pipe (`| head`) ends a command, but a service keeps running without a reader for its log.
   for (const stream of [process.stdout, process.stderr]) {
-    stream.on('error', () => void (line.name === 'serve' || interrupted.abort()));
+    stream.on('error', () => void (isService || interrupted.abort()));
   }
   return runCommand(line, {
     env: process.env,

@@ -1,3 +1,4 @@
+import { AGENT_CODES } from './agent.ts';
 import { API_CODES } from './api.ts';
 import { BASE_CODES } from './base.ts';
 import { CONSENSUS_CODES } from './consensus.ts';
@@ -27,6 +28,7 @@ export const codes = {
   ...FORGE_CODES,
   ...ELECTION_CODES,
   ...CONTAINER_CODES,
+  ...AGENT_CODES,
   ...HOST_CODES,
   ...INSTALLER_CODES,
   ...MANIFEST_CODES,

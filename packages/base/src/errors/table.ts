@@ -1,3 +1,4 @@
+import { AGENT_ERRORS } from './agent.ts';
 import { API_ERRORS } from './api.ts';
 import { BASE_ERRORS } from './base.ts';
 import { CONSENSUS_ERRORS } from './consensus.ts';
@@ -42,6 +43,7 @@ export const ERRORS = {
   ...FORGE_ERRORS,
   ...ELECTION_ERRORS,
   ...CONTAINER_ERRORS,
+  ...AGENT_ERRORS,
 } as const;
 
 /** A stable error code, such as `HS-1001`. */

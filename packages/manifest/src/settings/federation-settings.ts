@@ -1,9 +1,9 @@
 /** @file The settings of the federation. It is a separate entry point, so that no other command loads its validator. */
-import type { HyperSyncError, JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import type { Problem } from '../explain-problem.ts';
 import { FEDERATION_VALIDATORS } from '../generated/federation-validators.mjs';
 import type { FederationSetting } from './federation-setting-names.ts';
-import { LayeredSettings, READERS, type Override } from './layered-settings.ts';
+import { LayeredSettings, READERS, valueAt, type Override } from './layered-settings.ts';
 import type { SettingPath, SettingSources } from './sources.ts';
 
 /** The `consensus` section of `bridge.runtime.yaml`, with schema defaults applied. Times are in seconds. */
@@ -97,10 +97,18 @@ export class FederationSettings {
     return this.#layers.errorAt(pathOf(key), { message, fix });
   }
 
-  /** Names the three ways to set a key, for use after the word "Set". */
-  waysToSet(key: string): string {
+  /** Whether a flag, a variable or the file sets a key, as opposed to its default. */
+  isGiven(key: string): boolean {
+    return this.#layers.isGiven(pathOf(key));
+  }
+
+  /** Creates the error for a key that is required but not set. */
+  missing(key: string): HyperSyncError {
     const { variable, name } = this.#settingOf(key);
-    return `${variable}, --${name} or ${SECTION}.${key} in bridge.runtime.yaml`;
+    return new HyperSyncError(codes.invalidConfiguration, `${variable} is required, but it is not set.`, {
+      hint: `Set ${variable}, pass --${name}, or add ${SECTION}.${key} to bridge.runtime.yaml.`,
+      details: { source: variable, path: `$.${SECTION}.${key}` },
+    });
   }
 
   #settingOf(key: string): FederationSetting {
@@ -110,8 +118,7 @@ export class FederationSettings {
   }
 
   #textOf(key: string): string | undefined {
-    const step = (at: unknown, name: string): unknown => (at as Record<string, unknown>)[name];
-    return key.split('.').reduce(step, this.values) as string | undefined;
+    return valueAt(this.values, key.split('.')) as string | undefined;
   }
 }
 

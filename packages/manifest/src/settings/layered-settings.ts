@@ -38,7 +38,7 @@ export class LayeredSettings {
     const limits = { maxBytes: LIMITS.configBytes, maxDepth: 8, source: file?.path ?? '' };
     this.#sources = sources;
     this.#text = file === null ? null : parsePositionedYaml(file.bytes, limits, section);
-    const document = { root: this.#text?.value ?? {} };
+    const document = { root: structuredClone(this.#text?.value) ?? {} };
     this.#given = overlay(document, sources, overrides);
     this.#root = document.root;
   }
@@ -71,6 +71,11 @@ export class LayeredSettings {
     });
   }
 
+  /** Whether a flag, a variable or the file sets a key. */
+  isGiven(path: SettingPath): boolean {
+    return this.#labelOf(path) !== undefined || valueAt(this.#text?.value, path) !== undefined;
+  }
+
   /** Returns the flag or variable that set a key, or else its file, line and column. */
   originOf(path: SettingPath): string {
     return this.#labelOf(path) ?? this.#positionOf(path);
@@ -94,6 +99,11 @@ export class LayeredSettings {
     const { line, column } = this.#text.positionOf(path);
     return `${this.#sources.file?.path}:${line}:${column}`;
   }
+}
+
+/** Returns the value at a path of a document, or undefined if there is none. */
+export function valueAt(root: unknown, path: SettingPath): unknown {
+  return path.reduce((at, step) => (at as Record<string, unknown> | null | undefined)?.[step], root);
 }
 
 /** Applies flags and environment variables to the document, and returns the settings that were applied. */

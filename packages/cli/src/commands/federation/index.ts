@@ -1,0 +1,5 @@
+/** @file The federation commands, bundled as one chunk that no other command loads. */
+export { agent } from './agent.ts';
+export { demo } from './demo.ts';
+export { forge } from './forge.ts';
+export { history, status } from './queries.ts';

@@ -1,0 +1,58 @@
+/** @file Reads the settings that the federation commands share. */
+import { existsSync } from 'node:fs';
+import { LIMITS, readUserText } from '@hypersync/base';
+import type { ForgeClientOptions } from '@hypersync/federation';
+import { FederationSettings } from '@hypersync/manifest/federation';
+import type { FederationSetting } from '@hypersync/manifest/federation-settings';
+import { bindableHost, parseAddress, type HostPort } from '@hypersync/network';
+import { settingSources, type ConfigurationFlags } from '../../configuration.ts';
+import { absolute, type Context } from '../../context.ts';
+
+/**
+ * Merges `bridge.runtime.yaml`, variables and flags. A file that is named must exist; the default one is optional.
+ * @throws HS-1004, HS-1007 and others, with the location of the error.
+ */
+export function readSettings(
+  { environment }: Context,
+  flags: ConfigurationFlags,
+  table: readonly FederationSetting[],
+): FederationSettings {
+  const named = flags.config ?? environment.env['BRH_CONFIG'] ?? '';
+  const path = absolute(environment, named === '' ? 'bridge.runtime.yaml' : named);
+  const found = named !== '' || existsSync(path) ? path : null;
+  return new FederationSettings(settingSources(environment, found, flags), table);
+}
+
+/** @throws HS-1007, with the ways to set the key, if the value is missing. */
+export function required<T>(settings: FederationSettings, key: string, value: T | undefined): T {
+  if (value !== undefined) return value;
+  throw settings.missing(key);
+}
+
+export const milliseconds = (seconds: number): number => Math.round(1000 * seconds);
+
+export function listenAddressOf(text: string): HostPort {
+  const { host, port } = parseAddress(text);
+  return { host: bindableHost(host), port };
+}
+
+/** Reads the CA certificates that a key names, if it is set. */
+export function authoritiesOf(settings: FederationSettings, key: string): string | undefined {
+  const path = settings.file(key);
+  return path === undefined ? undefined : readUserText(path, LIMITS.certificateBundleBytes);
+}
+
+/** Reads the certificate and key of a server, if they are set. */
+export function tlsOf(settings: FederationSettings, server: 'api' | 'forge'): { cert: string; key: string } | undefined {
+  const [certKey, keyKey] = [`${server}.tls_cert`, `${server}.tls_key`];
+  if ((settings.file(certKey) ?? settings.file(keyKey)) === undefined) return undefined;
+  const read = (key: string): string => readUserText(required(settings, key, settings.file(key)), LIMITS.keyFileBytes);
+  return { cert: read(certKey), key: read(keyKey) };
+}
+
+/** Returns how to reach the forge, or undefined if none is configured. */
+export function forgeOptionsOf({ environment }: Context, settings: FederationSettings): ForgeClientOptions | undefined {
+  const { url: address, timeout } = settings.values.forge;
+  if (address === undefined) return undefined;
+  return { address, ca: authoritiesOf(settings, 'forge.ca'), env: environment.env, timeoutMs: milliseconds(timeout) };
+}

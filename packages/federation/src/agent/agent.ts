@@ -1,0 +1,87 @@
+import { addDeployRoute } from '../containers/deploy-route.ts';
+import { openHandover } from '../containers/handover.ts';
+import type { Election } from '../election/election.ts';
+import { ForgeClient } from '../protocol/forge-client.ts';
+import { noLog } from '../protocol/log.ts';
+import { Role } from '../role/role.ts';
+import { agentMetrics } from './metrics.ts';
+import type { AgentOptions } from './options.ts';
+import { createElection, participationOf } from './participation.ts';
+import { createServer, listen } from './server.ts';
+import type { AgentStatus } from './status.ts';
+
+/** A running agent. */
+export interface Agent {
+  readonly role: Role;
+  /** The URL of its HTTP server, with the port that was bound. */
+  readonly url: string;
+  status(): AgentStatus;
+  /** Gives up the leadership, waits for the demotion hooks and a drain, and closes the server. It is idempotent. */
+  stop(): Promise<void>;
+}
+
+/**
+ * Starts an agent: its role, its election, the container handover and its HTTP server. It resolves after the first
+ * attempt to join the election, even if the forge, the cluster or the container engine is unreachable.
+ * @throws HS-1007 or HS-2500 for invalid options, HS-2560 if it cannot listen, and the error with which the forge or the
+ * cluster refuses it. Nothing is left running.
+ */
+export async function startAgent(options: AgentOptions): Promise<Agent> {
+  const { nodeId, environment, seals, log = noLog, deployTokens = () => [] } = options;
+  const participation = participationOf(options);
+  const { method, mode, usesForge } = participation;
+  await using opened = new AsyncDisposableStack();
+  const forge = usesForge ? new ForgeClient({ ...options.forge!, seals }) : undefined;
+  opened.defer(() => forge?.close());
+  const role = new Role({ nodeId, log });
+  let isJoined = false;
+  const app = createServer(options, () => (isJoined ? status() : null), agentMetrics(role, environment));
+  opened.defer(() => app.close());
+  const handover = await openHandover({ engine: null, ...options.handover, environment, nodeId, role, log });
+  opened.defer(() => handover.close());
+  addDeployRoute(app, { role, handover, environment, nodeId, log, deployTokens, seals: seals ?? null });
+  const { url, address } = await listen(app, options);
+  options.prepare?.(role);
+  const election = createElection(participation, options, { role, address, forge });
+  opened.defer(() => election.stop());
+  await join(election, options.signal);
+
+  const status = (): AgentStatus => ({
+    schemaVersion: 1,
+    kind: 'federation-agent',
+    nodeId,
+    environment,
+    method,
+    mode,
+    url,
+    address,
+    ...roleStatus(role),
+    peers: election.peers().map(({ nodeId: id, address: at, priority, epoch }) => ({ nodeId: id, address: at, priority, epoch })),
+    forge: forge === undefined ? null : { url: forge.url, reachable: election.forgeReachable() === true },
+    handover: handover.status(),
+  });
+  isJoined = true;
+  log('info', 'The agent has started.', { environment, method, mode, url });
+  const running = opened.move();
+  let stopped: Promise<void> | undefined;
+  return { role, url, status, stop: () => (stopped ??= running.disposeAsync()) };
+}
+
+function roleStatus(role: Role): Pick<AgentStatus, 'role' | 'leader' | 'leaderAddress' | 'fencingToken'> {
+  const fencingToken = role.fencingToken();
+  const leader = { leader: role.leaderId(), leaderAddress: role.leaderAddress() };
+  return { role: fencingToken === null ? 'witness' : 'leader', ...leader, fencingToken };
+}
+
+/** Starts the election, and rejects as soon as the signal aborts. */
+async function join(election: Election, signal: AbortSignal | undefined): Promise<void> {
+  signal?.throwIfAborted();
+  const cancelled = Promise.withResolvers<never>();
+  const cancel = (): void => cancelled.reject(signal?.reason);
+  signal?.addEventListener('abort', cancel);
+  try {
+    await Promise.race([election.start(), cancelled.promise]);
+  } finally {
+    signal?.removeEventListener('abort', cancel);
+  }
+}

@@ -1,0 +1,54 @@
+/** @file Decides from an agent's options how it takes part in the election. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import { ConsensusLeaseElection } from '../election/consensus-lease.ts';
+import type { Election, ElectionOptions } from '../election/election.ts';
+import { HighestEpochElection } from '../election/highest-epoch.ts';
+import { NAME_PATTERN, type ElectionMethod } from '../protocol/messages.ts';
+import { Observer } from './observer.ts';
+import type { AgentOptions } from './options.ts';
+import type { AgentMode } from './status.ts';
+
+export interface Participation {
+  readonly method: ElectionMethod;
+  readonly mode: AgentMode;
+  readonly usesForge: boolean;
+}
+
+/** @throws HS-1007 for an invalid name or a missing cluster, and HS-2500 for a forge without a seal. */
+export function participationOf(options: AgentOptions): Participation {
+  const { client, forge, consensusEnabled = true, heartbeatEnabled = true } = options;
+  const { method = client === undefined ? 'highest-epoch' : 'consensus-lease' } = options;
+  checkName('nodeId', options.nodeId);
+  checkName('environment', options.environment);
+  if (forge !== undefined && options.seals === undefined)
+    throw new HyperSyncError(codes.sealMissing, 'A forge is configured, but there is no seal to sign messages with.');
+  const hasForge = forge !== undefined;
+  if (!consensusEnabled) return { method, mode: 'observer', usesForge: hasForge };
+  if (method === 'highest-epoch')
+    return { method, mode: hasForge ? (heartbeatEnabled ? 'candidate' : 'observer') : 'alone', usesForge: hasForge };
+  if (client === undefined)
+    throw new HyperSyncError(codes.invalidConfiguration, 'The method consensus-lease requires the option client.');
+  return { method, mode: 'candidate', usesForge: hasForge && heartbeatEnabled };
+}
+
+export function createElection(
+  { method, mode }: Participation,
+  options: AgentOptions,
+  deps: Pick<ElectionOptions, 'role' | 'address'> & { readonly forge: ElectionOptions['forge'] },
+): Election {
+  const settings = { ...options, ...deps };
+  if (mode === 'observer') {
+    options.log?.('warn', 'Consensus or heartbeats are turned off, so this agent stays a witness.');
+    return new Observer(method, settings);
+  }
+  if (method === 'highest-epoch') return new HighestEpochElection(settings);
+  return new ConsensusLeaseElection({ ...settings, client: options.client! });
+}
+
+function checkName(option: string, name: unknown): void {
+  if (typeof name === 'string' && NAME_PATTERN.test(name)) return;
+  throw new HyperSyncError(
+    codes.invalidConfiguration,
+    `The option ${option} must have 1 to 128 characters of A-Z a-z 0-9 . _ -, and start with a letter or digit.`,
+  );
+}

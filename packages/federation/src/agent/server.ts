@@ -1,0 +1,86 @@
+import { isIPv6, type AddressInfo } from 'node:net';
+import { hostname } from 'node:os';
+import { codes, HyperSyncError } from '@hypersync/base';
+import fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
+import type { AgentMetrics } from './metrics.ts';
+import { DEFAULT_AGENT_LISTEN, type AgentOptions } from './options.ts';
+import type { AgentStatus } from './status.ts';
+
+/** The limit for receiving a request. It does not limit the answer, which may wait for an image to be pulled. */
+const REQUEST_TIMEOUT_MS = 30_000;
+
+/**
+ * Creates the HTTP server with its routes for status, health and metrics.
+ * @param status Returns null until the agent has joined the election.
+ * @throws HS-2560 for an unusable certificate or key.
+ */
+export function createServer(
+  { tls }: AgentOptions,
+  status: () => AgentStatus | null,
+  metrics: AgentMetrics,
+): FastifyInstance {
+  const app = createApp(tls);
+  const route = (path: string, answer: (status: AgentStatus, reply: FastifyReply) => unknown): void =>
+    void app.get(path, async (_, reply) => {
+      const current = status();
+      reply.header('cache-control', 'no-store');
+      if (current !== null) return answer(current, reply);
+      return refuse(reply, new HyperSyncError(codes.nodeNotReady, 'The agent is starting.', { hint: 'Try again.' }));
+    });
+  route('/status', (current) => current);
+  route('/health', ({ role }) => ({ status: 'ok', role }));
+  route('/health/leader', ({ role }, reply) => {
+    reply.code(role === 'leader' ? 200 : 503);
+    return { status: role === 'leader' ? 'ok' : 'not-leader', role };
+  });
+  route('/metrics', (current, reply) => {
+    reply.type(metrics.contentType);
+    return metrics.render(current);
+  });
+  app.setNotFoundHandler((_, reply) => {
+    const hint = 'Use POST /deploy, or GET /status, /health, /health/leader or /metrics.';
+    return refuse(reply, new HyperSyncError(codes.routeNotFound, 'The agent has no such route.', { hint }));
+  });
+  return app;
+}
+
+function createApp(tls: AgentOptions['tls']): FastifyInstance {
+  // A client that keeps a request open must not hold up a stop.
+  const common = { forceCloseConnections: true, requestTimeout: REQUEST_TIMEOUT_MS };
+  if (tls === undefined) return fastify(common);
+  try {
+    return fastify({ ...common, https: tls });
+  } catch (cause) {
+    const message = `The agent's TLS certificate or key is unusable: ${(cause as Error).message}.`;
+    throw new HyperSyncError(codes.agentListenFailed, message, { cause });
+  }
+}
+
+function refuse(reply: FastifyReply, error: HyperSyncError): FastifyReply {
+  return reply.code(error.httpStatus).send(error.toJSON());
+}
+
+/**
+ * Starts to listen, and returns the server's URL and the URL to advertise.
+ * @throws HS-2560 if it cannot listen.
+ */
+export async function listen(app: FastifyInstance, options: AgentOptions): Promise<{ url: string; address: string }> {
+  const { host, port } = options.listen ?? DEFAULT_AGENT_LISTEN;
+  const urlOf = (name: string, at: number): string =>
+    `${options.tls === undefined ? 'http' : 'https'}://${isIPv6(name) ? `[${name}]` : name}:${at}`;
+  try {
+    await app.listen({ host, port });
+  } catch (cause) {
+    const { code = 'unknown error' } = cause as NodeJS.ErrnoException;
+    if (options.listen !== undefined || code !== 'EADDRINUSE') {
+      const message = `The agent cannot listen on ${urlOf(host, port)}: ${code}.`;
+      throw new HyperSyncError(codes.agentListenFailed, message, { cause });
+    }
+    options.log?.('info', 'The default port is taken, so the agent uses a free one.', { port });
+    return listen(app, { ...options, listen: { host, port: 0 } });
+  }
+  const bound = (app.server.address() as AddressInfo).port;
+  const isWildcard = host === '0.0.0.0' || host === '::';
+  const address = options.advertise?.replace(/\/+$/, '') ?? urlOf(isWildcard ? hostname() : host, bound);
+  return { url: urlOf(host, bound), address };
+}
