@@ -1,2 +1,47 @@
 /** @file Leader election among agents, roles, container handover and the forge. */
-export {};
+export { startAgent, type Agent } from './agent/agent.ts';
+export { DEFAULT_AGENT_LISTEN, type AgentOptions } from './agent/options.ts';
+export { fetchAgentStatus, type AgentMode, type AgentStatus } from './agent/status.ts';
+export type { DeployRequest, PublishedPort } from './containers/deploy-request.ts';
+export { engineAddressFrom, type EngineAddress } from './containers/engine-address.ts';
+export { openHandover, type Handover, type HandoverOptions, type HandoverStatus } from './containers/handover.ts';
+export { ConsensusLeaseElection } from './election/consensus-lease.ts';
+export type {
+  ConsensusLeaseOptions,
+  Election,
+  ElectionOptions,
+  HighestEpochOptions,
+  Peer,
+} from './election/election.ts';
+export { HighestEpochElection } from './election/highest-epoch.ts';
+export { startForge, type Forge, type ForgeOptions, type LedgerOptions } from './forge/forge.ts';
+export { ForgeClient, type ForgeClientOptions } from './protocol/forge-client.ts';
+export type { Log, LogFields, LogLevel } from './protocol/log.ts';
+export type {
+  AgentIdentity,
+  ConsensusReport,
+  ElectionMethod,
+  EnvironmentStatus,
+  FederationStatus,
+  Heartbeat,
+  HeartbeatAnswer,
+  HistoryAnswer,
+  HistoryEntry,
+  HistoryQuery,
+  LeaderAnswer,
+  LeaseKeys,
+  NodeStatus,
+  ReportAnswer,
+} from './protocol/messages.ts';
+export { Seals } from './protocol/seal.ts';
+export type { GuardedOptions, GuardedResult } from './role/guarded-command.ts';
+export type { Hook, HookOptions } from './role/hooks.ts';
+export { NotLeaderError } from './role/not-leader-error.ts';
+export {
+  Role,
+  type Demotion,
+  type DemotionReason,
+  type LeaderDetails,
+  type Promotion,
+  type RoleOptions,
+} from './role/role.ts';
