@@ -1,6 +1,7 @@
+import { abortable } from '@hypersync/client';
 import { addDeployRoute } from '../containers/deploy-route.ts';
 import { openHandover } from '../containers/handover.ts';
-import type { Election } from '../election/election.ts';
+import type { Peer } from '../election/election.ts';
 import { ForgeClient } from '../protocol/forge-client.ts';
 import { noLog } from '../protocol/log.ts';
 import { Role } from '../role/role.ts';
@@ -44,7 +45,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   options.prepare?.(role);
   const election = createElection(participation, options, { role, address, forge });
   opened.defer(() => election.stop());
-  await join(election, options.signal);
+  await abortable(election.start(), options.signal);
 
   const status = (): AgentStatus => ({
     schemaVersion: 1,
@@ -56,7 +57,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
     url,
     address,
     ...roleStatus(role),
-    peers: election.peers().map(({ nodeId: id, address: at, priority, epoch }) => ({ nodeId: id, address: at, priority, epoch })),
+    peers: election.peers().map(peerStatus),
     forge: forge === undefined ? null : { url: forge.url, reachable: election.forgeReachable() === true },
     handover: handover.status(),
   });
@@ -67,21 +68,13 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   return { role, url, status, stop: () => (stopped ??= running.disposeAsync()) };
 }
 
+/** Leaves out what only one of the methods knows about a peer. */
+function peerStatus({ nodeId, address, priority, epoch, preferred }: Peer): Peer {
+  return { nodeId, address, priority, epoch, preferred };
+}
+
 function roleStatus(role: Role): Pick<AgentStatus, 'role' | 'leader' | 'leaderAddress' | 'fencingToken'> {
   const fencingToken = role.fencingToken();
   const leader = { leader: role.leaderId(), leaderAddress: role.leaderAddress() };
   return { role: fencingToken === null ? 'witness' : 'leader', ...leader, fencingToken };
-}
-
-/** Starts the election, and rejects as soon as the signal aborts. */
-async function join(election: Election, signal: AbortSignal | undefined): Promise<void> {
-  signal?.throwIfAborted();
-  const cancelled = Promise.withResolvers<never>();
-  const cancel = (): void => cancelled.reject(signal?.reason);
-  signal?.addEventListener('abort', cancel);
-  try {
-    await Promise.race([election.start(), cancelled.promise]);
-  } finally {
-    signal?.removeEventListener('abort', cancel);
-  }
 }

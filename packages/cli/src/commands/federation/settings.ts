@@ -4,7 +4,7 @@ import { LIMITS, readUserText } from '@hypersync/base';
 import type { ForgeClientOptions } from '@hypersync/federation';
 import { FederationSettings } from '@hypersync/manifest/federation';
 import type { FederationSetting } from '@hypersync/manifest/federation-settings';
-import { bindableHost, parseAddress, type HostPort } from '@hypersync/network';
+import { bindableHost, parseAddress } from '@hypersync/network';
 import { settingSources, type ConfigurationFlags } from '../../configuration.ts';
 import { absolute, type Context } from '../../context.ts';
 
@@ -31,7 +31,7 @@ export function required<T>(settings: FederationSettings, key: string, value: T 
 
 export const milliseconds = (seconds: number): number => Math.round(1000 * seconds);
 
-export function listenAddressOf(text: string): HostPort {
+export function listenAddressOf(text: string): { host: string; port: number } {
   const { host, port } = parseAddress(text);
   return { host: bindableHost(host), port };
 }
