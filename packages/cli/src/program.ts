@@ -89,6 +89,7 @@ Examples:
   hypersync recommend --nodes 5 --consistency order     # choose a mechanism
   hypersync compare raft pbft --nodes 4                 # compare two mechanisms
   hypersync run --mechanism raft --propose hello        # try a mechanism in this process
+  hypersync federation demo                             # show a leader election and a failover
 
 Exit codes: 0 ok, 64 usage, 65 bad data, 69 node unavailable, 70 bug or failed self-test, 73 cannot create, 75 try again,
 77 not entitled, 78 configuration, 80 trust failure, 83 no quorum, 130 interrupted.

@@ -102,14 +102,23 @@ describe.runIf(IS_STRICT)('the federation in the runtime that the publisher buil
         (failure: { stdout: string }) => failure,
       );
       const files = stdout.split('\n').filter((url) => url.startsWith('file:'));
-      return files.some((url) => /Promoted to leader|seconds between elections/.test(readFileSync(new URL(url), 'utf8')));
+      return files.some((url) =>
+        /Promoted to leader|seconds between elections/.test(readFileSync(new URL(url), 'utf8')),
+      );
     };
     expect([await loadsFederation('serve'), await loadsFederation('federation', 'history')]).toEqual([false, true]);
   }, 60_000);
 
   it('is a library with types, and comes with the schema of its configuration', async () => {
     const typeRoots = [join(MODULES, '@types')];
-    const compilerOptions = { module: 'nodenext', lib: ['es2024'], strict: true, noEmit: true, types: ['node'], typeRoots };
+    const compilerOptions = {
+      module: 'nodenext',
+      lib: ['es2024'],
+      strict: true,
+      noEmit: true,
+      types: ['node'],
+      typeRoots,
+    };
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['program.ts'] }));
     writeFileSync(join(folder, 'program.ts'), PROGRAM);

@@ -87,7 +87,10 @@ describe('an agent', () => {
   it.each(['BRH_CONSENSUS_ENABLED', 'BRH_HEARTBEAT_ENABLED'])('with %s=false only follows', async (variable) => {
     const workspace = new FederationWorkspace();
     const env = { ...(await withForge(workspace)), ...FAST };
-    const observer = await workspace.start({ ...env, BRH_NODE_ID: 'a', BRH_PRIORITY: '9', [variable]: 'false' }, 'agent');
+    const observer = await workspace.start(
+      { ...env, BRH_NODE_ID: 'a', BRH_PRIORITY: '9', [variable]: 'false' },
+      'agent',
+    );
     expect(observer.started).toMatchObject({ mode: 'observer', role: 'witness', leader: null });
     const { url } = await workspace.start({ ...env, BRH_NODE_ID: 'b' }, 'agent');
     await expect.poll(observer.status, PATIENT).toMatchObject({ role: 'witness', leader: 'b', leaderAddress: url });

@@ -43,6 +43,7 @@ describe('the deployment files for customers', () => {
     const paths = readdirSync(at('deployment'), { recursive: true, encoding: 'utf8' });
     expect(paths).toEqual(
       expect.arrayContaining([
+        'systemd/hypersync-federation@.service',
         'systemd/hypersync@.service',
         'container/Containerfile',
         'container/.gitignore',

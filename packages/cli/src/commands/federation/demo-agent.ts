@@ -41,7 +41,8 @@ export class DemoAgent {
 
   /** @throws HS-2562 if the process has exited. */
   assertRunning(): void {
-    if (this.#hasEnded) throw new HyperSyncError(codes.federationDemoFailed, `Agent "${this.nodeId}" exited:\n${this.#stderr}`);
+    if (this.#hasEnded)
+      throw new HyperSyncError(codes.federationDemoFailed, `Agent "${this.nodeId}" exited:\n${this.#stderr}`);
   }
 
   /** Kills the process without warning, and waits until it is gone. */

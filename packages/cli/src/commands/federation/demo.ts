@@ -73,7 +73,10 @@ class Script {
     const epochs = Object.entries(EPOCHS).map(([nodeId, epoch]) => `"${nodeId}" (epoch ${epoch})`);
     this.#print('started', `The forge is at ${this.#forge}. Starting ${epochs.join(', ')}.`);
     await this.#awaitLeader(agents, 'election');
-    this.#print('elected', `All agents follow "${this.#leader}", which has the highest epoch. The term is ${this.#term}.`);
+    this.#print(
+      'elected',
+      `All agents follow "${this.#leader}", which has the highest epoch. The term is ${this.#term}.`,
+    );
     const [first, ...others] = agents;
     const witness = others.at(-1)!;
     this.#print('refused', `The witness "${witness.nodeId}" answers a deploy with ${await this.#deployAt(witness)}.`);

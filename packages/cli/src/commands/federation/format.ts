@@ -25,7 +25,8 @@ export function agentText(status: AgentStatus): string {
 export function federationText({ environments, ledger }: FederationStatus, wanted: string | undefined): string {
   const none = `The forge knows no agents${wanted === undefined ? '' : ` of environment "${wanted}"`}.`;
   const parts = environments.length === 0 ? [none] : environments.map(environmentText);
-  if (ledger !== null) parts.push(`Entries waiting for the ledger: ${ledger.pending}. ${ledger.lastError ?? ''}`.trim());
+  if (ledger !== null)
+    parts.push(`Entries waiting for the ledger: ${ledger.pending}. ${ledger.lastError ?? ''}`.trim());
   return parts.join('\n\n');
 }
 
@@ -43,7 +44,9 @@ function environmentText({ environment, method, leader, term, since, nodes, spli
   return [
     `Environment "${environment}" (${method}) ${state}.`,
     ...(splitBrain === null ? [] : [`Split brain since ${splitBrain.since}: ${quotedList(splitBrain.nodes)}.`]),
-    ...(rows.length === 0 ? [] : [table([['NODE', 'ROLE', 'HEALTH', 'PRIORITY', 'EPOCH', 'HEARD', 'ADDRESS'], ...rows])]),
+    ...(rows.length === 0
+      ? []
+      : [table([['NODE', 'ROLE', 'HEALTH', 'PRIORITY', 'EPOCH', 'HEARD', 'ADDRESS'], ...rows])]),
   ].join('\n');
 }
 

@@ -43,7 +43,10 @@ export function authoritiesOf(settings: FederationSettings, key: string): string
 }
 
 /** Reads the certificate and key of a server, if they are set. */
-export function tlsOf(settings: FederationSettings, server: 'api' | 'forge'): { cert: string; key: string } | undefined {
+export function tlsOf(
+  settings: FederationSettings,
+  server: 'api' | 'forge',
+): { cert: string; key: string } | undefined {
   const [certKey, keyKey] = [`${server}.tls_cert`, `${server}.tls_key`];
   if ((settings.file(certKey) ?? settings.file(keyKey)) === undefined) return undefined;
   const read = (key: string): string => readUserText(required(settings, key, settings.file(key)), LIMITS.keyFileBytes);
