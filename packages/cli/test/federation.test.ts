@@ -118,7 +118,7 @@ describe('an agent', () => {
     const env = { BRH_ENV: 'production', BRH_LISTEN: '127.0.0.1:0' };
     const a = await workspace.start(env, `agent --node-id a --node-config ${config}`);
     await expect.poll(a.status, PATIENT).toMatchObject({ method: 'consensus-lease', role: 'leader' });
-    const credentials = `--ca ${files}/ca.pem --cert ${files}/client.pem --key ${files}/client.key`;
+    const credentials = `--ca ${files}/ca.crt --cert ${files}/client.crt --key ${files}/client.key`;
     const b = await workspace.start(env, `agent --node-id b --clients ${address} ${credentials}`);
     await expect.poll(b.status, PATIENT).toMatchObject({ leader: 'a', leaderAddress: a.url });
     const { fencingToken } = await a.status();
@@ -161,12 +161,12 @@ it('the forge and an agent serve TLS, and dominion:// reaches the forge with a p
   const nodes = new Workspace(handMadeHost());
   await nodes.certify(['n1'], 'raft');
   const files = `${nodes.folder}/cluster/n1`;
-  const tls = `--tls-cert ${files}/node.pem --tls-key ${files}/node.key`;
+  const tls = `--tls-cert ${files}/node.crt --tls-key ${files}/node.key`;
   const workspace = new FederationWorkspace();
   const { url } = await workspace.start(SEAL, `${FORGE} ${tls}`);
   const env = { ...SEAL, ...FAST, BRH_ENV: 'production', FORGE_DOMINION_ROOT: url.replace('https:', 'dominion:') };
   expect(await workspace.run(env, 'status')).toMatchObject({ code: 69 });
-  const trusting = { ...env, BRH_FORGE_CA: `${files}/ca.pem` };
+  const trusting = { ...env, BRH_FORGE_CA: `${files}/ca.crt` };
   const agent = await workspace.start(trusting, `agent --node-id a ${tls}`);
   expect(await workspace.json(trusting, `status --agent ${agent.url}`)).toMatchObject({
     address: expect.stringMatching(/^https:/),
