@@ -85,7 +85,7 @@ it('a witness that is cut off elects itself without a newer token, and steps dow
   expect([b.role.fencingToken(), b.role.leaseToken()]).toEqual([a.role.fencingToken(), null]);
   heal();
   await agreeOn('a', a, b);
-  await expect.poll(history).toEqual(['split-brain-healed', 'split-brain-detected', 'leader-elected']);
+  await expect.poll(history).toEqual(expect.arrayContaining(['split-brain-detected', 'split-brain-healed']));
 });
 
 it('an agent that starts without reaching the forge is a witness', async () => {

@@ -1,5 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import { abortable, compare, isTransient, op, type Client, type Entry, type Lease, type Lock } from '@hypersync/client';
+import { compare, op, type Client, type Entry, type Lease, type Lock } from '@hypersync/client';
+import { abortable } from '@hypersync/client/abort';
+import { isTransient } from '@hypersync/client/retry';
 import type { Peer } from './election.ts';
 import type { Settings } from './settings.ts';
 import { pause } from './waiting.ts';

@@ -1,5 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import { abortable, isTransient, type Client } from '@hypersync/client';
+import type { Client } from '@hypersync/client';
+import { abortable } from '@hypersync/client/abort';
+import { isTransient } from '@hypersync/client/retry';
 import { compareCandidates } from '../protocol/ranking.ts';
 import { Campaign, RELEASE_TIMEOUT_MS } from './campaign.ts';
 import { CandidateRegister, type Contender, type ElectionView, type Registration } from './candidate-register.ts';
