@@ -49,7 +49,7 @@ it('ranks by preference, then priority, then epoch, then node ID', async () => {
     await agreeOn(winner, ...all);
   }
   const [witness, leader] = [all[0]!, all.at(-1)!];
-  await expect.poll(() => witness.election.peers().map(({ nodeId }) => nodeId)).toEqual([...'zyxbmn']);
+  await expect.poll(() => witness.election.peers().map(({ nodeId }) => nodeId)).toEqual(['z', 'y', 'x', 'b', 'm', 'n']);
   expect([witness.role.leaderAddress(), witness.role.leaseToken()]).toEqual(['http://z.test', null]);
   expect([leader.role.fencingToken(), leader.role.leaseToken()]).toEqual([5, expect.any(String)]);
 });

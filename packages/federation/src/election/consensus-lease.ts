@@ -186,5 +186,5 @@ export class ConsensusLeaseElection implements Election {
 
 /** Whether an error is expected while the cluster cannot be reached or has no quorum. */
 function isOutage(error: HyperSyncError): boolean {
-  return error.code === codes.leaseNotFound || isTransient(error as unknown);
+  return error.code === codes.leaseNotFound || isTransient(error);
 }
