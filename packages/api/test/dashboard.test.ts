@@ -1,13 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { stripTypeScriptTypes } from 'node:module';
 import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { accessibilityProblems, executablePath } from '../../web/test/chromium.ts';
 import { openApi } from '../src/index.ts';
 import { catalog, startRunning, tokenFor, type Running } from './running.ts';
 
-const executablePath = ['/usr/bin/chromium', '/usr/bin/chromium-browser'].find((path) => existsSync(path));
-const source = readFileSync(new URL('browser/accessibility.ts', import.meta.url), 'utf8');
-const accessibility = stripTypeScriptTypes(source.replace('export ', ''));
 const PAGES = ['', 'members', 'mechanism', 'migration', 'keys', 'events', 'tiers', 'trust', 'choose'];
 
 /** Tests the dashboard in a real browser. */
@@ -68,7 +64,7 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
       await page.evaluate(`location.hash = '#/${name}'`);
       await page.waitForSelector(`nav a[href="#/${name}"][aria-current=page]`);
       await page.waitForSelector('main > :not(h1)');
-      const complaints = await page.evaluate(`(${accessibility})()`);
+      const complaints = await accessibilityProblems(page);
       expect(complaints, name).toEqual([]);
     }
     expect(faults).toEqual([]);
