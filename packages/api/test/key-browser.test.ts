@@ -1,14 +1,10 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { stripTypeScriptTypes } from 'node:module';
 import { toUtf8 } from '@hypersync/base';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { accessibilityProblems, executablePath } from '../../web/test/chromium.ts';
 import { IS_STRICT } from '../../../test/strict.ts';
 import { startRunning, type Running } from './running.ts';
 
-const executablePath = ['/usr/bin/chromium', '/usr/bin/chromium-browser'].find((path) => existsSync(path));
-const source = readFileSync(new URL('browser/accessibility.ts', import.meta.url), 'utf8');
-const accessibility = stripTypeScriptTypes(source.replace('export ', ''));
 const MARKUP = '<img src=x onerror=alert(1)>';
 
 describe.runIf(IS_STRICT && executablePath !== undefined)('keys in a browser (needs chromium)', () => {
@@ -44,7 +40,7 @@ describe.runIf(IS_STRICT && executablePath !== undefined)('keys in a browser (ne
 
   it('shows the size of the state against its quota', async () => {
     await page.waitForSelector('section:has(meter):has-text("of the quota of 98 KiB is used (85%)") .bad');
-    expect(await page.evaluate(`(${accessibility})()`)).toEqual([]);
+    expect(await accessibilityProblems(page)).toEqual([]);
   });
 
   it('lists a prefix in pages', async () => {
@@ -64,7 +60,7 @@ describe.runIf(IS_STRICT && executablePath !== undefined)('keys in a browser (ne
     expect(await page.textContent('.value')).toBe(`${MARKUP}\n\\u{1b}`);
     expect(await page.textContent('#entry .facts')).toMatch(/Version1Lease77, \d+ min of 10 min left/);
     expect(await page.locator('main img').count()).toBe(0);
-    expect(await page.evaluate(`(${accessibility})()`)).toEqual([]);
+    expect(await accessibilityProblems(page)).toEqual([]);
     await page.locator('button.key').last().click();
     await expect.poll(() => page.textContent('.value')).toMatch(/^ff 00 3c +\.\.<$/);
   });
@@ -72,8 +68,7 @@ describe.runIf(IS_STRICT && executablePath !== undefined)('keys in a browser (ne
   it('lets an EventSource follow a prefix across a broken connection', async () => {
     await page.evaluate(`
       globalThis.seen = [];
-      const source = new EventSource('/v1/watch?prefix=live/');
-      source.addEventListener('put', ({ data }) => seen.push(JSON.parse(data).key));
+            source.addEventListener('put', ({ data }) => seen.push(JSON.parse(data).key));
       new Promise((resolve) => source.addEventListener('progress', () => resolve()));
     `);
     await put('live/1', '');
