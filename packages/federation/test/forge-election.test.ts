@@ -149,6 +149,15 @@ describe('split brain', () => {
     ]);
   });
 
+  it('is found behind many later entries of the history', async () => {
+    const { client, advance, events } = await partitioned();
+    advance(1000);
+    for (let epoch = 201; epoch < 246; epoch++) await client.report(vote(`n${epoch}`, { epoch }));
+    expect((await client.status()).environments[0]!.history).toHaveLength(20);
+    await client.heartbeat(beat('a', { ledOffline: { startedMsAgo: 360_000, endedMsAgo: 2000 } }));
+    expect(await events()).toContain('split-brain-detected led-during-partition n245 47');
+  });
+
   it('is not raised if the node stepped down before its successor was elected', async () => {
     const { client, events } = await partitioned();
     await client.heartbeat(beat('a', { ledOffline: { startedMsAgo: 360_000, endedMsAgo: 61_000 } }));

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import type { Log } from '../protocol/log.ts';
 import type {
   AgentIdentity,
@@ -20,8 +20,8 @@ export interface EnvironmentDeps {
   readonly monotonic: Clock;
   readonly log: Log;
   readonly append: (event: HistoryEvent, record: EnvironmentRecord) => void;
-  /** Returns the latest entries of an environment, newest first. */
-  readonly history: (environment: string, limit: number) => readonly HistoryEntry[];
+  /** Reads the history of an environment as far as needed, newest first. */
+  readonly history: (environment: string) => IteratorObject<HistoryEntry>;
 }
 
 type Reason = HistoryEntry['reason'];
@@ -203,13 +203,12 @@ export class Environment {
     // An agent repeats its report if the answer was lost.
     if (monotonic.now() - startedMsAgo < member.offlineReportedAt) return;
     member.offlineReportedAt = monotonic.now();
-    const others = new Set<string>();
-    for (const { at, leader } of history(this.name, LIMITS.forgeHistoryEntries)) {
+    for (const { at, leader } of history(this.name)) {
       const msAgo = clock.now() - Date.parse(at);
-      if (msAgo >= endedMsAgo && leader !== null && leader !== idOf(member)) others.add(leader);
-      if (msAgo >= startedMsAgo) break;
+      const isOverlap = msAgo >= endedMsAgo && leader !== null && leader !== idOf(member);
+      if (isOverlap) return this.#detect('led-during-partition', [idOf(member), leader]);
+      if (msAgo >= startedMsAgo) return;
     }
-    if (others.size > 0) this.#detect('led-during-partition', [idOf(member), ...others]);
   }
 
   #replaceLeader(reason: Reason): void {

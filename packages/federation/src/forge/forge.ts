@@ -82,7 +82,7 @@ async function assemble(store: ForgeStore, options: ForgeOptions): Promise<Serve
     clock,
     monotonic: options.clock ?? performance,
     log,
-    history: (environment, limit) => store.history({ environment, limit }),
+    history: (environment) => store.walkHistory(environment),
     append: (event, record) => {
       const dropped = store.append(event, record);
       if (dropped > 0) log('error', 'The ledger outbox is full; its oldest entry was dropped.');

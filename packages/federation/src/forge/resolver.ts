@@ -79,7 +79,7 @@ export class Resolver {
         ...countsOf(environment),
         nodes: environment.roster.all().map((member) => this.#nodeStatus(member, environment)),
         splitBrain: environment.splitBrain,
-        history: this.#deps.history(environment.name, RECENT_ENTRIES),
+        history: this.#deps.history(environment.name).take(RECENT_ENTRIES).toArray(),
       }));
   }
 

@@ -26,6 +26,7 @@ export interface StoreOptions {
 }
 
 export const DEFAULT_HISTORY_LIMIT = 100;
+const PAGE_ENTRIES = 20;
 
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT NOT NULL);
@@ -96,6 +97,16 @@ export class ForgeStore {
     return environment === undefined
       ? this.#documents(`SELECT json FROM history WHERE ${rest}`, before, limit)
       : this.#documents(`SELECT json FROM history WHERE environment = ? AND ${rest}`, environment, before, limit);
+  }
+
+  /** Yields the entries of an environment, newest first. It reads them a page at a time. */
+  *walkHistory(environment: string): Generator<HistoryEntry, undefined> {
+    for (let before = Infinity; ;) {
+      const page = this.history({ environment, limit: PAGE_ENTRIES, before });
+      yield* page;
+      if (page.length < PAGE_ENTRIES) return;
+      before = page.at(-1)!.sequence;
+    }
   }
 
   /** Returns the oldest entries of the outbox. */
