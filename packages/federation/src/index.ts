@@ -16,6 +16,7 @@ export type {
 export { HighestEpochElection } from './election/highest-epoch.ts';
 export { startForge, type Forge, type ForgeOptions, type LedgerOptions } from './forge/forge.ts';
 export { ForgeClient, type ForgeClientOptions } from './protocol/forge-client.ts';
+export { verifyLeaseToken, type LeaseClaims, type LeaseExpectations } from './protocol/lease-token.ts';
 export type { Log, LogFields, LogLevel } from './protocol/log.ts';
 export type {
   AgentIdentity,

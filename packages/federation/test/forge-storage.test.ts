@@ -113,7 +113,7 @@ it('forwards signed history to a ledger in order, through an outage and a restar
       response.writeHead(isUp ? 204 : 503).end();
     });
   }).listen(0, '127.0.0.1');
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   await once(server, 'listening');
   const ledger = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/in?a=1`, token: 't' };
 

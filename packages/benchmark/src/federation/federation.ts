@@ -94,7 +94,7 @@ async function elect({ client, heartbeat }: Agent): Promise<string | null> {
 
 function agentOf(index: number, address: string, seal: string): Agent {
   return {
-    client: new ForgeClient({ address, seals: new Seals([seal]) }),
+    client: new ForgeClient({ address, seals: new Seals([seal]), timeoutMs: 60_000 }),
     heartbeat: {
       environment: 'bench',
       nodeId: `agent-${index}`,
