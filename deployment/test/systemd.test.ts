@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 
@@ -18,12 +18,14 @@ describe('the systemd unit', () => {
     expect(status).toBe(0);
   });
 
-  it.skipIf(!here)('has no directive that systemd does not know (needs the Debian package systemd)', () => {
+  const units = ['hypersync@.service', 'hypersync-federation@.service'];
+  it.skipIf(!here).each(units)('%s has no unknown directive (needs the Debian package systemd)', (unit) => {
     const folder = mkdtempSync(join(tmpdir(), 'unit-'));
     // Programs are looked for, too, and this machine has no installation.
-    const runnable = text.replace(/^ExecStart=\S+/m, 'ExecStart=/bin/true');
-    writeFileSync(join(folder, 'hypersync@.service'), runnable);
-    const { status, stdout, stderr } = analyze('verify', '--man=no', join(folder, 'hypersync@.service'));
+    const source = readFileSync(join(dirname(UNIT), unit), 'utf8');
+    const runnable = source.replace(/^ExecStart=\S+/m, 'ExecStart=/bin/true');
+    writeFileSync(join(folder, unit), runnable);
+    const { status, stdout, stderr } = analyze('verify', '--man=no', join(folder, unit));
     rmSync(folder, { recursive: true });
     expect([status, stdout, stderr]).toEqual([0, '', '']);
   });

@@ -2,6 +2,7 @@
 export { startAgent, type Agent } from './agent/agent.ts';
 export { DEFAULT_AGENT_LISTEN, type AgentOptions } from './agent/options.ts';
 export { fetchAgentStatus, type AgentMode, type AgentStatus } from './agent/status.ts';
+export { signedDeployTarget } from './containers/deploy-auth.ts';
 export type { DeployRequest, PublishedPort } from './containers/deploy-request.ts';
 export { engineAddressFrom, type EngineAddress } from './containers/engine-address.ts';
 export { openHandover, type Handover, type HandoverOptions, type HandoverStatus } from './containers/handover.ts';
@@ -34,7 +35,7 @@ export type {
   NodeStatus,
   ReportAnswer,
 } from './protocol/messages.ts';
-export { Seals } from './protocol/seal.ts';
+export { Seals, signRequest } from './protocol/seal.ts';
 export type { GuardedOptions, GuardedResult } from './role/guarded-command.ts';
 export type { Hook, HookOptions } from './role/hooks.ts';
 export { NotLeaderError } from './role/not-leader-error.ts';

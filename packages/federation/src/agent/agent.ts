@@ -45,7 +45,11 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   options.prepare?.(role);
   const election = createElection(participation, options, { role, address, forge });
   opened.defer(() => election.stop());
-  await abortable(election.start(), options.signal);
+  await abortable(election.start(), options.signal).catch((thrown: unknown) => {
+    // Otherwise the election would stop only after its pending request had timed out.
+    forge?.close();
+    throw thrown;
+  });
 
   const status = (): AgentStatus => ({
     schemaVersion: 1,

@@ -2,6 +2,7 @@ import { isIPv6, type AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
 import { codes, HyperSyncError } from '@hypersync/base';
 import fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
+import { PROBLEM_TYPE, problemOf } from '../protocol/problem.ts';
 import type { AgentMetrics } from './metrics.ts';
 import { DEFAULT_AGENT_LISTEN, type AgentOptions } from './options.ts';
 import type { AgentStatus } from './status.ts';
@@ -57,7 +58,7 @@ function createApp(tls: AgentOptions['tls']): FastifyInstance {
 }
 
 function refuse(reply: FastifyReply, error: HyperSyncError): FastifyReply {
-  return reply.code(error.httpStatus).send(error.toJSON());
+  return reply.code(error.httpStatus).type(PROBLEM_TYPE).send(problemOf(error));
 }
 
 /**
