@@ -78,6 +78,13 @@ interface ListedVolume {
   readonly Labels: Labels | null;
 }
 
+/** Where an answer or a line of a progress stream reports an error. */
+interface ErrorFields {
+  readonly message?: unknown;
+  readonly error?: unknown;
+  readonly errorDetail?: { readonly message?: unknown };
+}
+
 /** Whether a container has a process, or will get one without being started. */
 export function isActive({ state }: Container): boolean {
   return state === 'running' || state === 'restarting' || state === 'paused';
@@ -100,7 +107,7 @@ export class Engine {
   static async connect(address: EngineAddress, timeoutMs: number): Promise<Engine> {
     const call = { method: 'GET', path: '/version', timeoutMs: Math.min(timeoutMs, PROBE_TIMEOUT_MS) } as const;
     const answer = accept(call, await exchange(address, call));
-    const { ApiVersion, MinAPIVersion = '1.0' } = parse<{ ApiVersion?: string; MinAPIVersion?: string }>(answer);
+    const { ApiVersion, MinAPIVersion = '1.0' } = parse(answer) as { ApiVersion?: string; MinAPIVersion?: string };
     const minorOf = (version = ''): number => Number(/^1\.(\d+)$/.exec(version)?.[1]);
     const minor = Math.min(minorOf(ApiVersion), NEWEST_API);
     if (minor >= Math.max(minorOf(MinAPIVersion), OLDEST_API))
@@ -143,9 +150,8 @@ export class Engine {
   /** Lists the containers, running or not, that have all of `labels`. */
   async containers(labels: Labels): Promise<readonly Container[]> {
     const query = { all: 'true', filters: labelFilter(labels) };
-    const listed = parse<readonly ListedContainer[]>(
-      await this.#call({ method: 'GET', path: '/containers/json', query }),
-    );
+    const answer = await this.#call({ method: 'GET', path: '/containers/json', query });
+    const listed = parse(answer) as readonly ListedContainer[];
     return listed.map(({ Id, Names, Labels, State }) => ({
       id: Id,
       // A linked container has further names of the form /parent/alias.
@@ -159,7 +165,7 @@ export class Engine {
   async inspect(idOrName: string): Promise<ContainerDetails | null> {
     const answer = await this.#call({ method: 'GET', path: `/containers/${idOrName}/json` }, [404]);
     if (answer.status === 404) return null;
-    const { Id, Name, Config, State, RestartCount } = parse<InspectedContainer>(answer);
+    const { Id, Name, Config, State, RestartCount } = parse(answer) as InspectedContainer;
     return {
       id: Id,
       name: Name.replace(/^\//, ''),
@@ -175,7 +181,7 @@ export class Engine {
   /** Creates a container and returns its ID. */
   async create(name: string, config: object): Promise<string> {
     const answer = await this.#call({ method: 'POST', path: '/containers/create', query: { name }, body: config });
-    return parse<{ Id: string }>(answer).Id;
+    return (parse(answer) as { Id: string }).Id;
   }
 
   /** Starts a container. Returns null, or the engine's reason if the container cannot start. */
@@ -205,13 +211,13 @@ export class Engine {
   /** Lists the volumes that have all of `labels`. */
   async volumes(labels: Labels): Promise<readonly Volume[]> {
     const answer = await this.#call({ method: 'GET', path: '/volumes', query: { filters: labelFilter(labels) } });
-    return (parse<{ Volumes: readonly ListedVolume[] | null }>(answer).Volumes ?? []).map(volumeOf);
+    return ((parse(answer) as { Volumes: readonly ListedVolume[] | null }).Volumes ?? []).map(volumeOf);
   }
 
   /** Creates a volume atomically. If the name exists, the result has the labels that its first creator gave it. */
   async createVolume(name: string, labels: Labels): Promise<Volume> {
     const body = { Name: name, Labels: labels };
-    return volumeOf(parse<ListedVolume>(await this.#call({ method: 'POST', path: '/volumes/create', body })));
+    return volumeOf(parse(await this.#call({ method: 'POST', path: '/volumes/create', body })) as ListedVolume);
   }
 
   async removeVolume(name: string): Promise<void> {
@@ -240,13 +246,13 @@ function accept({ method, path }: Call, answer: EngineAnswer): EngineAnswer {
   );
 }
 
-function parse<Body extends object>({ text }: EngineAnswer): Body {
+function parse({ text }: EngineAnswer): unknown {
   const body = objectIn(text);
-  if (body !== null) return body as Body;
+  if (body !== null) return body;
   throw new HyperSyncError(codes.engineRequestFailed, 'The answer of the Docker engine is not the expected JSON.');
 }
 
-function objectIn(text: string): object | null {
+function objectIn(text: string): ErrorFields | null {
   try {
     const value: unknown = JSON.parse(text);
     return typeof value === 'object' ? value : null;
@@ -256,13 +262,13 @@ function objectIn(text: string): object | null {
 }
 
 function messageOf({ status, text }: EngineAnswer): string {
-  return clause((objectIn(text) as { message?: unknown } | null)?.message) ?? `status ${status}`;
+  return clause(objectIn(text)?.message) ?? `status ${status}`;
 }
 
 function streamedError(stream: string): string | undefined {
   return stream
     .split('\n')
-    .map((line) => objectIn(line) as { error?: unknown; errorDetail?: { message?: unknown } } | null)
+    .map(objectIn)
     .map((event) => clause(event?.errorDetail?.message ?? event?.error))
     .find((message) => message !== undefined);
 }
