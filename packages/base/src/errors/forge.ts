@@ -5,7 +5,7 @@ export const FORGE_ERRORS = {
   'HS-2500': {
     title: 'Seal is missing',
     cause: 'Agents and the forge sign their messages with a shared secret, the seal, and no usable seal is configured.',
-    hint: 'Set DOMINION_SEAL to the same secret on the forge and on every agent. Create one with: openssl rand -hex 32',
+    hint: 'Set DOMINION_SEAL to the same secret on the forge and on every agent. The command openssl rand -hex 32 creates one.',
     exit: 78,
     http: 500,
   },
@@ -48,7 +48,7 @@ export const FORGE_ERRORS = {
   'HS-2506': {
     title: 'Forge is unreachable',
     cause: 'The connection to the forge failed or timed out, or its TLS certificate is not trusted.',
-    hint: 'Check FORGE_DOMINION_ROOT and that hypersync federation forge is running. For a private CA, set NODE_EXTRA_CA_CERTS.',
+    hint: 'Check FORGE_DOMINION_ROOT and that hypersync federation forge is running. For a private CA, set forge.ca in bridge.runtime.yaml.',
     exit: 69,
     http: 502,
   },
@@ -127,6 +127,13 @@ export const FORGE_ERRORS = {
     exit: 73,
     http: 503,
   },
+  'HS-2517': {
+    title: 'Ledger did not accept the entries',
+    cause: 'The ledger answered with a status other than 2xx. The forge keeps the entries and retries.',
+    hint: "Check the ledger's URL and token. hypersync federation status shows the backlog and the last error.",
+    exit: 69,
+    http: 502,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -148,4 +155,5 @@ export const FORGE_CODES = {
   leaseTokenInvalid: 'HS-2514',
   forgeFull: 'HS-2515',
   forgeStorageFailed: 'HS-2516',
+  ledgerRefused: 'HS-2517',
 } as const satisfies Record<string, keyof typeof FORGE_ERRORS>;

@@ -101,7 +101,7 @@ export class LedgerForwarder {
       ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
     };
     const { status } = await this.#http.send({ method: 'POST', url: href, headers, body });
-    if (status < 200 || status > 299) throw new Error(`HTTP status ${status}`);
+    if (status < 200 || status > 299) throw new HyperSyncError(codes.ledgerRefused, `HTTP status ${status}`);
     store.removeFromOutbox(entries.at(-1)!.sequence);
   }
 }

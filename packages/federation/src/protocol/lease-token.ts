@@ -5,6 +5,13 @@ export const LEASE_ALGORITHM = 'EdDSA';
 export const LEASE_ISSUER = 'hypersync-forge';
 export const LEASE_TYPE = 'hypersync-lease+jwt';
 
+interface Payload {
+  readonly sub: string;
+  readonly exp: number;
+  readonly term: number;
+  readonly instance: string;
+}
+
 /** What a lease token says. */
 export interface LeaseClaims extends AgentIdentity {
   /** The fencing token. */
@@ -28,24 +35,21 @@ export interface LeaseExpectations {
 export async function verifyLeaseToken(token: string, expected: LeaseExpectations): Promise<LeaseClaims> {
   const { keys, environment, minimumTerm = 0, clock = systemClock } = expected;
   const { createLocalJWKSet, jwtVerify } = await import('jose');
-  try {
-    const { payload } = await jwtVerify<{ sub: string; exp: number; term: number; instance: string }>(
-      token,
-      createLocalJWKSet({ keys: [...keys.keys] }),
-      {
-        algorithms: [LEASE_ALGORITHM],
-        issuer: LEASE_ISSUER,
-        typ: LEASE_TYPE,
-        audience: environment,
-        requiredClaims: ['sub', 'exp', 'term', 'instance'],
-        currentDate: new Date(clock.now()),
-      },
-    );
-    const { sub: nodeId, instance: instanceId, term, exp } = payload;
-    if (term < minimumTerm) throw new Error(`its term ${term} is lower than ${minimumTerm}`);
-    return { environment, nodeId, instanceId, term, expiresAt: new Date(exp * 1000) };
-  } catch (cause) {
-    const message = `The lease token is invalid: ${(cause as Error).message}.`;
-    throw new HyperSyncError(codes.leaseTokenInvalid, message, { cause });
-  }
+  const { payload } = await jwtVerify<Payload>(token, createLocalJWKSet({ keys: [...keys.keys] }), {
+    algorithms: [LEASE_ALGORITHM],
+    issuer: LEASE_ISSUER,
+    typ: LEASE_TYPE,
+    audience: environment,
+    requiredClaims: ['sub', 'exp', 'term', 'instance'],
+    currentDate: new Date(clock.now()),
+  }).catch((cause: unknown) => {
+    throw invalid((cause as Error).message, cause);
+  });
+  const { sub: nodeId, instance: instanceId, term, exp } = payload;
+  if (term < minimumTerm) throw invalid(`its term ${term} is lower than ${minimumTerm}`);
+  return { environment, nodeId, instanceId, term, expiresAt: new Date(exp * 1000) };
+}
+
+function invalid(reason: string, cause?: unknown): HyperSyncError {
+  return new HyperSyncError(codes.leaseTokenInvalid, `The lease token is invalid: ${reason}.`, { cause });
 }
