@@ -1,4 +1,4 @@
-import { abortable } from '@hypersync/client';
+import { abortable } from '@hypersync/client/abort';
 import { addDeployRoute } from '../containers/deploy-route.ts';
 import { openHandover } from '../containers/handover.ts';
 import type { Peer } from '../election/election.ts';
@@ -24,8 +24,8 @@ export interface Agent {
 /**
  * Starts an agent: its role, its election, the container handover and its HTTP server. It resolves after the first
  * attempt to join the election, even if the forge, the cluster or the container engine is unreachable.
- * @throws HS-1007 or HS-2500 for invalid options, HS-2560 if it cannot listen, and the error with which the forge or the
- * cluster refuses it. Nothing is left running.
+ * @throws HS-1007 or HS-2500 for invalid options, HS-2560 if it cannot listen, and the error with which the forge or
+ * the cluster refuses it. Nothing is left running.
  */
 export async function startAgent(options: AgentOptions): Promise<Agent> {
   const { nodeId, environment, seals, log = noLog, deployTokens = () => [] } = options;

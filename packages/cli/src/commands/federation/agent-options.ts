@@ -1,4 +1,4 @@
-/** @file Turns the settings of an agent into the options of `startAgent`, and checks those that depend on each other. */
+/** @file Turns an agent's settings into the options of `startAgent`, and checks those that depend on each other. */
 import { engineAddressFrom, type AgentOptions, type ElectionMethod } from '@hypersync/federation';
 import type { FederationSettings } from '@hypersync/manifest/federation';
 import { isLoopback } from '@hypersync/network';
