@@ -205,6 +205,14 @@ describe('the fence', () => {
     await b.logged('Adopted the containers.');
   });
 
+  it('refuses a token that it cannot record because another volume has the name', async () => {
+    const { rig, standIn } = await standInRig();
+    standIn.volumes.set(`hypersync-fence-${rig.environment}-1`, {});
+    const a = await rig.agent('a');
+    a.promote(1);
+    await expect(a.handover.deploy({ image: IMAGE })).rejects.toMatchObject({ code: 'HS-2544' });
+  });
+
   it('is recorded again after it was pruned', async () => {
     const { rig, standIn } = await standInRig();
     await (await rig.agent('a', { checkMs: 20 })).lead(4);
