@@ -82,7 +82,7 @@ export const PACKAGES: readonly PackageRules[] = [
     'pino @prometheus-io/client',
   ),
   rules(3, 'packages/client', 'base interface network'),
-  rules(4, 'packages/federation', 'base manifest web client', 'fastify jose @prometheus-io/client'),
+  rules(4, 'packages/federation', 'base web client', 'fastify jose @prometheus-io/client'),
   rules(5, 'packages/api', 'base interface schemas manifest web network host', 'fastify ajv'),
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
   rules(
