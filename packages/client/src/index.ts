@@ -23,7 +23,6 @@ export { LEASE_MARGIN, type Lease } from './lease.ts';
 export type { LeaseDetails, Leases } from './leases.ts';
 export type { Lock, LockOptions } from './lock.ts';
 export type { Election, Leader } from './election.ts';
-export { abortable } from './abort.ts';
 export { keyAfter, prefixRange } from '@hypersync/network';
 export type {
   Comparison,
