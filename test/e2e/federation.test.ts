@@ -93,8 +93,9 @@ describe.runIf(IS_STRICT)('agent processes that receive deploys (needs HYPERSYNC
 
     const acts = actsOf(agents);
     const leaderships = new Set(acts.map(({ token }) => token)).size;
-    const times = `kill ${killed.ms} ms, orderly stop ${stopped.ms} ms, pause ${paused.ms} ms, partition ${partitioned.ms} ms`;
-    process.stdout.write(`consensus-lease, TTL ${TTL_MS} ms: takeover after ${times}\n`);
+    const faults = { kill: killed, 'orderly stop': stopped, pause: paused, partition: partitioned };
+    const times = Object.entries(faults).map(([fault, { ms }]) => `${fault} ${ms} ms`);
+    process.stdout.write(`consensus-lease, TTL ${TTL_MS} ms: takeover after ${times.join(', ')}\n`);
     process.stdout.write(`consensus-lease: ${acts.length} engine changes by ${leaderships} leaderships\n`);
     expect(overlapsIn(acts)).toEqual([]);
     expect(leaderships).toBeGreaterThanOrEqual(7);

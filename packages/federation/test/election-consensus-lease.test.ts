@@ -3,7 +3,7 @@ import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 
 import { freePort } from '../../network/src/primitives/free-port.ts';
 import { clientOf, serveCluster, type ServedCluster } from '../../client/test/served-cluster.ts';
 import { ConsensusLeaseElection } from '../src/election/consensus-lease.ts';
-import type { ConsensusLeaseOptions } from '../src/election/election.ts';
+import type { ConsensusLeaseOptions, Peer } from '../src/election/election.ts';
 import { agreeOn, candidate, testForge, type TestCandidate } from './election-candidates.ts';
 
 let cluster: ServedCluster;
@@ -40,8 +40,9 @@ it('witnesses learn the address of the leader, and the best of them succeeds it 
   await expect.poll(() => b.election.peers().map(({ nodeId }) => nodeId)).toEqual(['c', 'a', 'b']);
   const queue = { prefix: `federation/${environment()}/leader/` };
   const client = cluster.client();
-  const queued = async () => (await client.kv.list(queue)).entries.map(({ value }) => value.json());
-  await expect.poll(queued).toMatchObject([{ nodeId: 'a' }, { nodeId: 'c' }]);
+  const queued = async () =>
+    (await client.kv.list(queue)).entries.map(({ value }) => (value.json() as Peer).nodeId).sort();
+  await expect.poll(queued).toEqual(['a', 'c']);
 
   const events: string[] = [];
   const token = a.role.fencingToken()!;

@@ -36,7 +36,7 @@ const RECHECK_MS = 10_000;
 
 /**
  * The keys of one environment under `federation/<environment>/`, each attached to a lease of its agent:
- * `candidates/<node ID>`, the lock `leader/<lease ID>`, and `claims/<node ID>/<instance ID>` for a node ID that is taken.
+ * `candidates/<node ID>`, the lock `leader/<lease ID>`, and `claims/<node ID>/<instance ID>` for a node ID in use.
  */
 export class CandidateRegister {
   readonly self: Registration;

@@ -14,7 +14,7 @@ export interface GuardedOptions {
   readonly cwd?: string | undefined;
   /** @default process.env */
   readonly env?: NodeJS.ProcessEnv | undefined;
-  /** The time between SIGTERM and SIGKILL when leadership ends, in ms. The lease's deadline cuts it short. @default 500 */
+  /** The time between SIGTERM and SIGKILL, in ms. The lease's deadline cuts it short. @default 500 */
   readonly graceMs?: number | undefined;
 }
 

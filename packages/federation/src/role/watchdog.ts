@@ -72,7 +72,7 @@ function start({ argv, cwd, env }) {
   }
   child.once('spawn', () => process.send({ type: 'started', pid: child.pid }, () => {}));
   child.once('error', ({ message }) => finish({ type: 'failed', message }));
-  child.once('exit', (exitCode, signal) => finish(stopping ? { type: 'stopped' } : { type: 'exited', exitCode, signal }));
+  child.once('exit', (exitCode, signal) => finish({ type: stopping ? 'stopped' : 'exited', exitCode, signal }));
   setInterval(() => isOverdue() && kill(), 20);
 }
 
