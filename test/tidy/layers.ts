@@ -83,12 +83,14 @@ export const PACKAGES: readonly PackageRules[] = [
   ),
   rules(3, 'packages/client', 'base interface network'),
   rules(4, 'packages/federation', 'base web client', 'fastify jose @prometheus-io/client'),
+  rules(2, 'packages/compliance', 'base manifest', 'casbin'),
+  rules(4, 'packages/agents', 'base client', '@nats-io/transport-node @nats-io/jetstream @nats-io/kv'),
   rules(5, 'packages/api', 'base interface schemas manifest web network host', 'fastify ajv'),
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
   rules(
     6,
     'packages/cli',
-    'base interface consensus-kit governance manifest docs network client host api federation',
+    'base interface consensus-kit governance manifest docs network client host api federation compliance agents',
     'commander',
   ),
   rules(1, 'packages/docs', 'base'),

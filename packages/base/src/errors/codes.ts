@@ -1,23 +1,27 @@
-import { AGENT_CODES } from './agent.ts';
+import { AGENTS_CODES } from './agents.ts';
 import { API_CODES } from './api.ts';
 import { BASE_CODES } from './base.ts';
+import { COMPLIANCE_CODES } from './compliance.ts';
 import { CONSENSUS_CODES } from './consensus.ts';
-import { ENTITLEMENT_CODES } from './entitlement.ts';
-import { FORGE_CODES } from './forge.ts';
-import { ELECTION_CODES } from './election.ts';
-import { CONTAINER_CODES } from './containers.ts';
+import { ENTITLEMENT_CODES } from './delivery/entitlement.ts';
+import { INSTALLER_CODES } from './delivery/installer.ts';
+import { MANIFEST_CODES } from './delivery/manifest.ts';
+import { PUBLISHER_CODES } from './delivery/publisher.ts';
+import { REGISTRY_CLIENT_CODES } from './delivery/registry-client.ts';
+import { REGISTRY_CODES } from './delivery/registry.ts';
+import { STORE_CODES } from './delivery/store.ts';
+import { TRUST_CODES } from './delivery/trust.ts';
+import { AGENT_CODES } from './federation/agent.ts';
+import { CONTAINER_CODES } from './federation/containers.ts';
+import { ELECTION_CODES } from './federation/election.ts';
+import { FORGE_CODES } from './federation/forge.ts';
+import { GOVERNANCE_CODES } from './governance.ts';
 import { HOST_CODES } from './host.ts';
-import { INSTALLER_CODES } from './installer.ts';
-import { MANIFEST_CODES } from './manifest.ts';
 import { NETWORK_CODES } from './network.ts';
 import { NODE_CODES } from './node.ts';
 import { OBSERVE_CODES } from './observe.ts';
-import { PUBLISHER_CODES } from './publisher.ts';
-import { REGISTRY_CLIENT_CODES } from './registry-client.ts';
-import { REGISTRY_CODES } from './registry.ts';
+import { PERSONAL_DATA_CODES } from './personal-data.ts';
 import { STATE_CODES } from './state.ts';
-import { STORE_CODES } from './store.ts';
-import { TRUST_CODES } from './trust.ts';
 
 /** Symbolic names of the error codes. Source code uses these names; users and stored data see only the `HS-` values. */
 export const codes = {
@@ -29,6 +33,10 @@ export const codes = {
   ...ELECTION_CODES,
   ...CONTAINER_CODES,
   ...AGENT_CODES,
+  ...GOVERNANCE_CODES,
+  ...COMPLIANCE_CODES,
+  ...PERSONAL_DATA_CODES,
+  ...AGENTS_CODES,
   ...HOST_CODES,
   ...INSTALLER_CODES,
   ...MANIFEST_CODES,

@@ -1,24 +1,28 @@
-import { AGENT_ERRORS } from './agent.ts';
+import { AGENTS_ERRORS } from './agents.ts';
 import { API_ERRORS } from './api.ts';
 import { BASE_ERRORS } from './base.ts';
+import { COMPLIANCE_ERRORS } from './compliance.ts';
 import { CONSENSUS_ERRORS } from './consensus.ts';
-import { ENTITLEMENT_ERRORS } from './entitlement.ts';
+import { ENTITLEMENT_ERRORS } from './delivery/entitlement.ts';
+import { INSTALLER_ERRORS } from './delivery/installer.ts';
+import { MANIFEST_ERRORS } from './delivery/manifest.ts';
+import { PUBLISHER_ERRORS } from './delivery/publisher.ts';
+import { REGISTRY_CLIENT_ERRORS } from './delivery/registry-client.ts';
+import { REGISTRY_ERRORS } from './delivery/registry.ts';
+import { STORE_ERRORS } from './delivery/store.ts';
+import { TRUST_ERRORS } from './delivery/trust.ts';
 import type { ErrorEntry } from './entry.ts';
-import { FORGE_ERRORS } from './forge.ts';
-import { ELECTION_ERRORS } from './election.ts';
-import { CONTAINER_ERRORS } from './containers.ts';
+import { AGENT_ERRORS } from './federation/agent.ts';
+import { CONTAINER_ERRORS } from './federation/containers.ts';
+import { ELECTION_ERRORS } from './federation/election.ts';
+import { FORGE_ERRORS } from './federation/forge.ts';
+import { GOVERNANCE_ERRORS } from './governance.ts';
 import { HOST_ERRORS } from './host.ts';
-import { INSTALLER_ERRORS } from './installer.ts';
-import { MANIFEST_ERRORS } from './manifest.ts';
-import { NODE_ERRORS } from './node.ts';
 import { NETWORK_ERRORS } from './network.ts';
+import { NODE_ERRORS } from './node.ts';
 import { OBSERVE_ERRORS } from './observe.ts';
-import { PUBLISHER_ERRORS } from './publisher.ts';
-import { REGISTRY_CLIENT_ERRORS } from './registry-client.ts';
-import { REGISTRY_ERRORS } from './registry.ts';
+import { PERSONAL_DATA_ERRORS } from './personal-data.ts';
 import { STATE_ERRORS } from './state.ts';
-import { STORE_ERRORS } from './store.ts';
-import { TRUST_ERRORS } from './trust.ts';
 
 export { EXIT_CODES, type ErrorEntry, type ExitCode } from './entry.ts';
 
@@ -44,6 +48,10 @@ export const ERRORS = {
   ...ELECTION_ERRORS,
   ...CONTAINER_ERRORS,
   ...AGENT_ERRORS,
+  ...GOVERNANCE_ERRORS,
+  ...COMPLIANCE_ERRORS,
+  ...PERSONAL_DATA_ERRORS,
+  ...AGENTS_ERRORS,
 } as const;
 
 /** A stable error code, such as `HS-1001`. */

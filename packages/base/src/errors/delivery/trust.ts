@@ -1,4 +1,4 @@
-import type { ErrorTable } from './entry.ts';
+import type { ErrorTable } from '../entry.ts';
 
 /** HS-12xx: verification of TUF metadata and signed artifacts. */
 export const TRUST_ERRORS = {

@@ -1,4 +1,4 @@
-import type { ErrorTable } from './entry.ts';
+import type { ErrorTable } from '../entry.ts';
 
 /** HS-252x and HS-253x: federation roles and elections. */
 export const ELECTION_ERRORS = {

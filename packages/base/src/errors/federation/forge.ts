@@ -1,4 +1,4 @@
-import type { ErrorTable } from './entry.ts';
+import type { ErrorTable } from '../entry.ts';
 
 /** HS-250x and HS-251x: signed messages and the forge. */
 export const FORGE_ERRORS = {

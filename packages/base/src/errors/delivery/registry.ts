@@ -1,4 +1,4 @@
-import type { ErrorTable } from './entry.ts';
+import type { ErrorTable } from '../entry.ts';
 
 /** HS-18xx: the registry server. */
 export const REGISTRY_ERRORS = {

@@ -1,4 +1,4 @@
-import type { ErrorTable } from './entry.ts';
+import type { ErrorTable } from '../entry.ts';
 
 /** HS-256x: the federation agent and its commands. */
 export const AGENT_ERRORS = {

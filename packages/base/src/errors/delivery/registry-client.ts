@@ -1,4 +1,4 @@
-import type { ErrorTable } from './entry.ts';
+import type { ErrorTable } from '../entry.ts';
 
 /** HS-14xx: the registry client. */
 export const REGISTRY_CLIENT_ERRORS = {

@@ -1,4 +1,4 @@
-import type { ErrorTable } from './entry.ts';
+import type { ErrorTable } from '../entry.ts';
 
 /** HS-254x and HS-255x: container handover and deploys. */
 export const CONTAINER_ERRORS = {

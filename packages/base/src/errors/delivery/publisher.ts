@@ -1,4 +1,4 @@
-import type { ErrorTable } from './entry.ts';
+import type { ErrorTable } from '../entry.ts';
 
 /** HS-17xx: the publisher. */
 export const PUBLISHER_ERRORS = {

@@ -1,4 +1,4 @@
-import type { ErrorTable } from './entry.ts';
+import type { ErrorTable } from '../entry.ts';
 
 /** HS-11xx: manifests and schema validation. */
 export const MANIFEST_ERRORS = {

@@ -1,4 +1,4 @@
-import type { ErrorTable } from './entry.ts';
+import type { ErrorTable } from '../entry.ts';
 
 /** HS-13xx: licenses. */
 export const ENTITLEMENT_ERRORS = {
