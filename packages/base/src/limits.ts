@@ -112,6 +112,13 @@ export const LIMITS = {
   forgeNonces: 1_000_000,
   forgeHistoryEntries: 10_000,
   forgeOutboxEntries: 100_000,
+  /** A personal value, and its name or its subject's ID. */
+  personalValueBytes: 512 * KIB,
+  personalNameBytes: 1 * KIB,
+  purposesPerSubject: 256,
+  retentionSeconds: 100 * 365 * 24 * 60 * 60,
+  /** Data keys of a cluster, including destroyed ones. There is one for each subject and purpose. */
+  dataKeys: 2_000_000,
   /** A node's buffer of recent decisions and events, for watches that reconnect or lag. */
   journalBytes: 4 * MIB,
   /** The size at which an audit log file is rotated. `auditLineBytes` limits one entry. */

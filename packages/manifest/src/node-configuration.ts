@@ -26,6 +26,7 @@ export interface NodeConfigurationFile {
     readonly join: boolean;
     readonly feature_version?: number;
     readonly state?: { readonly quota?: string | number; readonly history?: number };
+    readonly personal_data?: { readonly enabled?: boolean; readonly key_dir?: string };
     readonly discovery?: string;
     readonly peers: readonly {
       readonly address?: string;
@@ -74,6 +75,8 @@ export interface NodeConfiguration {
   readonly joins: boolean;
   /** The feature version and the settings of the built-in store with which to bootstrap, as far as they are set. */
   readonly features?: FeatureConfiguration;
+  /** Present if personal data is enabled. Without `keyDir`, the keys are in the data directory. */
+  readonly personalData?: { readonly keyDir: string | null };
   readonly weight: number;
   /** This node's public key according to the member list. */
   readonly publicKey: string | null;
@@ -162,6 +165,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     records: consensus.record,
     joins: consensus.join,
     ...(hasFeatures && { features: featuresOf(settings) }),
+    ...(consensus.personal_data?.enabled === true && { personalData: personalDataOf(settings) }),
     weight: own?.weight ?? 1,
     publicKey: own?.publicKey ?? null,
     peers: members.filter(({ id }) => id !== nodeId),
@@ -179,6 +183,11 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     heartbeatIntervalMs: milliseconds(faults.heartbeat_interval),
     maxClockErrorMs: milliseconds(faults.max_clock_error),
   };
+}
+
+function personalDataOf(settings: NodeSettings): { readonly keyDir: string | null } {
+  const path = settings.document.consensus.personal_data?.key_dir;
+  return { keyDir: path === undefined ? null : settings.absolute(['consensus', 'personal_data', 'key_dir'], path) };
 }
 
 /** The value of `client_address` or `api_address` that disables the service. */

@@ -1,7 +1,58 @@
 import type { ErrorTable } from './entry.ts';
 
 /** HS-266x: personal data. */
-export const PERSONAL_DATA_ERRORS = {} as const satisfies ErrorTable;
+export const PERSONAL_DATA_ERRORS = {
+  'HS-2660': {
+    title: 'Personal data is not enabled',
+    cause: 'The node keeps no data keys, so it cannot encrypt or decrypt personal values.',
+    hint: 'Set personal_data.enabled to true in the configuration of every member, and restart them one at a time.',
+    exit: 78,
+    http: 409,
+  },
+  'HS-2661': {
+    title: 'Invalid request for personal data',
+    cause: 'The subject, purpose, name, value or retention period is outside its limits. Nothing was changed.',
+    hint: 'Correct the part of the request that the message names.',
+    exit: 65,
+    http: 400,
+  },
+  'HS-2662': {
+    title: 'Data keys are unavailable',
+    cause:
+      'Every use of a data key needs a majority of the members. A member with a new key file counts only once it has copied the keys from the others.',
+    hint: 'Start the members that the message names, with personal_data.enabled set, and repeat the request.',
+    exit: 83,
+    http: 503,
+  },
+  'HS-2663': {
+    title: 'Key file is unusable',
+    cause: 'The file with the data keys of this member cannot be read or written, or is some other file.',
+    hint: 'Check the disk and the permissions of personal_data.key_dir. If the file is lost, the member copies it from the others.',
+    exit: 73,
+    http: 500,
+  },
+  'HS-2664': {
+    title: 'Personal value is damaged',
+    cause: 'A key below hypersync/personal/ was written directly, so its value is no valid ciphertext.',
+    hint: 'Remove the key that the message names with hypersync delete, and deny direct writes to that prefix in the access policy.',
+    exit: 65,
+    http: 500,
+  },
+  'HS-2665': {
+    title: 'Personal value not found',
+    cause: 'The value was never written, or it was deleted, erased or kept for its whole retention period.',
+    hint: 'Run hypersync personal-data list to see what is stored about the subject.',
+    exit: 66,
+    http: 404,
+  },
+} as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
-export const PERSONAL_DATA_CODES = {} as const satisfies Record<string, keyof typeof PERSONAL_DATA_ERRORS>;
+export const PERSONAL_DATA_CODES = {
+  personalDataDisabled: 'HS-2660',
+  invalidPersonalDataRequest: 'HS-2661',
+  dataKeysUnavailable: 'HS-2662',
+  keyFileUnusable: 'HS-2663',
+  personalValueDamaged: 'HS-2664',
+  personalValueNotFound: 'HS-2665',
+} as const satisfies Record<string, keyof typeof PERSONAL_DATA_ERRORS>;

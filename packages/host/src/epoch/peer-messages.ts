@@ -1,4 +1,5 @@
 import { AbiReader, AbiWriter } from '@hypersync/interface';
+import { CALL_TAGS, readCallMessage, writeCallMessage, type CallMessage } from './call-messages.ts';
 import { readTransferMessage, TRANSFER_TAGS, writeTransferMessage, type TransferMessage } from './transfer-messages.ts';
 
 /** The transport channel for control messages between hosts. Epochs use their own numbers, which start at 1. */
@@ -23,6 +24,7 @@ export const PEER_CHANNEL = 0;
 export type PeerMessage =
   | ProgressMessage
   | TransferMessage
+  | CallMessage
   | {
       readonly t: 'at';
       readonly epoch: number;
@@ -88,6 +90,7 @@ const TAGS = [
   'progress',
   'outdated',
   ...TRANSFER_TAGS,
+  ...CALL_TAGS,
 ] as const satisfies readonly PeerMessage['t'][];
 
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
@@ -145,6 +148,10 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
     case 'want-checkpoints':
     case 'checkpoints':
       writeTransferMessage(writer, message);
+      break;
+    case 'call':
+    case 'reply':
+      writeCallMessage(writer, message);
   }
   return writer.written().slice();
 }
@@ -239,5 +246,8 @@ function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage {
     case 'want-checkpoints':
     case 'checkpoints':
       return readTransferMessage(reader, t);
+    case 'call':
+    case 'reply':
+      return readCallMessage(reader, t);
   }
 }

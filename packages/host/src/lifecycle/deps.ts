@@ -3,6 +3,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { Transport, TransportHandlers } from '@hypersync/network';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { KeyRing } from '../driver/key-ring.ts';
+import type { CallMessage } from '../epoch/call-messages.ts';
 import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import type { RealmRecorder } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
@@ -70,4 +71,5 @@ export interface EpochManagerEvents {
   readonly storeChanged?: () => void;
   /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
+  readonly peerCall?: (from: NodeId, message: CallMessage) => void;
 }

@@ -92,6 +92,7 @@ export class EpochManager {
       certifier: this.certifier,
       reports: this.#reports,
       migration: events.peerMessage,
+      call: events.peerCall,
       epochAnnounced: () => this.#dropPreviousSoon(),
     });
     this.#exclusion = new Exclusion({

@@ -1,4 +1,5 @@
 import type { Lane, NodeId } from '@hypersync/interface';
+import { isCallMessage, type CallMessage } from '../epoch/call-messages.ts';
 import type { EpochCertifier } from '../epoch/certifier.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { decodePeerMessage, PEER_CHANNEL, type MigrationMessage } from '../epoch/peer-messages.ts';
@@ -18,6 +19,7 @@ export interface PeerRoutes {
   readonly progress: Pick<ProgressExchange, 'receive' | 'isOutdated'>;
   readonly reports: Pick<EpochReports, 'peerIgnored'>;
   readonly migration: (from: NodeId, message: MigrationMessage) => void;
+  readonly call?: ((from: NodeId, message: CallMessage) => void) | undefined;
   readonly transfer: (from: NodeId, message: TransferMessage) => void;
   /** Called after a peer has announced which epoch it is in. */
   readonly epochAnnounced: () => void;
@@ -64,6 +66,7 @@ export class PeerRouter {
     const { migration, certifier, progress, reports, epochAnnounced } = this.#routes;
     if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over') return migration(from, message);
     if (isTransferMessage(message)) return this.#routes.transfer(from, message);
+    if (isCallMessage(message)) return this.#routes.call?.(from, message);
     if (message.t === 'vouch') return certifier.receive(from, message);
     const catchUp = this.#routes.catchUp();
     if (message.t === 'progress' || message.t === 'outdated')

@@ -29,6 +29,7 @@ import {
   type ReadAnswer,
   type ReadOptions,
 } from '../requests/calls.ts';
+import { PeerCalls } from '../requests/peer-calls.ts';
 import { DEFAULT_RETRY_POLICY, submitWithRetries } from '../requests/retry.ts';
 import type { Proposal } from '../state/operations.ts';
 import type { SavedState } from '../state/saved-state.ts';
@@ -54,6 +55,12 @@ export class Node {
   readonly migration: Migration;
   /** Ranges, transactions, leases and key watches. */
   readonly store: NodeStore;
+  /** @internal Calls between members, for optional services. */
+  readonly peerCalls = new PeerCalls({
+    isMember: (id) => this.isMember && this.epoch.members.some((member) => member.id === id),
+    isConnected: (id) => this.peers.some((peer) => peer.id === id && peer.connected),
+    send: (to, message) => this.#epochs.send(to, message, 'bulk'),
+  });
   readonly #housekeeping: StoreHousekeeping;
   /** The node's statistics and recent events since it started. */
   readonly record: NodeStats;
@@ -87,6 +94,7 @@ export class Node {
       notifier: this.#notifier,
       storeChanged: this.#housekeeping.wake,
       peerMessage: (from, message) => this.migration.receive(from, message),
+      peerCall: (from, message) => this.peerCalls.receive(from, message),
     });
     this.migration = new Migration({
       self: this.id,

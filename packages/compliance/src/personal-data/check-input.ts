@@ -1,0 +1,32 @@
+/** @file Validates requests for personal data. No message repeats a subject, a name or a value, because it may be logged. */
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+
+export const PURPOSE_PATTERN = /^[a-z0-9][a-z0-9._-]{0,39}$/;
+
+export interface Input {
+  readonly subject: string;
+  readonly purpose?: string | undefined;
+  readonly name?: string | undefined;
+  readonly value?: Uint8Array | undefined;
+  readonly retainSeconds?: number | null | undefined;
+}
+
+/** @throws HS-2661 if a field is outside its limits. */
+export function checkInput({ subject, purpose, name, value, retainSeconds }: Input): void {
+  checkText('subject', subject);
+  if (name !== undefined) checkText('name', name);
+  if (purpose !== undefined && !PURPOSE_PATTERN.test(purpose))
+    throw invalid('The purpose must have 1 to 40 lowercase letters, digits, dots, hyphens and underscores.');
+  if (value !== undefined && value.length > LIMITS.personalValueBytes)
+    throw invalid(`The value has ${value.length} bytes, but the limit is ${LIMITS.personalValueBytes}.`);
+  const most = LIMITS.retentionSeconds;
+  if (retainSeconds != null && !(Number.isInteger(retainSeconds) && retainSeconds >= 1 && retainSeconds <= most))
+    throw invalid(`The retention period must be a whole number of seconds from 1 to ${most}.`);
+}
+
+function checkText(field: string, text: string): void {
+  if (text === '' || !text.isWellFormed() || Buffer.byteLength(text) > LIMITS.personalNameBytes)
+    throw invalid(`The ${field} must be valid Unicode text of 1 to ${LIMITS.personalNameBytes} bytes.`);
+}
+
+const invalid = (message: string): HyperSyncError => new HyperSyncError(codes.invalidPersonalDataRequest, message);

@@ -1,0 +1,60 @@
+/**
+ * @file How a personal value appears in the replicated store. Its key is `hypersync/personal/<key ID>/<name tag>`, where
+ * the tag is an HMAC of its name. Its value is a version byte, a nonce, and the AES-256-GCM ciphertext of the time of
+ * writing, the name and the value. The store's key is authenticated too, so a value cannot be moved to another one.
+ */
+import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { DataKey } from './key-entry.ts';
+
+export const STORE_PREFIX = 'hypersync/personal/';
+
+const VERSION = 1;
+const NONCE_END = 13;
+const TAG_BYTES = 16;
+/** The plaintext starts with six bytes for the time and two for the length of the name. */
+const NAME_AT = 8;
+
+export interface Plaintext {
+  readonly name: string;
+  readonly value: Uint8Array;
+  /** In Unix ms. */
+  readonly writtenAt: number;
+}
+
+export const prefixOf = (keyId: string): string => `${STORE_PREFIX}${keyId}/`;
+
+export function storeKeyOf(key: DataKey, name: string): string {
+  return prefixOf(key.id) + createHmac('sha256', derive(key, 'name')).update(name).digest('hex').slice(0, 32);
+}
+
+export function encrypt(key: DataKey, { name, value, writtenAt }: Plaintext): Uint8Array {
+  const nonce = randomBytes(NONCE_END - 1);
+  const cipher = createCipheriv('aes-256-gcm', derive(key, 'value'), nonce).setAAD(Buffer.from(storeKeyOf(key, name)));
+  const head = Buffer.alloc(NAME_AT);
+  head.writeUIntBE(writtenAt, 0, 6);
+  head.writeUInt16BE(Buffer.byteLength(name), 6);
+  const ciphertext = [cipher.update(head), cipher.update(name), cipher.update(value), cipher.final()];
+  return Buffer.concat([Uint8Array.of(VERSION), nonce, ...ciphertext, cipher.getAuthTag()]);
+}
+
+/** @throws HS-2664 if the stored value was not written with this key, under this key of the store. */
+export function decrypt(key: DataKey, storeKey: string, stored: Uint8Array): Plaintext {
+  try {
+    if (stored[0] !== VERSION) throw new RangeError('The version is unknown.');
+    const nonce = stored.subarray(1, NONCE_END);
+    const decipher = createDecipheriv('aes-256-gcm', derive(key, 'value'), nonce, { authTagLength: TAG_BYTES });
+    decipher.setAAD(Buffer.from(storeKey)).setAuthTag(stored.subarray(-TAG_BYTES));
+    const plain = Buffer.concat([decipher.update(stored.subarray(NONCE_END, -TAG_BYTES)), decipher.final()]);
+    const valueAt = NAME_AT + plain.readUInt16BE(6);
+    const name = plain.toString('utf8', NAME_AT, valueAt);
+    return { name, value: plain.subarray(valueAt), writtenAt: plain.readUIntBE(0, 6) };
+  } catch (cause) {
+    throw new HyperSyncError(codes.personalValueDamaged, `The value of the key ${storeKey} cannot be decrypted.`, {
+      cause,
+    });
+  }
+}
+
+const derive = ({ secret }: DataKey, use: 'name' | 'value'): Uint8Array =>
+  new Uint8Array(hkdfSync('sha256', secret, '', `hypersync personal data ${use}`, 32));

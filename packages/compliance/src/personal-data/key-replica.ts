@@ -1,0 +1,155 @@
+/**
+ * @file Replicates data keys between members, outside the replicated log. A request is one byte for its type, followed
+ * by its fields:
+ *
+ * - `EXCHANGE`, a subject hash and entries. The receiver stores the entries. It answers with its clock, its live keys
+ *   of that subject, and its tombstones for the entries.
+ * - `DIGESTS`. The receiver answers with the digest of each bucket.
+ * - `BUCKET` and a bucket number. The receiver answers with the entries in it.
+ */
+import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
+import { decodeEntries, encodeEntries, type DataKey, type KeyEntry } from './key-entry.ts';
+import { BUCKETS, type KeyTable } from './key-table.ts';
+
+const [EXCHANGE, DIGESTS, BUCKET] = [1, 2, 3];
+const SUBJECT_END = 17;
+const TIME_BYTES = 6;
+
+/** The cluster's members and authenticated calls to them. */
+export interface Members {
+  readonly self: string;
+  /** Returns the IDs of all current members, including this one. */
+  ids(): readonly string[];
+  /** Has the member's `KeyReplica.answer` handle a request. It rejects if that fails or does not happen in time. */
+  call(member: string, request: Uint8Array): Promise<Uint8Array>;
+}
+
+/** The keys of one subject, which a majority of the members hold durably. */
+export interface SubjectKeys {
+  readonly keys: readonly DataKey[];
+  /** The earliest clock among the members that answered, so that one fast clock cannot end a retention period. */
+  readonly now: number;
+  /** The members that have not confirmed. */
+  readonly unconfirmed: readonly string[];
+}
+
+interface Reply {
+  readonly member: string;
+  readonly now: number;
+  readonly entries: readonly KeyEntry[];
+}
+
+/**
+ * One member's part in the replication of keys. Every use of a key goes through a majority, so it sees each erasure
+ * that has completed. Members that missed a change catch up by comparing digests.
+ */
+export class KeyReplica {
+  readonly #table: KeyTable;
+  readonly #members: Members;
+  readonly #clock: Clock;
+
+  constructor(table: KeyTable, members: Members, clock: Clock) {
+    this.#table = table;
+    this.#members = members;
+    this.#clock = clock;
+  }
+
+  /**
+   * Stores `changes`, and exchanges the subject's keys with the other members until a round brings nothing new.
+   *
+   * @param waitFor With `all`, it waits for every member that answers in time, though a majority suffices.
+   * @throws HS-2662 without a majority. The changes may still spread later.
+   */
+  async settle(subjectHash: string, changes: readonly KeyEntry[], waitFor: 'majority' | 'all'): Promise<SubjectKeys> {
+    await this.#table.merge(changes);
+    const ids = new Set(changes.map(({ id }) => id));
+    for (;;) {
+      const keys = this.#table.keysOf(subjectHash);
+      for (const { id } of keys) ids.add(id);
+      const sent = [...ids].map((id) => this.#table.get(id)!);
+      const request = Buffer.concat([Uint8Array.of(EXCHANGE), Buffer.from(subjectHash, 'hex'), encodeEntries(sent)]);
+      const { replies, unconfirmed } = await this.#askMembers(request, waitFor);
+      const received = replies.flatMap(({ entries }) => entries);
+      await this.#table.merge(received);
+      for (const { id } of received) ids.add(id);
+      const known = [...ids].map((id) => this.#table.get(id)!);
+      if (encodeEntries(known).equals(encodeEntries(sent)))
+        return { keys, now: Math.min(...replies.map(({ now }) => now)), unconfirmed };
+    }
+  }
+
+  /** Handles a request of another member. */
+  async answer(bytes: Uint8Array): Promise<Uint8Array> {
+    const request = Buffer.from(bytes);
+    if (request[0] === BUCKET) return encodeEntries(this.#table.entriesIn(request.readUInt8(1)));
+    if (request[0] === DIGESTS) return encodeDigests(this.#table.digests);
+    if (request[0] !== EXCHANGE || request.length < SUBJECT_END) throw new RangeError('The request is malformed.');
+    const received = decodeEntries(request.subarray(SUBJECT_END));
+    await this.#table.merge(received);
+    // This member may have confirmed keys and erasures before it lost its file, so it must not count as ignorant.
+    if (!this.#table.isComplete)
+      throw new HyperSyncError(codes.dataKeysUnavailable, 'It is still copying the keys from the other members.');
+    const destroyed = received.map(({ id }) => this.#table.get(id)!).filter(({ state }) => state === 'destroyed');
+    const now = Buffer.alloc(TIME_BYTES);
+    now.writeUIntBE(this.#clock.now(), 0, TIME_BYTES);
+    const keys = this.#table.keysOf(request.toString('hex', 1, SUBJECT_END));
+    return Buffer.concat([now, encodeEntries([...keys, ...destroyed])]);
+  }
+
+  /**
+   * Copies what this member lacks from all others, and returns those that could not be reached. A new table is complete
+   * once it has been compared with enough other members to include one of every majority.
+   */
+  async synchronize(): Promise<readonly string[]> {
+    const { self } = this.#members;
+    const others = this.#members.ids().filter((member) => member !== self);
+    const failed: string[] = [];
+    for (const member of others) await this.#copyFrom(member).catch(() => failed.push(member));
+    const needed = Math.min(others.length, Math.ceil((others.length + 1) / 2));
+    if (!this.#table.isComplete && others.length - failed.length >= needed) await this.#table.markComplete();
+    return failed;
+  }
+
+  async #copyFrom(member: string): Promise<void> {
+    const theirs = Buffer.from(await this.#members.call(member, Uint8Array.of(DIGESTS)));
+    for (const [bucket, digest] of this.#table.digests.entries()) {
+      if (theirs.readBigUInt64BE(8 * bucket) === digest) continue;
+      const entries = await this.#members.call(member, Uint8Array.of(BUCKET, bucket));
+      await this.#table.merge(decodeEntries(Buffer.from(entries)));
+    }
+  }
+
+  async #askMembers(request: Uint8Array, waitFor: 'majority' | 'all') {
+    const members = this.#members.ids();
+    const majority = Math.floor(members.length / 2) + 1;
+    const replies: Reply[] = [];
+    const problems: string[] = [];
+    const enough = Promise.withResolvers<void>();
+    const ask = async (member: string): Promise<void> => {
+      try {
+        const answer = member === this.#members.self ? this.answer(request) : this.#members.call(member, request);
+        replies.push(decodeReply(member, Buffer.from(await answer)));
+        if (waitFor === 'majority' && replies.length >= majority) enough.resolve();
+      } catch (thrown) {
+        problems.push(`Node "${member}": ${errorFrom(thrown).message}`);
+      }
+    };
+    await Promise.race([enough.promise, Promise.all(members.map(ask))]);
+    if (replies.length < majority) {
+      const message = `The data keys need ${majority} of ${members.length} members, but ${replies.length} answered.`;
+      throw new HyperSyncError(codes.dataKeysUnavailable, [message, ...problems.sort()].join(' '));
+    }
+    const unconfirmed = members.filter((id) => !replies.some(({ member }) => member === id));
+    return { replies: [...replies], unconfirmed };
+  }
+}
+
+function decodeReply(member: string, bytes: Buffer): Reply {
+  return { member, now: bytes.readUIntBE(0, TIME_BYTES), entries: decodeEntries(bytes.subarray(TIME_BYTES)) };
+}
+
+function encodeDigests(digests: readonly bigint[]): Buffer {
+  const bytes = Buffer.alloc(8 * BUCKETS);
+  for (const [bucket, digest] of digests.entries()) bytes.writeBigUInt64BE(digest, 8 * bucket);
+  return bytes;
+}

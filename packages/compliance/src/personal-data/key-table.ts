@@ -1,0 +1,176 @@
+import { checksumOf, decodeEntry, encodeEntry, ENTRY_BYTES, isIntact, supersedes } from './key-entry.ts';
+import type { DataKey, KeyEntry } from './key-entry.ts';
+import { KeyFile } from './key-file.ts';
+
+/** Members compare their tables in this many buckets. A key's bucket is the first byte of its ID. */
+export const BUCKETS = 256;
+
+/** One member's data keys and tombstones. It holds only what is durable in its file. */
+export class KeyTable {
+  readonly #file: KeyFile;
+  #slots: Buffer;
+  #length: number;
+  readonly #freeSlots: number[] = [];
+  readonly #slotById = new Map<string, number>();
+  readonly #slotsBySubject = new Map<string, readonly number[]>();
+  /** The end of retention of each key that has one, by slot. */
+  readonly #expiries = new Map<number, number>();
+  readonly #digests = new BigUint64Array(BUCKETS);
+  #liveKeys = 0;
+  #isComplete: boolean;
+  #lastWrite: Promise<unknown> = Promise.resolve();
+
+  private constructor(file: KeyFile, slots: Buffer, isComplete: boolean) {
+    this.#file = file;
+    this.#slots = slots;
+    this.#length = slots.length / ENTRY_BYTES;
+    for (let slot = 0; slot < this.#length; slot++) {
+      if (isIntact(this.#bytesAt(slot))) this.#index(slot);
+      else this.#freeSlots.push(slot);
+    }
+    this.#isComplete = isComplete && this.#freeSlots.every((slot) => this.#bytesAt(slot).every((byte) => byte === 0));
+  }
+
+  /**
+   * Opens the table in a directory. Damaged entries are wiped, and the table is then incomplete.
+   *
+   * @throws HS-2663 if the file is unusable.
+   */
+  static async open(directory: string): Promise<KeyTable> {
+    const { file, slots, isComplete } = await KeyFile.open(directory);
+    const table = new KeyTable(file, slots, isComplete);
+    if (isComplete && !table.#isComplete) await file.setComplete(false);
+    if (table.#freeSlots.length > 0)
+      await file.write(new Map(table.#freeSlots.map((slot) => [slot, table.#bytesAt(slot).fill(0)])));
+    return table;
+  }
+
+  /** False from the creation or damage of the file until it has been filled from the other members. */
+  get isComplete(): boolean {
+    return this.#isComplete;
+  }
+
+  get counts(): { readonly live: number; readonly destroyed: number } {
+    return { live: this.#liveKeys, destroyed: this.#slotById.size - this.#liveKeys };
+  }
+
+  /** For each bucket, the XOR of the checksums of its entries. */
+  get digests(): readonly bigint[] {
+    return [...this.#digests];
+  }
+
+  get(id: string): KeyEntry | undefined {
+    const slot = this.#slotById.get(id);
+    return slot === undefined ? undefined : this.#entryAt(slot);
+  }
+
+  /** Returns the live keys of a subject, ordered by ID. */
+  keysOf(subjectHash: string): readonly DataKey[] {
+    const keys = (this.#slotsBySubject.get(subjectHash) ?? []).map((slot) => this.#entryAt(slot) as DataKey);
+    return keys.sort((a, b) => (a.id < b.id ? -1 : 1));
+  }
+
+  entriesIn(bucket: number): readonly KeyEntry[] {
+    const entries: KeyEntry[] = [];
+    for (let slot = 0, at = 0; slot < this.#length; slot++, at += ENTRY_BYTES)
+      if (this.#slots[at] !== 0 && this.#slots[at + 1] === bucket) entries.push(this.#entryAt(slot));
+    return entries;
+  }
+
+  /** Returns the subjects that have a key whose retention ends by `now`. */
+  expiredSubjects(now: number): ReadonlySet<string> {
+    const subjects = new Set<string>();
+    for (const [slot, expiresAt] of this.#expiries)
+      if (expiresAt <= now) subjects.add((this.#entryAt(slot) as DataKey).subjectHash);
+    return subjects;
+  }
+
+  /** Durably stores the entries that are new or supersede known ones, and returns whether there were any. */
+  merge(entries: readonly KeyEntry[]): Promise<boolean> {
+    if (!entries.some((entry) => this.#isNews(entry))) return Promise.resolve(false);
+    return this.#inTurn(async () => {
+      const news = new Map<string, KeyEntry>();
+      for (const entry of entries) if (this.#isNews(entry, news.get(entry.id))) news.set(entry.id, entry);
+      const writes = new Map<number, Buffer>();
+      for (const [id, entry] of news) writes.set(this.#slotById.get(id) ?? this.#allocate(), encodeEntry(entry));
+      await this.#file.write(writes).catch((error: unknown) => {
+        // A failed write may have left a key in its slot, so the next entry must overwrite it.
+        this.#freeSlots.push(...[...writes.keys()].filter((slot) => this.#bytesAt(slot)[0] === 0));
+        throw error;
+      });
+      for (const [slot, bytes] of writes) this.#replace(slot, bytes);
+      return true;
+    });
+  }
+
+  async markComplete(): Promise<void> {
+    await this.#inTurn(() => this.#file.setComplete(true));
+    this.#isComplete = true;
+  }
+
+  async close(): Promise<void> {
+    await this.#inTurn(() => this.#file.close());
+    this.#slots.fill(0);
+  }
+
+  #isNews(entry: KeyEntry, known = this.get(entry.id)): boolean {
+    return known === undefined || supersedes(entry, known);
+  }
+
+  #inTurn<T>(write: () => Promise<T>): Promise<T> {
+    const done = this.#lastWrite.then(write);
+    this.#lastWrite = done.catch(() => {});
+    return done;
+  }
+
+  #allocate(): number {
+    const free = this.#freeSlots.pop();
+    if (free !== undefined) return free;
+    if (this.#slots.length === this.#length * ENTRY_BYTES) {
+      const old = this.#slots;
+      this.#slots = Buffer.concat([old], old.length + ENTRY_BYTES * (1024 + (this.#length >> 2)));
+      old.fill(0);
+    }
+    return this.#length++;
+  }
+
+  #replace(slot: number, bytes: Buffer): void {
+    if (this.#bytesAt(slot)[0] !== 0) this.#unindex(slot);
+    this.#bytesAt(slot).set(bytes);
+    this.#index(slot);
+  }
+
+  #index(slot: number): void {
+    const entry = this.#entryAt(slot);
+    this.#toggleDigest(slot);
+    this.#slotById.set(entry.id, slot);
+    if (entry.state === 'destroyed') return;
+    this.#liveKeys++;
+    this.#slotsBySubject.set(entry.subjectHash, (this.#slotsBySubject.get(entry.subjectHash) ?? []).concat(slot));
+    if (entry.expiresAt !== null) this.#expiries.set(slot, entry.expiresAt);
+  }
+
+  /** Only a live key is ever replaced. */
+  #unindex(slot: number): void {
+    const { subjectHash } = this.#entryAt(slot) as DataKey;
+    this.#toggleDigest(slot);
+    this.#liveKeys--;
+    this.#expiries.delete(slot);
+    const others = this.#slotsBySubject.get(subjectHash)!.filter((other) => other !== slot);
+    if (others.length > 0) this.#slotsBySubject.set(subjectHash, others);
+    else this.#slotsBySubject.delete(subjectHash);
+  }
+
+  #toggleDigest(slot: number): void {
+    const bytes = this.#bytesAt(slot);
+    this.#digests[bytes[1]!]! ^= checksumOf(bytes);
+  }
+
+  #bytesAt(slot: number): Buffer {
+    return this.#slots.subarray(slot * ENTRY_BYTES, (slot + 1) * ENTRY_BYTES);
+  }
+
+  #entryAt(slot: number): KeyEntry {
+    return decodeEntry(this.#bytesAt(slot));
+  }
+}

@@ -1,0 +1,213 @@
+import { randomBytes } from 'node:crypto';
+import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
+import { checkInput } from './check-input.ts';
+import { decrypt, encrypt, prefixOf, storeKeyOf } from './envelope.ts';
+import { hashSubject, type DataKey, type KeyEntry } from './key-entry.ts';
+import type { KeyReplica, SubjectKeys } from './key-replica.ts';
+import type { KeyTable } from './key-table.ts';
+import type { RecordStore, StoredRecord } from './record-store.ts';
+
+/** Selects the data of a subject: for one purpose, or for all. */
+export interface SubjectSelector {
+  readonly subject: string;
+  readonly purpose?: string | undefined;
+}
+
+/** Identifies one personal value. */
+export interface ValueAddress {
+  readonly subject: string;
+  readonly purpose: string;
+  readonly name: string;
+}
+
+/** A personal value. Times are in Unix ms. */
+export interface PersonalValue {
+  readonly purpose: string;
+  readonly name: string;
+  readonly value: Uint8Array;
+  readonly writtenAt: number;
+  readonly expiresAt: number | null;
+}
+
+export interface ValuePage {
+  readonly values: readonly PersonalValue[];
+  /** Pass it as `after` to get the next page. Null on the last page. */
+  readonly next: string | null;
+}
+
+export interface Retention {
+  readonly purpose: string;
+  readonly expiresAt: number | null;
+}
+
+export interface Erasure {
+  /** The IDs of the keys that this request destroyed. The audit log has the same IDs. */
+  readonly keyIds: readonly string[];
+  /** The members that have not confirmed. They destroy their copies when they can reach another member. */
+  readonly unconfirmed: readonly string[];
+}
+
+export interface PersonalDataDeps {
+  readonly table: KeyTable;
+  readonly replica: KeyReplica;
+  readonly store: RecordStore;
+  readonly clock: Clock;
+  /** Records that keys are about to be destroyed because their retention has ended. */
+  readonly expiring: (keyIds: readonly string[]) => void;
+}
+
+/**
+ * Stores values that are encrypted with one key for each data subject and purpose. Destroying that key makes every copy
+ * of them unreadable. Each method throws HS-2661 for invalid input, and HS-2662 without a majority of the members.
+ */
+export class PersonalData {
+  readonly #deps: PersonalDataDeps;
+
+  /** @internal */
+  constructor(deps: PersonalDataDeps) {
+    this.#deps = deps;
+  }
+
+  /** Writes a value. `retainSeconds` sets the retention of all values of this subject and purpose, from now. */
+  async put(request: ValueAddress & { value: Uint8Array; retainSeconds?: number | undefined }): Promise<Retention> {
+    const { store, clock } = this.#deps;
+    const { subject, purpose, name, value, retainSeconds } = request;
+    checkInput(request);
+    store.checkAvailable();
+    let keys = await this.#keysOf(request);
+    if (keys.length === 0 || retainSeconds !== undefined) {
+      const wanted = keys.length > 0 ? keys : [this.#newKey(hashSubject(subject), purpose)];
+      const changes = wanted.map((key) => (retainSeconds === undefined ? key : this.#retained(key, retainSeconds)));
+      keys = await this.#keysOf(request, changes);
+    }
+    // Two members can create a key at the same time. Writers then agree on the first one.
+    const [key, ...others] = keys;
+    if (key === undefined)
+      throw new HyperSyncError(codes.dataKeysUnavailable, 'The subject was erased while the value was being written.');
+    const replaced = others.map((other) => storeKeyOf(other, name));
+    await store.put(storeKeyOf(key, name), encrypt(key, { name, value, writtenAt: clock.now() }), replaced);
+    return { purpose, expiresAt: key.expiresAt };
+  }
+
+  /** Returns a value, or undefined if there is none. */
+  async get(address: ValueAddress): Promise<PersonalValue | undefined> {
+    checkInput(address);
+    let latest: readonly [DataKey, StoredRecord] | undefined;
+    for (const key of await this.#keysOf(address)) {
+      const record = await this.#deps.store.get(storeKeyOf(key, address.name));
+      if (record !== undefined && record.revision > (latest?.[1].revision ?? 0)) latest = [key, record];
+    }
+    return latest && valueOf(...latest);
+  }
+
+  /** Deletes a value, and returns whether it existed. Its old copies stay readable until the subject is erased. */
+  async delete(address: ValueAddress): Promise<boolean> {
+    checkInput(address);
+    let deleted = 0;
+    for (const key of await this.#keysOf(address))
+      deleted += await this.#deps.store.deletePrefix(storeKeyOf(key, address.name));
+    return deleted > 0;
+  }
+
+  /** Returns one page of a subject's values. */
+  async list(request: SubjectSelector & { readonly after?: string | undefined }): Promise<ValuePage> {
+    checkInput(request);
+    const { after = '' } = request;
+    const values: PersonalValue[] = [];
+    let bytes = 0;
+    for (const key of await this.#keysOf(request)) {
+      const { records, more } = await this.#deps.store.list(prefixOf(key.id), { after });
+      for (const record of records) {
+        values.push(valueOf(key, record));
+        bytes += record.value.length;
+        const isFull = bytes >= LIMITS.rangeBytes || values.length >= LIMITS.rangeKeys;
+        if (isFull || (more && record === records.at(-1))) return { values, next: record.key };
+      }
+    }
+    return { values, next: null };
+  }
+
+  /** Sets when the selected data is erased, from now. Null keeps it. It returns the purposes that it changed. */
+  async setRetention(request: SubjectSelector & { readonly retainSeconds: number | null }): Promise<Retention[]> {
+    checkInput(request);
+    const changes = (await this.#keysOf(request)).map((key) => this.#retained(key, request.retainSeconds));
+    const keys = await this.#keysOf(request, changes);
+    const retentions = new Map(keys.map(({ purpose, expiresAt }) => [purpose, { purpose, expiresAt }]));
+    return [...retentions.values()].sort((a, b) => (a.purpose < b.purpose ? -1 : 1));
+  }
+
+  /**
+   * Destroys the keys of the selected data on all members. It is safe to repeat.
+   *
+   * @param before Runs before any key is destroyed. If it throws, none is.
+   */
+  async erase(selector: SubjectSelector, before?: (keyIds: readonly string[]) => Promise<void>): Promise<Erasure> {
+    checkInput(selector);
+    const subjectHash = hashSubject(selector.subject);
+    const found = await this.#deps.replica.settle(subjectHash, [], 'all');
+    const keyIds = forPurpose(found.keys, selector).map(({ id }) => id);
+    await before?.(keyIds);
+    const { unconfirmed } = keyIds.length === 0 ? found : await this.#destroy(subjectHash, keyIds, 'all');
+    return { keyIds, unconfirmed };
+  }
+
+  /** @internal Settles a subject's keys, destroys those whose retention has ended, and returns the others. */
+  async liveKeys(subjectHash: string, changes: readonly KeyEntry[] = []): Promise<readonly DataKey[]> {
+    const { keys, now } = await this.#deps.replica.settle(subjectHash, changes, 'majority');
+    const expired = keys.filter(({ expiresAt }) => expiresAt !== null && expiresAt <= now).map(({ id }) => id);
+    if (expired.length === 0) return keys;
+    this.#deps.expiring(expired);
+    return (await this.#destroy(subjectHash, expired, 'majority')).keys;
+  }
+
+  async #keysOf(selector: SubjectSelector, changes?: readonly KeyEntry[]): Promise<readonly DataKey[]> {
+    return forPurpose(await this.liveKeys(hashSubject(selector.subject), changes), selector);
+  }
+
+  async #destroy(subjectHash: string, ids: readonly string[], waitFor: 'majority' | 'all'): Promise<SubjectKeys> {
+    const tombstones = ids.map((id) => ({ state: 'destroyed', id }) as const);
+    const settled = await this.#deps.replica.settle(subjectHash, tombstones, waitFor);
+    // The ciphertext is already unreadable. If it cannot be deleted now, the periodic sweep deletes it.
+    await Promise.allSettled(ids.map((id) => this.#deps.store.deletePrefix(prefixOf(id))));
+    return settled;
+  }
+
+  #newKey(subjectHash: string, purpose: string): DataKey {
+    const { table, clock } = this.#deps;
+    const { live, destroyed } = table.counts;
+    if (live + destroyed >= LIMITS.dataKeys)
+      throw new HyperSyncError(
+        codes.limitExceeded,
+        `The cluster has reached its limit of ${LIMITS.dataKeys} data keys.`,
+      );
+    if (table.keysOf(subjectHash).length >= LIMITS.purposesPerSubject)
+      throw new HyperSyncError(
+        codes.limitExceeded,
+        `A subject may have at most ${LIMITS.purposesPerSubject} purposes.`,
+      );
+    const id = randomBytes(16).toString('hex');
+    return {
+      state: 'live',
+      id,
+      subjectHash,
+      purpose,
+      secret: randomBytes(32),
+      expiresAt: null,
+      updatedAt: clock.now(),
+    };
+  }
+
+  #retained(key: DataKey, seconds: number | null): DataKey {
+    const now = this.#deps.clock.now();
+    const expiresAt = seconds === null ? null : now + 1000 * seconds;
+    return { ...key, expiresAt, updatedAt: Math.max(now, key.updatedAt + 1) };
+  }
+}
+
+function forPurpose(keys: readonly DataKey[], { purpose }: SubjectSelector): readonly DataKey[] {
+  return keys.filter((key) => purpose === undefined || key.purpose === purpose);
+}
+
+function valueOf(key: DataKey, record: StoredRecord): PersonalValue {
+  return { purpose: key.purpose, ...decrypt(key, record.key, record.value), expiresAt: key.expiresAt };
+}

@@ -1,0 +1,112 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errorFrom, systemClock, type Clock, type HyperSyncError } from '@hypersync/base';
+import { prefixOf, STORE_PREFIX } from './envelope.ts';
+import { KeyReplica, type Members } from './key-replica.ts';
+import { KeyTable } from './key-table.ts';
+import { PersonalData } from './personal-data.ts';
+import type { RecordStore } from './record-store.ts';
+
+const INTERVAL_MS = 2000;
+/** The interval while the table is incomplete, because the member cannot answer until then. */
+const INCOMPLETE_INTERVAL_MS = 200;
+/** The most subjects whose retention ends in one round, so that a backlog does not delay synchronization. */
+const EXPIRIES_PER_ROUND = 500;
+
+export interface PersonalDataOptions {
+  /** The directory of this member's key file. */
+  readonly directory: string;
+  readonly members: Members;
+  readonly store: RecordStore;
+  /** Called before keys are destroyed because their retention has ended. */
+  readonly onExpiry: (keyIds: readonly string[]) => void;
+  /** Called when background work fails for another reason than it last did. It is tried again. */
+  readonly onError: (error: HyperSyncError) => void;
+  readonly clock?: Clock;
+}
+
+/** The state of one member's copy of the data keys. */
+export interface KeyStatus {
+  readonly liveKeys: number;
+  readonly destroyedKeys: number;
+  /** False until a new or damaged key file has been filled from the other members. */
+  readonly complete: boolean;
+  /** The members with which the last comparison failed; null before the first comparison. */
+  readonly unsynchronized: readonly string[] | null;
+}
+
+/** Runs personal data on one member: it answers the other members, enforces retention and deletes dead ciphertext. */
+export class PersonalDataService {
+  readonly data: PersonalData;
+  readonly #options: PersonalDataOptions;
+  readonly #clock: Clock;
+  readonly #table: KeyTable;
+  readonly #replica: KeyReplica;
+  readonly #closed = new AbortController();
+  #running: Promise<void> | undefined;
+  #unsynchronized: readonly string[] | null = null;
+  #sweptUpTo = '';
+
+  private constructor(table: KeyTable, options: PersonalDataOptions) {
+    const { members, store, onExpiry: expiring, clock = systemClock } = options;
+    this.#options = options;
+    this.#clock = clock;
+    this.#table = table;
+    this.#replica = new KeyReplica(table, members, clock);
+    this.data = new PersonalData({ table, replica: this.#replica, store, clock, expiring });
+  }
+
+  /** @throws HS-2663 if the key file is unusable. */
+  static async open(options: PersonalDataOptions): Promise<PersonalDataService> {
+    return new PersonalDataService(await KeyTable.open(options.directory), options);
+  }
+
+  get status(): KeyStatus {
+    const { counts, isComplete: complete } = this.#table;
+    return { liveKeys: counts.live, destroyedKeys: counts.destroyed, complete, unsynchronized: this.#unsynchronized };
+  }
+
+  /** Handles a request that another member sent with `Members.call`. */
+  answer(request: Uint8Array): Promise<Uint8Array> {
+    return this.#replica.answer(request);
+  }
+
+  /** Starts to call `maintain` periodically. */
+  start(): void {
+    this.#running ??= this.#run(this.#closed.signal);
+  }
+
+  /** Synchronizes the keys, enforces retention and sweeps one page of the store. */
+  async maintain(): Promise<void> {
+    this.#unsynchronized = await this.#replica.synchronize();
+    for (const subjectHash of this.#table.expiredSubjects(this.#clock.now()).values().take(EXPIRIES_PER_ROUND))
+      await this.data.liveKeys(subjectHash);
+    await this.#sweep();
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await this.#running;
+    await this.#table.close();
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    for (let lastCode: string | undefined; !signal.aborted;) {
+      const error = await this.maintain().catch(errorFrom);
+      if (error && error.code !== lastCode && !signal.aborted) this.#options.onError(error);
+      lastCode = error?.code;
+      const delay = this.#table.isComplete ? INTERVAL_MS : INCOMPLETE_INTERVAL_MS;
+      await sleep(delay, undefined, { signal, ref: false }).catch(() => {});
+    }
+  }
+
+  /** Deletes records whose key is destroyed, such as those of a restored backup. The first reachable member does it. */
+  async #sweep(): Promise<void> {
+    const { store, members } = this.#options;
+    const first = members.ids().find((id) => this.#unsynchronized?.includes(id) === false);
+    if (first !== members.self || this.#table.counts.destroyed === 0) return;
+    const { records, more } = await store.list(STORE_PREFIX, { after: this.#sweptUpTo, keysOnly: true });
+    const ids = new Set(records.map(({ key }) => key.slice(STORE_PREFIX.length).split('/', 1)[0]!));
+    for (const id of ids) if (this.#table.get(id)?.state === 'destroyed') await store.deletePrefix(prefixOf(id));
+    this.#sweptUpTo = more ? records.at(-1)!.key : '';
+  }
+}

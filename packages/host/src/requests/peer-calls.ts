@@ -1,0 +1,88 @@
+import { randomInt } from 'node:crypto';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { CallMessage } from '../epoch/call-messages.ts';
+
+const TIMEOUT_MS = 5000;
+/** Calls of one member that are handled at the same time. */
+const MAX_ACTIVE = 1024;
+const MAX_PROBLEM_LENGTH = 300;
+const EMPTY = new Uint8Array();
+
+export type PeerCallHandler = (request: Uint8Array, from: NodeId) => Promise<Uint8Array>;
+
+export interface PeerCallDeps {
+  readonly isMember: (id: NodeId) => boolean;
+  readonly isConnected: (id: NodeId) => boolean;
+  readonly send: (to: NodeId, message: CallMessage) => boolean;
+}
+
+type Reply = Extract<CallMessage, { t: 'reply' }>;
+
+/**
+ * Request and reply between the members of the current epoch, over their authenticated connections. Nothing passes
+ * through the mechanism, its log or a recording.
+ */
+export class PeerCalls {
+  readonly #deps: PeerCallDeps;
+  readonly #handlers = new Map<string, PeerCallHandler>();
+  readonly #pending = new Map<string, (reply: Reply) => void>();
+  readonly #active = new Map<NodeId, number>();
+  /** It starts at random, so that a reply to an earlier process does not match. */
+  #nextId = randomInt(2 ** 47);
+
+  constructor(deps: PeerCallDeps) {
+    this.#deps = deps;
+  }
+
+  /** Answers the calls of a topic until the returned function is called. */
+  serve(topic: string, handler: PeerCallHandler): () => void {
+    this.#handlers.set(topic, handler);
+    return () => void this.#handlers.delete(topic);
+  }
+
+  /** @throws HS-2213 if the member cannot be reached, does not answer in time or reports a problem. */
+  async call(to: NodeId, topic: string, bytes: Uint8Array): Promise<Uint8Array> {
+    const id = this.#nextId++;
+    const { promise, resolve, reject } = Promise.withResolvers<Reply>();
+    const timer = setTimeout(() => reject(failure(`It did not answer within ${TIMEOUT_MS / 1000} s.`)), TIMEOUT_MS);
+    timer.unref();
+    this.#pending.set(`${id} ${to}`, resolve);
+    try {
+      if (!this.#deps.isConnected(to) || !this.#deps.send(to, { t: 'call', id, topic, bytes }))
+        throw failure('It is not connected.');
+      const reply = await promise;
+      if (reply.problem !== '') throw failure(reply.problem.slice(0, MAX_PROBLEM_LENGTH));
+      return reply.bytes;
+    } finally {
+      clearTimeout(timer);
+      this.#pending.delete(`${id} ${to}`);
+    }
+  }
+
+  receive(from: NodeId, message: CallMessage): void {
+    if (message.t === 'reply') return this.#pending.get(`${message.id} ${from}`)?.(message);
+    const reply = (problem: string, bytes: Uint8Array): void =>
+      void this.#deps.send(from, { t: 'reply', id: message.id, problem, bytes });
+    this.#handle(from, message.topic, message.bytes).then(
+      (bytes) => reply('', bytes),
+      (thrown: unknown) => reply(errorFrom(thrown).message, EMPTY),
+    );
+  }
+
+  async #handle(from: NodeId, topic: string, bytes: Uint8Array): Promise<Uint8Array> {
+    if (!this.#deps.isMember(from)) throw failure('It does not count this node as a member.');
+    const handler = this.#handlers.get(topic);
+    if (handler === undefined) throw failure(`It is starting, or is not configured for ${topic}.`);
+    const active = this.#active.get(from) ?? 0;
+    if (active >= MAX_ACTIVE) throw failure('It is handling too many calls of this node.');
+    this.#active.set(from, active + 1);
+    try {
+      return await handler(bytes, from);
+    } finally {
+      this.#active.set(from, this.#active.get(from)! - 1);
+    }
+  }
+}
+
+const failure = (message: string): HyperSyncError => new HyperSyncError(codes.connectionLost, message);
