@@ -1,4 +1,5 @@
 import type { Distribution, Metric } from '@hypersync/governance';
+import type { Latencies } from '../telemetry/latencies.ts';
 
 /** A metric family: all samples with one metric name. */
 export interface Family {
@@ -37,6 +38,14 @@ export function each<T>(
 /** Returns an info metric: a gauge that is always 1 and carries its data in labels. */
 export function info(name: string, help: string, facts: readonly Readonly<Record<string, string>>[]): Family {
   return { name, help, type: 'gauge', samples: facts.map((labels) => ({ labels, value: 1 })) };
+}
+
+export function counter(name: string, help: string, value: number): Metric {
+  return { name, type: 'counter', help, value };
+}
+
+export function histogram(name: string, help: string, latencies: Latencies): Metric {
+  return { name, type: 'histogram', help, value: latencies.distribution() };
 }
 
 function plain(value: Value | boolean): Value {

@@ -1,8 +1,9 @@
 import { WeightedVotingSystem, WHOLE, type Metric } from '@hypersync/governance';
 import { stabilityOf } from '../lifecycle/peers.ts';
 import type { Node } from '../node/node.ts';
-import type { Latencies } from '../telemetry/latencies.ts';
 import type { NumberedEvent } from '../telemetry/node-stats.ts';
+import { counter, histogram } from './family.ts';
+import { multisigMetrics } from './multisig-metrics.ts';
 
 const seconds = (): number => performance.now() / 1000;
 
@@ -32,7 +33,7 @@ export class GovernanceMetrics {
     return [
       ...this.#voting.metrics(),
       ...(this.#node.quorum?.metrics() ?? []),
-      ...this.#signatures(),
+      ...multisigMetrics(this.#node),
       ...this.#forks(),
     ];
   }
@@ -63,25 +64,6 @@ export class GovernanceMetrics {
     this.#node.quorum?.updateStability(stabilityOf(peers));
   }
 
-  #signatures(): readonly Metric[] {
-    const { good, bad, certificates, checking, gathering } = this.#node.record.signatures;
-    return [
-      counter('multisig_signatures_collected_total', 'Number of valid member signatures verified.', good),
-      counter('multisig_signatures_rejected_total', 'Number of invalid member signatures rejected.', bad),
-      counter(
-        'multisig_aggregations_completed_total',
-        'Number of decisions delivered with a quorum certificate.',
-        certificates,
-      ),
-      histogram('multisig_verification_duration_seconds', 'Latency of verifying one signature.', checking),
-      histogram(
-        'multisig_aggregation_duration_seconds',
-        'Time from the first valid signature after a certificate until the next certificate.',
-        gathering,
-      ),
-    ];
-  }
-
   #forks(): readonly Metric[] {
     const { record } = this.#node;
     const { found, open, settling } = record.contradictions;
@@ -110,12 +92,4 @@ export class GovernanceMetrics {
       ),
     ];
   }
-}
-
-function counter(name: string, help: string, value: number): Metric {
-  return { name, type: 'counter', help, value };
-}
-
-function histogram(name: string, help: string, latencies: Latencies): Metric {
-  return { name, type: 'histogram', help, value: latencies.distribution() };
 }

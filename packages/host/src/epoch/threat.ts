@@ -1,0 +1,25 @@
+import { AdaptiveQuorumManager, DEFAULT_ADAPTIVE_QUORUM, type AdaptiveQuorumStats } from '@hypersync/governance';
+import type { Genesis } from './epoch.ts';
+
+/** The number of epochs after which a conviction no longer affects the level, including both cooldowns. */
+const HORIZON = DEFAULT_ADAPTIVE_QUORUM.windowEpochs + 2 * DEFAULT_ADAPTIVE_QUORUM.cooldownEpochs + 1;
+
+export type Threat = Pick<AdaptiveQuorumStats, 'level' | 'threshold' | 'detectionRate' | 'levelChanges'>;
+
+/**
+ * Returns an epoch's threat level and the figures behind it. It replays the committed convictions, each of which counts
+ * from the following epoch on, so the result is the same on every member and after a restart.
+ */
+export function threatOf({ epoch, convictions = [] }: Pick<Genesis, 'epoch' | 'convictions'>): Threat {
+  // Convicted members have left the epoch, but belong to the population of which the detection rate is a share.
+  const population = new Set([...epoch.members.map(({ id }) => id), ...convictions.map(({ member }) => member)]);
+  const quorum = new AdaptiveQuorumManager([...population].map((id) => ({ id, weight: 1 })));
+  const affected = convictions.flatMap((one) => Array.from({ length: HORIZON }, (_, i) => one.epoch + 1 + i));
+  for (const number of [...new Set(affected)].filter((one) => one <= epoch.number).sort((a, b) => a - b)) {
+    quorum.evaluateThreatLevel(number);
+    for (const one of convictions) if (one.epoch + 1 === number) quorum.reportDetection(one.member, one.offence);
+    quorum.evaluateThreatLevel(number);
+  }
+  const { level, threshold, detectionRate, levelChanges } = quorum.stats();
+  return { level, threshold, detectionRate, levelChanges };
+}
