@@ -85,7 +85,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(4, 'packages/federation', 'base web client', 'fastify jose @prometheus-io/client'),
   rules(2, 'packages/compliance', 'base manifest', 'casbin'),
   rules(4, 'packages/agents', 'base client', '@nats-io/transport-node @nats-io/jetstream @nats-io/kv'),
-  rules(5, 'packages/api', 'base interface schemas manifest web network host', 'fastify ajv'),
+  rules(5, 'packages/api', 'base interface schemas manifest web compliance network host', 'fastify ajv'),
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
   rules(
     6,

@@ -1,4 +1,5 @@
 import type { Clock } from '@hypersync/base';
+import type { PersonalDataService } from '@hypersync/compliance/personal-data';
 import type { AuditLog, Host, Metrics, Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientIdentity } from '@hypersync/network';
@@ -18,9 +19,13 @@ export interface ApiContext {
    */
   readonly select: ((selection: Selection) => Promise<void>) | null;
   readonly audit: AuditLog | null;
+  /** Returns null if personal data is not enabled. */
+  readonly personalData: () => PersonalDataSource | null;
   readonly metrics: Metrics;
   readonly streams: Streams;
 }
+
+export type PersonalDataSource = Pick<PersonalDataService, 'data' | 'status'>;
 
 /** The mechanism that a new cluster will start with. */
 export interface Selection {

@@ -5,7 +5,7 @@ import { Metrics, type AuditLog, type Host, type MetricsOptions, type Node } fro
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientToken, Refusal, Roster } from '@hypersync/network';
 import type { FastifyInstance } from 'fastify';
-import type { Selection, ApiContext } from './call.ts';
+import type { Selection, ApiContext, PersonalDataSource } from './call.ts';
 import { Authenticator } from './auth.ts';
 import { safeListenAddress } from './listen.ts';
 import { createServer, secureContext, type ApiLogger, type TlsPem } from './server.ts';
@@ -40,6 +40,8 @@ export interface Api {
   readonly address: string;
   /** Starts serving requests from this node. */
   attach(node: Node): void;
+  /** Starts serving personal data. Call it before `attach`. */
+  attachPersonalData?(source: PersonalDataSource): void;
   /**
    * Replaces the certificate for new connections. Open connections are kept.
    * @throws HS-1007 for an invalid certificate; the old one stays in use.
@@ -64,6 +66,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
   const isGuarded = { hasTokens: tokens !== null, hasTls: tls !== undefined };
   const { host, port } = safeListenAddress(options.listen, isGuarded);
   let node = options.node;
+  let personalData: PersonalDataSource | null = null;
   let certificate = tls?.certificate;
   const streams = new Streams();
   const context: ApiContext = {
@@ -77,6 +80,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     nodeOrNull: () => node,
     select: options.select ?? null,
     audit: options.audit ?? null,
+    personalData: () => personalData,
     metrics: metricsOf(options, () => certificate),
     streams,
   };
@@ -93,6 +97,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
   return {
     address: `${tls === undefined ? 'http' : 'https'}://${name}:${bound.port}`,
     attach: (started) => void (node = started),
+    attachPersonalData: (source) => void (personalData = source),
     reload: (next) => {
       renew(app, next);
       certificate = next.certificate;

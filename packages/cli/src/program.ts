@@ -4,6 +4,7 @@ import type { Add, AddGroup } from './command-line/add.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
 import { addFederation } from './command-line/federation.ts';
+import { addPersonalData } from './command-line/personal-data.ts';
 import { addSnapshot } from './command-line/snapshot.ts';
 import { addNodes } from './command-line/nodes.ts';
 import { addDiagnostics } from './command-line/diagnostics.ts';
@@ -56,6 +57,8 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   addSnapshot(add);
   program.commandsGroup('Coordinate applications:');
   addFederation(addGroup);
+  program.commandsGroup('Protect data:');
+  addPersonalData(addGroup);
   program.commandsGroup('Test, diagnose and recover:');
   addDiagnostics(add);
   add('completion <shell>', 'print the completion script for bash, zsh or fish', async (context, _, [shell]) =>

@@ -9,6 +9,7 @@ const TAGS = {
   cluster: 'Cluster status as seen by the queried node, mechanism selection and migration.',
   data: 'Write, read and watch the data of the cluster.',
   leases: 'Leases, which delete their keys unless they are kept alive.',
+  'personal-data': 'Values that belong to a data subject, and can be erased from every copy.',
   node: 'Installation, health probes, metrics and error codes of the node.',
 } as const;
 

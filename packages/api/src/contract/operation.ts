@@ -29,7 +29,7 @@ export interface Operation {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** Path template, with `{name}` for a parameter. */
   readonly path: string;
-  readonly tag: 'catalogue' | 'cluster' | 'data' | 'leases' | 'node';
+  readonly tag: 'catalogue' | 'cluster' | 'data' | 'leases' | 'personal-data' | 'node';
   readonly summary: string;
   readonly description?: string;
   /** Required role; null for a public route. */

@@ -1,4 +1,4 @@
-import { g, h, type Child } from '@hypersync/web/dom';
+import { g } from '@hypersync/web/dom';
 
 const WIDTH = 240;
 

@@ -7,6 +7,7 @@ import * as keys from './keys.ts';
 import * as leases from './leases.ts';
 import * as migration from './migration.ts';
 import * as node from './node.ts';
+import * as personalData from './personal-data.ts';
 import * as snapshot from './snapshot.ts';
 
 /** The handler of each operation, named after its operationId. */
@@ -18,5 +19,6 @@ export const HANDLERS: Readonly<Record<OperationId, Handler>> = {
   ...leases,
   ...migration,
   ...node,
+  ...personalData,
   ...snapshot,
 };

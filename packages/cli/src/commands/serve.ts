@@ -78,6 +78,13 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const node = await made.start();
     opened.defer(() => node.stop());
     access.attach({ node: made });
+    if (configuration.personalData !== undefined) {
+      const { openPersonalData } = await import('./personal-data/service.ts');
+      const directory = configuration.personalData.keyDir ?? `${dataDir}/personal-data`;
+      const personalData = await openPersonalData(node, { directory, audit, log });
+      opened.defer(() => personalData.close());
+      api?.attachPersonalData?.(personalData);
+    }
     api?.attach(node);
     const clients = await listening('client_address', () => serveClients(node, configuration, access, audit));
     if (clients !== null) opened.defer(() => clients.close());

@@ -1,7 +1,7 @@
 /** @file Validates requests for personal data. No message repeats a subject, a name or a value, because it may be logged. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 
-export const PURPOSE_PATTERN = /^[a-z0-9][a-z0-9._-]{0,39}$/;
+const PURPOSE_PATTERN = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 
 export interface Input {
   readonly subject: string;

@@ -1,5 +1,4 @@
 /** @file Personal data that can be erased from every copy by destroying its key. */
-export { PURPOSE_PATTERN } from './check-input.ts';
 export type { Members } from './key-replica.ts';
 export type {
   Erasure,

@@ -47,6 +47,9 @@ export interface Erasure {
   readonly unconfirmed: readonly string[];
 }
 
+/** Runs with the IDs of the keys that are about to change. If it throws, none of them does. */
+export type BeforeChange = (keyIds: readonly string[]) => Promise<void>;
+
 export interface PersonalDataDeps {
   readonly table: KeyTable;
   readonly replica: KeyReplica;
@@ -128,20 +131,20 @@ export class PersonalData {
   }
 
   /** Sets when the selected data is erased, from now. Null keeps it. It returns the purposes that it changed. */
-  async setRetention(request: SubjectSelector & { readonly retainSeconds: number | null }): Promise<Retention[]> {
+  async setRetention(
+    request: SubjectSelector & { readonly retainSeconds: number | null },
+    before?: BeforeChange,
+  ): Promise<Retention[]> {
     checkInput(request);
     const changes = (await this.#keysOf(request)).map((key) => this.#retained(key, request.retainSeconds));
+    await before?.(changes.map(({ id }) => id));
     const keys = await this.#keysOf(request, changes);
     const retentions = new Map(keys.map(({ purpose, expiresAt }) => [purpose, { purpose, expiresAt }]));
     return [...retentions.values()].sort((a, b) => (a.purpose < b.purpose ? -1 : 1));
   }
 
-  /**
-   * Destroys the keys of the selected data on all members. It is safe to repeat.
-   *
-   * @param before Runs before any key is destroyed. If it throws, none is.
-   */
-  async erase(selector: SubjectSelector, before?: (keyIds: readonly string[]) => Promise<void>): Promise<Erasure> {
+  /** Destroys the keys of the selected data on all members. It is safe to repeat. */
+  async erase(selector: SubjectSelector, before?: BeforeChange): Promise<Erasure> {
     checkInput(selector);
     const subjectHash = hashSubject(selector.subject);
     const found = await this.#deps.replica.settle(subjectHash, [], 'all');

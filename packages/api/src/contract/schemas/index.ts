@@ -2,6 +2,7 @@ import type { Schema } from '../operation.ts';
 import { CATALOGUE_SCHEMAS } from './catalogue.ts';
 import { CLUSTER_SCHEMAS } from './cluster.ts';
 import { NODE_SCHEMAS } from './node.ts';
+import { PERSONAL_DATA_SCHEMAS } from './personal-data.ts';
 import { STORE_SCHEMAS } from './store.ts';
 import { VALUE_SCHEMAS } from './values.ts';
 
@@ -10,6 +11,7 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
   ...NODE_SCHEMAS,
   ...VALUE_SCHEMAS,
   ...STORE_SCHEMAS,
+  ...PERSONAL_DATA_SCHEMAS,
   ...CLUSTER_SCHEMAS,
   ...CATALOGUE_SCHEMAS,
 };

@@ -1,0 +1,39 @@
+import type { Command } from 'commander';
+import type * as Commands from '../commands/personal-data/index.ts';
+import type { AddGroup } from './add.ts';
+import { viaApi } from './cluster.ts';
+
+const PURPOSE = ['--purpose <purpose>', 'only the data that is held for this purpose'] as const;
+
+/** Registers the `personal-data` commands. */
+export function addPersonalData(addGroup: AddGroup): void {
+  const addCommand = addGroup('personal-data', 'store, export and erase the data of a person');
+  const add = (usage: string, summary: string, name: keyof typeof Commands, example: string): Command =>
+    viaApi(
+      addCommand<Commands.PersonalDataFlags>(usage, summary, async (context, flags, args) =>
+        (await import('../commands/personal-data/index.ts'))[name](context, flags, args),
+      ),
+    ).addHelpText('after', `\nExample:\n  hypersync personal-data ${example}\n`);
+  add(
+    'put <subject> <purpose> <name> <value>',
+    'write a value; - reads it from stdin',
+    'put',
+    'put customer-4711 billing address "12 Harbour Road" --retain 365d',
+  ).option('--retain <period>', 'erase all values of this subject and purpose after this period, such as 90d');
+  add('get <subject> <purpose> <name>', 'read a value', 'get', 'get customer-4711 billing address');
+  add('delete <subject> <purpose> <name>', 'delete one value', 'remove', 'delete customer-4711 billing address');
+  add('list <subject>', 'list what is stored about a subject', 'list', 'list customer-4711').option(...PURPOSE);
+  add('export <subject>', 'print the values of a subject as JSON', 'exportValues', 'export customer-4711').option(
+    ...PURPOSE,
+  );
+  add(
+    'retention <subject> <period>',
+    'erase the data of a subject after a period from now; none keeps it',
+    'retention',
+    'retention customer-4711 30d --purpose newsletter',
+  ).option(...PURPOSE);
+  add('erase <subject>', 'make every copy of the data of a subject unreadable', 'erase', 'erase customer-4711 --yes')
+    .option(...PURPOSE)
+    .option('--yes', 'confirm the erasure, which cannot be undone');
+  add('status', "show the state of a node's data keys", 'status', 'status');
+}

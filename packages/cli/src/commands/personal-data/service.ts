@@ -1,0 +1,83 @@
+/** @file Connects the personal data of the compliance package to a running node. */
+import { codes, HyperSyncError, toUtf8, LIMITS } from '@hypersync/base';
+import { PersonalDataService, type RecordStore, type StoredRecord } from '@hypersync/compliance/personal-data';
+import type { AuditLog, Log, Node } from '@hypersync/host';
+import { keyAfter, prefixRange, type KeyEntry } from '@hypersync/network';
+
+const TOPIC = 'personal data';
+
+export interface PersonalDataDeps {
+  /** The directory of this node's key file. */
+  readonly directory: string;
+  readonly audit?: Pick<AuditLog, 'note'> | undefined;
+  readonly log?: Pick<Log, 'warn'> | undefined;
+}
+
+/**
+ * Starts to keep data keys on a node. Every member must do so. Close the service before the node stops.
+ *
+ * @throws HS-2663 if the key file is unusable.
+ */
+export async function openPersonalData(node: Node, deps: PersonalDataDeps): Promise<PersonalDataService> {
+  const { directory, audit, log } = deps;
+  const service = await PersonalDataService.open({
+    directory,
+    store: recordStoreOf(node),
+    members: {
+      self: node.id,
+      ids: () => {
+        if (node.ended !== null) throw node.ended;
+        return node.epoch.members.map(({ id }) => id);
+      },
+      call: (member, request) => node.peerCalls.call(member, TOPIC, request),
+    },
+    onExpiry: (keyIds) => audit?.note({ by: 'node', event: 'personal-data.expired', facts: { keyIds } }),
+    onError: ({ code, message }) =>
+      log?.warn({ event: 'personal-data.delayed', code }, `The maintenance of personal data is delayed. ${message}`),
+  });
+  node.peerCalls.serve(TOPIC, (request) => service.answer(request));
+  service.start();
+  return service;
+}
+
+function recordStoreOf(node: Node): RecordStore {
+  const { store } = node;
+  const checkAvailable = (): void => {
+    if (store.isAvailable) return;
+    const message = 'Personal data needs the built-in store, under a total-order mechanism at feature version 2.';
+    const hint = 'Migrate with hypersync migrate start --to raft, or run hypersync feature-version raise.';
+    throw new HyperSyncError(codes.unsupportedOperation, message, { hint });
+  };
+  return {
+    checkAvailable,
+    get: async (key) => {
+      checkAvailable();
+      return (await store.execute({ type: 'range', key: toUtf8(key) })).entries.map(recordOf)[0];
+    },
+    list: async (prefix, { after, keysOnly }) => {
+      checkAvailable();
+      const { key: first, end } = prefixRange(toUtf8(prefix));
+      const key = after < prefix ? first : keyAfter(toUtf8(after));
+      if (Buffer.compare(key, end!) >= 0) return { records: [], more: false };
+      const { entries, more } = await store.execute({ type: 'range', key, end, keysOnly });
+      return { records: entries.map(recordOf), more };
+    },
+    put: async (key, value, replaced) => {
+      const deletes = replaced.map((other) => ({ type: 'delete', key: toUtf8(other) }) as const);
+      const success = [{ type: 'put', key: toUtf8(key), value } as const, ...deletes];
+      await store.execute({ type: 'txn', compare: [], success, failure: [] });
+    },
+    deletePrefix: async (prefix) => {
+      const request = { type: 'delete', ...prefixRange(toUtf8(prefix)), limit: LIMITS.deleteKeys } as const;
+      for (let total = 0; ;) {
+        const { deleted, more } = await store.execute(request);
+        total += deleted;
+        if (!more) return total;
+      }
+    },
+  };
+}
+
+function recordOf({ key, value, modRevision }: KeyEntry): StoredRecord {
+  return { key: Buffer.from(key).toString(), value, revision: modRevision };
+}
