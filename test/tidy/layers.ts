@@ -83,7 +83,7 @@ export const PACKAGES: readonly PackageRules[] = [
   ),
   rules(3, 'packages/client', 'base interface network'),
   rules(4, 'packages/federation', 'base web client', 'fastify jose @prometheus-io/client'),
-  rules(2, 'packages/compliance', 'base manifest', 'casbin'),
+  rules(3, 'packages/compliance', 'base manifest network', 'casbin'),
   rules(4, 'packages/agents', 'base client', '@nats-io/transport-node @nats-io/jetstream @nats-io/kv'),
   rules(5, 'packages/api', 'base interface schemas manifest web compliance network host', 'fastify ajv'),
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
@@ -152,6 +152,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'discovery',
     'peer',
     'store',
+    'access',
     'rpc',
     'rpc-server',
     'rpc-client',

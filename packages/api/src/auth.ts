@@ -2,17 +2,11 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
-import {
-  certifiedClient,
-  Refusals,
-  type ClientIdentity,
-  type ClientToken,
-  type Role,
-  type Roster,
-} from '@hypersync/network';
+import { certifiedClient, Refusals, type ClientIdentity, type ClientToken, type Roster } from '@hypersync/network';
+import { AccessGuard, DEFAULT_POLICY, type DecisionPoint } from '@hypersync/network/access';
 import { namesLoopback } from './listen.ts';
 import { RateLimit } from './rate-limit.ts';
-import { requireRole, identify, LOCAL_CALLER } from './tokens.ts';
+import { identify, LOCAL_CALLER } from './tokens.ts';
 
 /**
  * Rate limit cost of a failed authentication, in requests. It is charged to a separate bucket, because behind a load
@@ -32,9 +26,11 @@ export class Authenticator {
   #tokens: readonly ClientToken[] | null;
   readonly #rate: RateLimit;
   readonly #roster: (() => Roster) | undefined;
+  readonly #policy: DecisionPoint;
   readonly refusals = new Refusals();
 
-  constructor(tokens: readonly ClientToken[] | null, clock: Clock, roster?: () => Roster) {
+  constructor(tokens: readonly ClientToken[] | null, clock: Clock, roster?: () => Roster, policy = DEFAULT_POLICY) {
+    this.#policy = policy;
     this.#roster = roster;
     this.#tokens = tokens;
     this.#rate = new RateLimit(clock);
@@ -47,8 +43,8 @@ export class Authenticator {
 
   /**
    * Returns the caller's identity, and counts each rejection.
-   * @param role Required role; null for a public route.
-   * @throws HS-2301, HS-2302, HS-2305 or HS-2314.
+   * @param role The role of the route; null if it is public. The caller's guard enforces it.
+   * @throws HS-2301, HS-2305 or HS-2314.
    */
   admit(request: RequestHead, role: Role | null): ClientIdentity {
     try {
@@ -58,6 +54,13 @@ export class Authenticator {
       this.refusals.add(code, message, request.address);
       throw thrown;
     }
+  }
+
+  /** Returns the guard for a caller's request. It throws HS-2302 for what the policy denies, and counts that. */
+  guardOf(caller: ClientIdentity, address: string): AccessGuard {
+    const code = codes.apiForbidden;
+    const refused = (why: string): void => this.refusals.add(code, why, address);
+    return new AccessGuard(this.#policy, { ...caller, address }, { code, refused });
   }
 
   #callerOf(request: RequestHead, role: Role | null): ClientIdentity {
@@ -78,7 +81,6 @@ export class Authenticator {
     }
     const caller = this.#identify(this.#tokens, request);
     this.#rate.take(`token ${caller.name}`);
-    requireRole(caller, role);
     return caller;
   }
 

@@ -3,6 +3,7 @@ import type { PersonalDataService } from '@hypersync/compliance/personal-data';
 import type { AuditLog, Host, Metrics, Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientIdentity } from '@hypersync/network';
+import type { AccessGuard, Permission } from '@hypersync/network/access';
 import type { Streams } from './streams.ts';
 
 /** Dependencies of the route handlers. */
@@ -39,6 +40,13 @@ export interface Call {
   /** The operationId. */
   readonly operation: string;
   readonly caller: ClientIdentity;
+  /** Checks further permissions of the caller, such as those for the keys that the request names. */
+  readonly guard: AccessGuard;
+  /**
+   * The permissions that a streamed response depends on. It is cut off when one of them is revoked. They start as
+   * those of the operation's action, and a handler adds those that it has checked itself.
+   */
+  readonly held: Permission[];
   /** Path and query parameters. */
   readonly parameters: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly body: unknown;

@@ -4,6 +4,7 @@ import { codes, HyperSyncError, systemClock, type Clock, type ErrorCode } from '
 import { Metrics, type AuditLog, type Host, type MetricsOptions, type Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientToken, Refusal, Roster } from '@hypersync/network';
+import type { DecisionPoint } from '@hypersync/network/access';
 import type { FastifyInstance } from 'fastify';
 import type { Selection, ApiContext, PersonalDataSource } from './call.ts';
 import { Authenticator } from './auth.ts';
@@ -23,6 +24,8 @@ export interface ApiOptions {
   readonly tokens: readonly ClientToken[] | null;
   /** Returns the current members, so that a certificate that names one by a DNS name has the admin role. */
   readonly roster?: () => Roster;
+  /** Decides what each caller may do. By default, its role does. */
+  readonly policy?: DecisionPoint;
   /** Required on non-loopback addresses. */
   readonly tls?: TlsPem;
   /** Stores the mechanism selected for a cluster that has not formed yet, or throws to reject it. */
@@ -84,7 +87,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     metrics: metricsOf(options, () => certificate),
     streams,
   };
-  const authenticator = new Authenticator(tokens, clock, options.roster);
+  const authenticator = new Authenticator(tokens, clock, options.roster, options.policy);
   const app = createServer({ context, authenticator, tls, logger });
   try {
     await app.listen({ host, port });

@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import type { SecureContextOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
@@ -6,7 +7,7 @@ import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest }
 import type { Call, Handler, ApiContext } from './call.ts';
 import { RawResponse } from './raw-response.ts';
 import { RequestValidator } from './contract/request-validator.ts';
-import { pathPatternOf, restParameterOf, type Operation } from './contract/operation.ts';
+import { pathPatternOf, permissionsOf, restParameterOf, type Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
 import type { Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
@@ -110,34 +111,38 @@ export function createServer(deps: ServerDeps): FastifyInstance {
   return app;
 }
 
-/** The stages of every request, in order: authentication, validation, idempotency key check, guards, handler. */
+/** The stages of every request, in order: access control, validation, idempotency key check, guards, handler. */
 class Pipeline {
   readonly #context: ApiContext;
   readonly #authenticator: Authenticator;
   readonly #validator = new RequestValidator();
   readonly #idempotency = new IdempotencyCache();
-  readonly #callers = new WeakMap<FastifyRequest, Call['caller']>();
+  readonly #callers = new WeakMap<FastifyRequest, Pick<Call, 'caller' | 'guard' | 'held'>>();
 
   constructor(context: ApiContext, authenticator: Authenticator) {
     this.#context = context;
     this.#authenticator = authenticator;
   }
 
-  admit(request: FastifyRequest, { role }: Operation): void {
+  admit(request: FastifyRequest, operation: Operation): void {
     const { headers, ip, socket } = request;
-    this.#callers.set(request, this.#authenticator.admit({ headers, address: ip, socket }, role));
+    const caller = this.#authenticator.admit({ headers, address: ip, socket }, operation.role);
+    const admitted = { caller, guard: this.#authenticator.guardOf(caller, ip), held: [...permissionsOf(operation)] };
+    admitted.guard.require(admitted.held);
+    this.#callers.set(request, admitted);
   }
 
   async answer(request: FastifyRequest, id: OperationId, operation: Operation, handler: Handler): Promise<unknown> {
     const { headers, body } = request;
-    const caller = this.#callers.get(request)!;
+    const admitted = this.#callers.get(request)!;
+    const { caller } = admitted;
     const parameters = parametersOf(request, operation);
     await this.#validator.parameters(id, operation, parameters);
     await this.#validator.body(operation, body);
     const idempotencyKey = operation.idempotent === undefined ? null : keyOf(headers['idempotency-key']);
     const call: Call = {
       operation: id,
-      caller,
+      ...admitted,
       parameters,
       body,
       idempotencyKey,
@@ -147,11 +152,27 @@ class Pipeline {
     };
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, requestOf(call));
     guard(operation, call, this.#context);
-    const perform = (): Promise<unknown> => handler(call, this.#context);
+    const perform = (): Promise<unknown> => handler(call, this.#context).then((answer) => monitored(answer, call));
     if (call.wantsStream && isStreaming(operation)) return perform().catch(askToReconnect);
     if (idempotencyKey === null || operation.idempotent === 'cluster') return perform();
     return this.#idempotency.answer(caller, idempotencyKey, perform);
   }
+}
+
+/** Cuts off a streamed response, such as a watch or a backup, as soon as the policy no longer allows it. */
+function monitored(answer: unknown, call: Call): unknown {
+  const body = answer instanceof RawResponse ? answer.body : null;
+  if (!(body instanceof Readable)) return answer;
+  try {
+    // The policy may have changed while the handler ran.
+    call.guard.require(call.held);
+  } catch (thrown) {
+    body.destroy();
+    throw thrown;
+  }
+  const release = call.guard.monitor(call.held, () => body.destroy());
+  body.once('close', release);
+  return answer;
 }
 
 function isStreaming({ answers }: Operation): boolean {

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { holderOf, ROLES, type ClientIdentity, type ClientToken, type Role } from '@hypersync/network';
+import { holderOf, ROLES, type ClientIdentity, type ClientToken } from '@hypersync/network';
 
 /**
  * Parses an access list. Each line is `<role> <name> <sha256>` for a token or certificate, with the digest as sha256sum
@@ -40,16 +40,4 @@ export function identify(tokens: readonly ClientToken[], authorization: string |
   const holder = holderOf(token, tokens);
   if (holder === null) throw new HyperSyncError(codes.apiUnauthenticated, 'The token is unknown or revoked.');
   return holder;
-}
-
-/** @throws HS-2302 if the caller's role is below `needed`. */
-export function requireRole(caller: ClientIdentity, needed: Role): void {
-  if (ROLES.indexOf(caller.role) >= ROLES.indexOf(needed)) return;
-  throw new HyperSyncError(
-    codes.apiForbidden,
-    `Client "${caller.name}" has the role ${caller.role}, but this request requires ${needed}.`,
-    {
-      details: { needed, role: caller.role },
-    },
-  );
 }

@@ -59,4 +59,3 @@ export { demandKey, OpenCalls, Places, within, type ClientNews, type Greeting, t
 export * from './store/model.ts';
 export { checkKeyWatch, checkStoreRequest } from './store/check-request.ts';
 export { decodeSavedEntries, encodeSavedEntry, type SavedEntry } from './store/saved-entry.ts';
-export { roleFor } from './rpc-server/store-role.ts';

@@ -1,5 +1,6 @@
 import { codes, type ErrorCode } from '@hypersync/base';
 import type { Role } from '@hypersync/network';
+import { permissionsFor, type Action, type Permission } from '@hypersync/network/access';
 
 /** A JSON Schema 2020-12 object. */
 export type Schema = Readonly<Record<string, unknown>>;
@@ -32,8 +33,12 @@ export interface Operation {
   readonly tag: 'catalogue' | 'cluster' | 'data' | 'leases' | 'personal-data' | 'node';
   readonly summary: string;
   readonly description?: string;
-  /** Required role; null for a public route. */
+  /** The role that the default policy requires; null for a public route. */
   readonly role: Role | null;
+  /** What the access policy must allow. The default is the `cluster:` action of the role. */
+  readonly action?: Action;
+  /** Set if the handler checks the keys that a request touches. Otherwise an action on keys needs all keys. */
+  readonly checksKeys?: true;
   readonly parameters?: Readonly<Record<string, Parameter>>;
   /** Schema component of the request body, and a valid example. */
   readonly body?: { readonly schema: string; readonly example: unknown };
@@ -49,6 +54,13 @@ export interface Operation {
   readonly answers: Readonly<Record<number, Answer>>;
   /** Error codes in addition to those that `errorsOf` derives. */
   readonly errors?: readonly ErrorCode[];
+}
+
+/** Returns the permissions that are checked before the body of a request is read. */
+export function permissionsOf({ role, action, checksKeys }: Operation): readonly Permission[] {
+  if (role === null) return [];
+  if (action === undefined) return permissionsFor(`cluster:${role}`);
+  return checksKeys === true ? [{ action }] : permissionsFor(action);
 }
 
 /** Returns the name of the parameter that takes the rest of an operation's path, if there is one. */

@@ -10,6 +10,7 @@ import {
   type WatchItem,
 } from '@hypersync/host';
 import { formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
+import { permissionsFor, permissionsForProposal } from '@hypersync/network/access';
 import { fromJson, toJson } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
 import { sessionOf } from '../idempotency.ts';
@@ -27,8 +28,9 @@ interface ProposalBody {
 /** Result byte of the built-in state for a failed comparison. */
 const UNCHANGED = 0;
 
-export const propose: Handler = async ({ body, caller, idempotencyKey, trace }, { node }) => {
-  const { value, expected, timeoutMs } = body as ProposalBody;
+export const propose: Handler = async ({ body, caller, guard, idempotencyKey, trace }, { node }) => {
+  const { key, value, expected, timeoutMs } = body as ProposalBody;
+  guard.require(permissionsForProposal(key ?? undefined, value === null, expected !== undefined));
   const options: ProposeOptions = {
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     ...(idempotencyKey === null ? {} : { session: sessionOf(caller, idempotencyKey, body) }),
@@ -65,6 +67,7 @@ export const read: Handler = async (call, context) => {
   const node = context.node();
   const { key, revision } = call.parameters as { key: string; revision?: number };
   const [bytes, options] = [keyIn(call, 'key')!, optionsOf(call)];
+  call.guard.require(permissionsFor('keys:read', { key: bytes }));
   if (!node.store.isAvailable && revision === undefined) {
     const { values, position } = await node.read(keyAsText(bytes), options);
     return { key, values: values.map(toJson), position, node: node.id };

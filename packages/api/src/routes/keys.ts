@@ -1,4 +1,5 @@
 import { keyAfter, type KeyRange, type KeyWatchBatch } from '@hypersync/network';
+import { permissionsFor } from '@hypersync/network/access';
 import type { Handler } from '../call.ts';
 import { KeyEvents, parseEventId } from '../store/key-events.ts';
 import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '../store/parameters.ts';
@@ -50,6 +51,7 @@ export const deleteValue: Handler = async (call, context) => {
   const [node, key] = [context.node(), keyIn(call, 'key')!];
   const { previous = false } = call.parameters as Parameters;
   if (node.store.isAvailable || previous) return deleteValues(call, context);
+  call.guard.require(permissionsFor('keys:delete', { key }));
   await node.propose({ key: keyAsText(key), value: null }, optionsOf(call));
   return { more: false, previous: [], revision: 0 };
 };
@@ -79,7 +81,10 @@ export const watchKeys: Handler = async (call, { node, streams }) => {
   const { revision: wanted, previous } = call.parameters as Parameters;
   const resumed = call.lastEventId ? parseEventId(call.lastEventId) : null;
   const revision = resumed === null ? wanted : resumed.revision + 1;
-  const watch = node().store.watch({ ...rangeIn(call), revision, previous, progressMs: PROGRESS_MS }, call.trace);
+  const range = rangeIn(call);
+  call.held.push(...permissionsFor('keys:watch', range));
+  call.guard.require(call.held);
+  const watch = node().store.watch({ ...range, revision, previous, progressMs: PROGRESS_MS }, call.trace);
   try {
     // A watch that cannot start gets an error status, on which an EventSource stops reconnecting.
     const first = (await watch.next()).value as KeyWatchBatch;

@@ -61,11 +61,14 @@ export function optionsOf(call: Call): StoreOptions {
   };
 }
 
-/** Carries out a store request with the caller's identity and options. */
+/** Carries out a store request with the caller's identity and options, if the policy allows it. */
 export function execute<Request extends StoreRequest>(
   call: Call,
   { node, audit }: ApiContext,
   request: Request,
 ): Promise<StoreResponse<Request>> {
-  return executeFor({ by: call.caller.name, audit }, node(), request, optionsOf(call));
+  return call.guard.execute(request, {
+    run: () => executeFor({ by: call.caller.name, audit }, node(), request, optionsOf(call)),
+    query: (query) => node().store.execute(query),
+  });
 }

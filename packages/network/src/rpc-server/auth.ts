@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual, X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket, type PeerCertificate } from 'node:tls';
 import { codes, HyperSyncError, sha256Hex } from '@hypersync/base';
-import { ROLES, clientOf, nodeOf, type ClientIdentity, type Role } from '../tls/identity.ts';
+import { clientOf, nodeOf, type ClientIdentity, type Role } from '../tls/identity.ts';
 import { identifyMember, type CertificateNames, type Roster } from '../tls/member-identity.ts';
 
 /**
@@ -127,13 +127,4 @@ function certificateOf(socket: TLSSocket): PeerCertificateInfo {
 
 function identityOf({ name, role }: ClientToken): ClientIdentity | null {
   return role === 'none' ? null : { name, role };
-}
-
-/** @throws HS-2211 if the client's role is below `needed`. */
-export function requireRole({ name, role }: ClientIdentity, needed: Role): void {
-  if (ROLES.indexOf(role) >= ROLES.indexOf(needed)) return;
-  throw new HyperSyncError(
-    codes.clientForbidden,
-    `Client "${name}" has the role ${role}, but this request requires ${needed}.`,
-  );
 }

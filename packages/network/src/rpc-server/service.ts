@@ -1,6 +1,8 @@
 import type { Socket } from 'node:net';
 import { Metadata, status } from '@grpc/grpc-js';
 import { codes, errorFrom, HyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
+import { DEFAULT_POLICY, type DecisionPoint } from '../access/decision-point.ts';
+import { AccessGuard } from '../access/guard.ts';
 import { ClientAuthenticator, type ClientToken } from './auth.ts';
 import { Quota } from './quota.ts';
 import type { ClientHandler } from './handler.ts';
@@ -28,6 +30,8 @@ export interface ClientServiceOptions {
   readonly tokens: readonly ClientToken[] | null;
   /** Returns the current members, so that a certificate that names one by a DNS name has the admin role. */
   readonly roster?: () => Roster;
+  /** Decides what each client may do. By default, its role does. */
+  readonly policy?: DecisionPoint;
   readonly handler: ClientHandler;
   /** Overrides for the defaults in `LIMITS`. */
   readonly limits?: Partial<ClientLimits>;
@@ -118,6 +122,11 @@ function authenticated(
   };
 }
 
+function guardOf(policy: DecisionPoint, client: ClientIdentity, socket: Socket, refusals: Refusals): AccessGuard {
+  const [address, code] = [socket.remoteAddress, codes.clientForbidden];
+  return new AccessGuard(policy, { ...client, address }, { code, refused: (why) => refusals.add(code, why, address) });
+}
+
 /**
  * Opens the gRPC client service on its own listener, with TLS 1.3 and token or certificate authentication. The listener
  * also serves the standard health and reflection services.
@@ -125,7 +134,7 @@ function authenticated(
  * @throws HS-2203 for plaintext without `insecure` or on a non-loopback address.
  */
 export async function openClientService(options: ClientServiceOptions): Promise<ClientService> {
-  const { credentials, tokens, handler, time = systemTime } = options;
+  const { credentials, tokens, handler, policy = DEFAULT_POLICY, time = systemTime } = options;
   if (credentials === undefined && options.insecure !== true) {
     throw new HyperSyncError(
       codes.plaintextRejected,
@@ -151,7 +160,8 @@ export async function openClientService(options: ClientServiceOptions): Promise<
     accept: authenticated(access, refusals, (call, { client, socket, isStillValid }) => {
       const hangUp = (): void => void socket.destroy();
       const refused: SessionDeps['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
-      const session = new ClientSession(call, { handler, client, ...accounts.of(client.name), hangUp, refused });
+      const guard = guardOf(policy, client, socket, refusals);
+      const session = new ClientSession(call, { handler, client, guard, ...accounts.of(client.name), hangUp, refused });
       sessions.set(session, () => isStillValid() || hangUp());
       call.once('close', () => sessions.delete(session));
       call.sendMetadata(new Metadata());

@@ -1,6 +1,8 @@
-import { codes, errorFrom, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import { BatchWriter } from '../rpc/batch-writer.ts';
-import { requireRole } from './auth.ts';
+import type { Permission } from '../access/decision-point.ts';
+import type { AccessGuard } from '../access/guard.ts';
+import { permissionsFor, permissionsForProposal } from '../access/permissions.ts';
 import {
   decodeRequests,
   encodeAnswer,
@@ -11,12 +13,11 @@ import {
   watchedFrom,
   type Outcome,
 } from '../rpc/codec.ts';
-import { MAX_REPLY_BYTES } from '../rpc/messages.ts';
+import { MAX_REPLY_BYTES, type ProposeRequest } from '../rpc/messages.ts';
 import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
 import { executedOutcome, keyChangesOutcome } from '../rpc/store-responses.ts';
 import { isStoreQuery, type StoreResponse } from '../store/model.ts';
-import { roleFor } from './store-role.ts';
-import type { ClientIdentity, Role } from '../tls/identity.ts';
+import type { ClientIdentity } from '../tls/identity.ts';
 import type { ClientHandler } from './handler.ts';
 import type { Reader, Quota, QuotaLimits } from './quota.ts';
 import type { Execute, Request } from '../generated/client_pb.ts';
@@ -33,19 +34,19 @@ export interface ClientLimits extends QuotaLimits {
 export interface SessionDeps {
   readonly handler: ClientHandler;
   readonly client: ClientIdentity;
+  readonly guard: AccessGuard;
   readonly quota: Quota;
   readonly proposals: TokenBucket;
   /** Closes the connection immediately. */
   readonly hangUp: () => void;
-  /**
-   * Called when the client violates the protocol (HS-2207), exceeds its role (HS-2211) or stops reading replies
-   * (HS-2212).
-   */
-  readonly refused: (
-    code: typeof codes.protocolViolation | typeof codes.clientForbidden | typeof codes.inFlightLimitReached,
-    what: string,
-  ) => void;
+  /** Called when the client violates the protocol (HS-2207) or stops reading replies (HS-2212). */
+  readonly refused: (code: typeof codes.protocolViolation | typeof codes.inFlightLimitReached, what: string) => void;
 }
+
+const STATUS = permissionsFor('cluster:read');
+const ADMINISTRATION = permissionsFor('cluster:admin');
+/** The decision stream has the writes to all keys, and the events of the node. */
+const DECISIONS = [...permissionsFor('keys:watch'), ...STATUS];
 
 const NO_CANCEL = (): void => {};
 /** Number of requests after which the session yields to the event loop, so that heartbeats are not delayed. */
@@ -164,26 +165,40 @@ export class ClientSession implements Reader {
   }
 
   #dispatch({ id, ask }: Request, bytes: number): void {
-    const { handler, client } = this.#deps;
+    const { handler, client, guard } = this.#deps;
     if (this.#idle !== null) throw new HyperSyncError(codes.connectionLost, 'The node is shutting down.');
     switch (ask.case) {
-      case 'propose':
-        this.#admitProposal('write');
-        return this.#reply(id, bytes, handler.propose(proposeRequest(ask.value), client), encodeCommitted);
-      case 'read':
-        return this.#reply(id, bytes, handler.read(readRequest(ask.value), client), encodeValues);
+      case 'propose': {
+        const request = proposeRequest(ask.value);
+        guard.require(permissionsOf(request));
+        this.#admitProposal();
+        return this.#reply(id, bytes, handler.propose(request, client), encodeCommitted);
+      }
+      case 'read': {
+        const request = readRequest(ask.value);
+        guard.require([{ action: 'keys:read', keys: request.key }]);
+        return this.#reply(id, bytes, handler.read(request, client), encodeValues);
+      }
       case 'watch':
-        return this.#watch(id, bytes, handler.watch(watchedFrom(ask.value), client), watchEventOutcome);
+        return this.#watch(
+          id,
+          bytes,
+          DECISIONS,
+          () => handler.watch(watchedFrom(ask.value), client),
+          watchEventOutcome,
+        );
       case 'execute':
         return this.#reply(id, bytes, this.#execute(ask.value), executed);
       case 'watchKeys': {
-        const batches = handler.watchKeys?.(decodeKeyWatch(ask.value), client) ?? noStore();
-        return this.#watch(id, bytes, batches, keyChangesOutcome);
+        const request = decodeKeyWatch(ask.value);
+        const open = () => handler.watchKeys?.(request, client) ?? noStore();
+        return this.#watch(id, bytes, permissionsFor('keys:watch', request), open, keyChangesOutcome);
       }
       case 'status':
+        guard.require(STATUS);
         return this.#reply(id, bytes, handler.status(client), json);
       case 'admin': {
-        this.#requireRole('admin');
+        guard.require(ADMINISTRATION);
         const { command, body } = ask.value;
         const limits = { maxBytes: LIMITS.configBytes, maxDepth: 32, source: command };
         return this.#reply(id, bytes, handler.admin(command, parseJson(toUtf8(body), limits), client), json);
@@ -198,16 +213,20 @@ export class ClientSession implements Reader {
   }
 
   #execute(message: Execute): Promise<StoreResponse> {
-    const { handler, client } = this.#deps;
+    const { handler, client, guard } = this.#deps;
     const request = decodeStoreRequest(message);
-    if (!isStoreQuery(request)) this.#admitProposal(roleFor(request));
-    return handler.execute?.(request, decodeExecuteOptions(message), client) ?? noStore();
+    return guard.execute(request, {
+      run: () => {
+        if (!isStoreQuery(request)) this.#admitProposal();
+        return handler.execute?.(request, decodeExecuteOptions(message), client) ?? noStore();
+      },
+      query: (query) => handler.execute?.(query, {}, client) ?? noStore(),
+    });
   }
 
-  /** @throws HS-2211 if the client lacks the role, HS-2212 if it exceeds its rate. */
-  #admitProposal(role: Role): void {
+  /** @throws HS-2212 if the client exceeds its rate. */
+  #admitProposal(): void {
     const { client, proposals } = this.#deps;
-    this.#requireRole(role);
     if (!proposals.take()) throw limitReached(`client "${client.name}" exceeded its proposals per second`);
   }
 
@@ -232,32 +251,44 @@ export class ClientSession implements Reader {
     if (this.#open.size === 0) this.#idle?.();
   }
 
-  /** @throws HS-2211 if the client lacks the role. */
-  #requireRole(role: Role): void {
-    try {
-      requireRole(this.#deps.client, role);
-    } catch (thrown) {
-      this.#deps.refused(codes.clientForbidden, errorFrom(thrown).message);
-      throw thrown;
-    }
-  }
-
-  #watch<T>(id: number, bytes: number, source: AsyncIterable<T>, encode: (event: T) => Outcome): void {
-    this.#reply(id, bytes, this.#stream(id, source[Symbol.asyncIterator](), encode), () => null);
+  /** Opens a watch, which ends with HS-2211 as soon as the policy no longer allows it. */
+  #watch<T>(
+    id: number,
+    bytes: number,
+    permissions: readonly Permission[],
+    open: () => AsyncIterable<T>,
+    encode: (event: T) => Outcome,
+  ): void {
+    const { guard } = this.#deps;
+    guard.require(permissions);
+    const events = open()[Symbol.asyncIterator]();
+    const revocation = new AbortController();
+    const release = guard.monitor(permissions, (error) => {
+      revocation.abort(error);
+      void events.return?.();
+    });
+    this.#reply(id, bytes, this.#stream(id, events, encode, revocation.signal).finally(release), () => null);
   }
 
   /** Streams a watch with backpressure: the next event is fetched only while the client keeps reading. */
-  async #stream<T>(id: number, events: AsyncIterator<T>, encode: (event: T) => Outcome): Promise<void> {
+  async #stream<T>(
+    id: number,
+    events: AsyncIterator<T>,
+    encode: (event: T) => Outcome,
+    revoked: AbortSignal,
+  ): Promise<void> {
     let stopped = false;
     this.#open.set(id, () => {
       stopped = true;
       void events.return?.();
     });
     for (let next = await events.next(); next.done !== true; next = await events.next()) {
+      revoked.throwIfAborted();
       this.#answer(id, encodeAnswer(id, encode(next.value)));
       await this.#writer.drained();
     }
     if (stopped && this.#idle === null) return;
+    revoked.throwIfAborted();
     throw new HyperSyncError(codes.connectionLost, 'The watch ended because its node stopped.');
   }
 
@@ -286,6 +317,12 @@ function orRejection<T>(
   } catch (thrown) {
     return rejection(id, thrown);
   }
+}
+
+function permissionsOf({ key, kind }: ProposeRequest): readonly Permission[] {
+  const ignoresKey = kind === 'publish' || kind === 'input';
+  const deletes = kind === 'delete' || kind === 'compare-delete';
+  return permissionsForProposal(ignoresKey ? undefined : key, deletes, kind === 'compare' || kind === 'compare-delete');
 }
 
 function noStore(): never {

@@ -31,6 +31,7 @@ export const CATALOGUE = {
     tag: 'catalogue',
     summary: 'List all tiers',
     role: 'read',
+    action: 'cluster:read',
     answers: { 200: { description: 'The features and requirements of each tier.', schema: 'Tiers' } },
   },
   getTier: {
@@ -39,6 +40,7 @@ export const CATALOGUE = {
     tag: 'catalogue',
     summary: 'Get the capabilities of a tier',
     role: 'read',
+    action: 'cluster:read',
     parameters: { tier: TIER },
     answers: { 200: { description: 'The features and requirements of the tier.', schema: 'Tier' } },
     errors: [codes.unknownTier],
@@ -49,6 +51,7 @@ export const CATALOGUE = {
     tag: 'catalogue',
     summary: 'List the mechanisms of a tier',
     role: 'read',
+    action: 'cluster:read',
     parameters: { tier: TIER },
     answers: {
       200: {
@@ -64,6 +67,7 @@ export const CATALOGUE = {
     tag: 'catalogue',
     summary: 'Get the details of a mechanism',
     role: 'read',
+    action: 'cluster:read',
     parameters: { mechanism: MECHANISM },
     answers: {
       200: {
@@ -80,6 +84,7 @@ export const CATALOGUE = {
     summary: 'Validate a mechanism configuration',
     description: "Runs the plugin's own validation in a separate sandbox. Changes nothing.",
     role: 'read',
+    action: 'cluster:read',
     parameters: { mechanism: MECHANISM },
     body: { schema: 'ConfigurationToValidate', example: { config: { electionTimeoutMs: 500 }, nodes: 5 } },
     guards: ['tier'],
@@ -94,6 +99,7 @@ export const CATALOGUE = {
     tag: 'catalogue',
     summary: 'Compare mechanisms',
     role: 'read',
+    action: 'cluster:read',
     parameters: {
       mechanisms: query(
         'Two or more mechanism IDs, separated by commas.',
@@ -115,6 +121,7 @@ export const CATALOGUE = {
     tag: 'catalogue',
     summary: 'Recommend a mechanism for a set of requirements',
     role: 'read',
+    action: 'cluster:read',
     parameters: {
       nodes: query('Cluster size. Defaults to 3.', whole(1), 5),
       consistency: query(

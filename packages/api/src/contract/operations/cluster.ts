@@ -15,6 +15,7 @@ export const CLUSTER = {
     tag: 'cluster',
     summary: 'Get the status of this node and its cluster',
     role: 'read',
+    action: 'cluster:read',
     answers: {
       200: { description: 'The status. If the mechanism is not running, `fault` gives the reason.', schema: 'Cluster' },
     },
@@ -26,6 +27,7 @@ export const CLUSTER = {
     tag: 'cluster',
     summary: 'Get the current mechanism',
     role: 'read',
+    action: 'cluster:read',
     answers: { 200: { description: 'The mechanism and its full configuration.', schema: 'CurrentMechanism' } },
     errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
@@ -37,6 +39,7 @@ export const CLUSTER = {
     description:
       'A running cluster responds with 409 and the equivalent migration command, unless it already runs the requested mechanism and configuration.',
     role: 'admin',
+    action: 'cluster:admin',
     body: { schema: 'Selection', example: { mechanism: 'raft', config: { electionTimeoutMs: 500 } } },
     idempotent: 'node',
     guards: ['tier', 'resources'],
@@ -56,6 +59,7 @@ export const CLUSTER = {
     tag: 'cluster',
     summary: 'List the members',
     role: 'read',
+    action: 'cluster:read',
     answers: {
       200: { description: 'The members, and the state of the connection from this node to each.', schema: 'Members' },
     },
@@ -67,6 +71,7 @@ export const CLUSTER = {
     tag: 'cluster',
     summary: 'Get the current leader',
     role: 'read',
+    action: 'cluster:read',
     answers: { 200: { description: 'The leader, according to the mechanism on this node.', schema: 'Leader' } },
     errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
@@ -76,6 +81,7 @@ export const CLUSTER = {
     tag: 'cluster',
     summary: 'Get decision counts and latency per second for the last five minutes',
     role: 'read',
+    action: 'cluster:read',
     answers: { 200: { description: 'One entry per second, including idle seconds.', schema: 'Activity' } },
     errors: [codes.nodeNotReady],
   },
@@ -86,6 +92,7 @@ export const CLUSTER = {
     summary: 'List or stream node events',
     description: 'A stream resumes after the event in the `Last-Event-ID` header, which browsers send automatically.',
     role: 'read',
+    action: 'cluster:read',
     parameters: {
       after: {
         in: 'query',
@@ -104,6 +111,7 @@ export const CLUSTER = {
     tag: 'cluster',
     summary: 'Get the progress of a migration',
     role: 'read',
+    action: 'cluster:read',
     answers: { 200: { description: 'The migration state, as seen by this node.', schema: 'Migration' } },
     errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
@@ -114,6 +122,7 @@ export const CLUSTER = {
     summary: 'Plan a migration without starting it',
     description: 'Every member loads the target plugin and reports whether it is ready. Changes nothing.',
     role: 'write',
+    action: 'cluster:write',
     body: { schema: 'MigrationTarget', example: { mechanism: 'paxos' } },
     guards: ['tier', 'resources'],
     answers: { 200: { description: 'The plan, whether or not the migration is possible.', schema: 'MigrationPlan' } },
@@ -135,6 +144,7 @@ export const CLUSTER = {
     description:
       'Possible only during the preparing phase. Once the epoch is ending, reverting takes another migration.',
     role: 'admin',
+    action: 'cluster:admin',
     answers: { 200: { description: 'Whether a migration was cancelled.', schema: 'Cancelled' } },
     errors: [codes.nodeNotReady, codes.nodeNotRunning, codes.storageFailed],
   },
@@ -146,6 +156,7 @@ export const CLUSTER = {
     description:
       'Responds when this node has entered the next epoch. A retry at any node changes nothing if the cluster already matches the target.',
     role: 'admin',
+    action: 'cluster:admin',
     body: { schema: 'MigrationTarget', example: { mechanism: 'paxos', fromEpoch: 1 } },
     idempotent: 'node',
     guards: ['tier', 'resources'],

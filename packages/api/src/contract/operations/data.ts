@@ -13,6 +13,8 @@ export const DATA = {
     description:
       'With an Idempotency-Key, a total-order mechanism (raft, paxos, pbft, ...) applies a retried request once, even at another node. Other mechanisms may write the value again and overwrite writes made in between.',
     role: 'write',
+    action: 'keys:write',
+    checksKeys: true,
     body: { schema: 'Proposal', example: { key: 'color', value: 'blue' } },
     idempotent: 'cluster',
     answers: { 200: { description: 'The proposal was decided.', schema: 'Committed' } },
@@ -24,6 +26,8 @@ export const DATA = {
     tag: 'data',
     summary: 'Read a key',
     role: 'read',
+    action: 'keys:read',
+    checksKeys: true,
     parameters: { ...KEY_IN_PATH, ...REVISION, ...QUERY },
     answers: { 200: { description: 'The values of the key; an empty list if it has none.', schema: 'Reading' } },
     errors: READ_ERRORS,
@@ -36,6 +40,7 @@ export const DATA = {
     description:
       'The snapshot has one JSON line per key. The last line holds the count and digest of the preceding lines. With `revision`, the response continues an interrupted download: it has no header, may contain empty lines, and its last line covers all entries, including the skipped ones.',
     role: 'admin',
+    action: 'backup:read',
     parameters: {
       revision: { in: 'query', description: 'To resume: the `revision` in the first line.', schema: positive() },
       hold: { in: 'query', description: 'To resume: the `hold` in the first line.', schema: positive() },
@@ -62,6 +67,7 @@ export const DATA = {
     description:
       'Under total order each decision has an ID, and any node resumes the stream after the `Last-Event-ID` header, which browsers send automatically. If decisions are missing, because the node no longer retains them, the ID is from another cluster or the mechanism has no total order, an `event: gap` gives the position at which the stream continues (`next`). The state includes the missed decisions, so read the keys you need.',
     role: 'read',
+    action: 'keys:watch',
     parameters: {
       after: {
         in: 'query',

@@ -23,6 +23,8 @@ export const KEYS = {
     summary: 'List keys and values by prefix or range',
     description: `Without a selection it lists all keys. A page ends at \`limit\`, or with the entry that reaches ${LIMITS.rangeBytes} bytes. If the cluster has revisions, all pages are read at the revision of the first.`,
     role: 'read',
+    action: 'keys:read',
+    checksKeys: true,
     parameters: {
       ...RANGE,
       limit: {
@@ -50,6 +52,8 @@ export const KEYS = {
     tag: 'data',
     summary: 'Write a key, optionally with a lease',
     role: 'write',
+    action: 'keys:write',
+    checksKeys: true,
     parameters: { ...KEY_IN_PATH, ...TIMEOUT },
     body: { schema: 'Put', example: { value: 'blue' } },
     idempotent: 'cluster',
@@ -62,6 +66,8 @@ export const KEYS = {
     tag: 'data',
     summary: 'Delete a key',
     role: 'write',
+    action: 'keys:delete',
+    checksKeys: true,
     parameters: { ...KEY_IN_PATH, ...PREVIOUS, ...TIMEOUT },
     idempotent: 'cluster',
     answers: { 200: { description: 'The key does not exist any more.', schema: 'Deleted' } },
@@ -74,6 +80,8 @@ export const KEYS = {
     summary: 'Delete keys by prefix or range',
     description: `The keys are deleted under one revision. Without \`limit\`, more than ${LIMITS.deleteKeys} keys are refused.`,
     role: 'write',
+    action: 'keys:delete',
+    checksKeys: true,
     parameters: {
       ...RANGE,
       all: option('Required if the selection is empty, and so covers every key.'),
@@ -91,6 +99,8 @@ export const KEYS = {
     tag: 'data',
     summary: 'Compare, and then read and write several keys atomically',
     role: 'write',
+    action: 'keys:write',
+    checksKeys: true,
     parameters: TIMEOUT,
     body: {
       schema: 'Transaction',
@@ -111,6 +121,7 @@ export const KEYS = {
     summary: 'Discard the history before a revision',
     description: 'The store also compacts by itself. A backup in progress defers the compaction.',
     role: 'admin',
+    action: 'history:compact',
     parameters: TIMEOUT,
     body: { schema: 'Compaction', example: { revision: 2 } },
     idempotent: 'cluster',
@@ -125,6 +136,8 @@ export const KEYS = {
     description:
       'The events `put` and `delete` come in order, without gaps or duplicates, and any node resumes the stream after the `Last-Event-ID` header. A `progress` event starts the stream and follows every five idle seconds; its data is the `revision` up to which all changes have been sent. If the stream cannot continue, it ends with a `problem` event, whose data is a problem document.',
     role: 'read',
+    action: 'keys:watch',
+    checksKeys: true,
     parameters: {
       ...RANGE,
       revision: {

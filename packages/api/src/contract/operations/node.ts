@@ -11,6 +11,7 @@ export const NODE = {
     tag: 'node',
     summary: 'Get the installation and the signers of its plugins',
     role: 'read',
+    action: 'cluster:read',
     answers: {
       200: { description: 'The installation. Also available while the node is starting.', schema: 'Installation' },
     },
@@ -56,6 +57,7 @@ export const NODE = {
     tag: 'node',
     summary: 'Get Prometheus metrics',
     role: 'read',
+    action: 'metrics:read',
     answers: plain('text/plain', 'The metrics in the Prometheus text format, version 0.0.4.'),
   },
   explainError: {

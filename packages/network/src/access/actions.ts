@@ -1,0 +1,28 @@
+import type { Role } from '../tls/identity.ts';
+
+/** Everything that a client can be allowed to do, with the lowest role that may do it under the default policy. */
+export const ACTIONS = {
+  'keys:read': 'read',
+  'keys:watch': 'read',
+  'keys:write': 'write',
+  'keys:delete': 'write',
+  'leases:read': 'read',
+  'leases:write': 'write',
+  'history:compact': 'admin',
+  'backup:read': 'admin',
+  'backup:restore': 'admin',
+  'cluster:read': 'read',
+  'cluster:write': 'write',
+  'cluster:admin': 'admin',
+  'metrics:read': 'read',
+  'personal-data:read': 'read',
+  'personal-data:write': 'write',
+  'personal-data:erase': 'admin',
+} as const satisfies Record<string, Role>;
+
+export type Action = keyof typeof ACTIONS;
+
+/** Whether an action is allowed or denied per key. */
+export function isKeyAction(action: string): boolean {
+  return action.startsWith('keys:');
+}

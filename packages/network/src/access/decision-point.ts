@@ -1,0 +1,50 @@
+import type { KeyRange } from '../store/model.ts';
+import { ROLES, type ClientIdentity, type Role } from '../tls/identity.ts';
+import { ACTIONS, type Action } from './actions.ts';
+
+/** An authenticated client at a source address. */
+export interface Requester extends ClientIdentity {
+  /** The IP address of the connection; undefined if it is no longer known. */
+  readonly address: string | undefined;
+}
+
+/** One thing that a request needs to be allowed. */
+export interface Permission {
+  readonly action: Action;
+  /** The range, or the one key as text. Without it, an action on keys must be allowed for at least one key. */
+  readonly keys?: KeyRange | string;
+}
+
+export interface Denial {
+  /** A sentence for the client. It names no key, because the keys of a lease may be hidden from the client. */
+  readonly message: string;
+  /** The role that the default policy asks for. Absent if another policy decided. */
+  readonly needed?: Role;
+}
+
+/** Decides what clients may do. All listeners of a node share one. */
+export interface DecisionPoint {
+  /** Returns null if every permission is granted. Otherwise the request is denied, and the denial is recorded. */
+  decide(requester: Requester, permissions: readonly Permission[]): Denial | null;
+  /** Tests a permission without recording a denial. */
+  allows(requester: Requester, permission: Permission): boolean;
+  /** Calls `listener` whenever earlier decisions may no longer hold. Returns a function that unsubscribes. */
+  onChange(listener: () => void): () => void;
+}
+
+const hasRoleFor = ({ role }: Requester, { action }: Permission): boolean =>
+  ROLES.indexOf(role) >= ROLES.indexOf(ACTIONS[action]);
+
+/** The policy of a node without a policy file: the role of the token or certificate decides, for all keys alike. */
+export const DEFAULT_POLICY: DecisionPoint = {
+  decide(requester, permissions) {
+    for (const permission of permissions) {
+      if (hasRoleFor(requester, permission)) continue;
+      const [{ name, role }, needed] = [requester, ACTIONS[permission.action]];
+      return { message: `Client "${name}" has the role ${role}, but this request requires ${needed}.`, needed };
+    }
+    return null;
+  },
+  allows: hasRoleFor,
+  onChange: () => () => {},
+};

@@ -1,0 +1,97 @@
+/** @file Derives the permissions that a request needs. The one that takes the highest role comes first. */
+import type { KeyRange, KeyRequest, StoreRequest } from '../store/model.ts';
+import { isKeyAction, type Action } from './actions.ts';
+import type { Permission } from './decision-point.ts';
+
+export const ALL_KEYS: KeyRange = { key: new Uint8Array(), end: new Uint8Array() };
+
+/** The actions on keys that an action amounts to, so that it cannot get around a rule about those keys. */
+const IMPLIED: Partial<Record<Action, readonly Action[]>> = {
+  'keys:watch': ['keys:read'],
+  'backup:read': ['keys:read'],
+  'backup:restore': ['keys:write', 'keys:delete'],
+};
+
+/** Returns the permissions for an action and for those that it implies. */
+export function permissionsFor(action: Action, keys: KeyRange | string = ALL_KEYS): readonly Permission[] {
+  return [action, ...(IMPLIED[action] ?? [])].map((one) =>
+    isKeyAction(one) ? { action: one, keys } : { action: one },
+  );
+}
+
+/** A value without a key can encode a write to any key, or be a command whose result reveals any state. */
+const UNKEYED = (['keys:write', 'keys:delete', 'keys:read'] as const).flatMap((action) => permissionsFor(action));
+
+/** Returns the permissions for a proposal. A comparison reveals the value of its key. */
+export function permissionsForProposal(
+  key: string | undefined,
+  deletes: boolean,
+  compares: boolean,
+): readonly Permission[] {
+  if (key === undefined) return UNKEYED;
+  const change: Permission = { action: deletes ? 'keys:delete' : 'keys:write', keys: key };
+  return compares ? [change, { action: 'keys:read', keys: key }] : [change];
+}
+
+/** An action on the keys that are attached to a lease. Only the store knows which keys these are. */
+export interface LeaseAccess {
+  readonly action: Action;
+  readonly lease: number;
+}
+
+export interface StoreAccess {
+  readonly permissions: readonly Permission[];
+  readonly leases: readonly LeaseAccess[];
+}
+
+/** Returns what a store request needs. A transaction needs its comparisons and both branches, whichever would run. */
+export function accessFor(request: StoreRequest): StoreAccess {
+  switch (request.type) {
+    case 'range':
+    case 'put':
+    case 'delete':
+    case 'txn':
+      return accessToKeys(request);
+    case 'grant':
+      return only(request.holdsHistory === true ? 'backup:read' : 'leases:write');
+    case 'keep-alive':
+      return only('leases:write', { action: 'keys:write', lease: request.lease });
+    case 'revoke':
+      return only('leases:write', { action: 'keys:delete', lease: request.lease });
+    case 'lease':
+    case 'leases':
+      return only('leases:read');
+    case 'compact':
+      return only('history:compact');
+    case 'restore-begin':
+    case 'restore-chunk':
+    case 'restore-commit':
+      return only('backup:restore');
+  }
+}
+
+function only(action: Action, ...leases: readonly LeaseAccess[]): StoreAccess {
+  return { permissions: permissionsFor(action), leases };
+}
+
+function accessToKeys(root: KeyRequest): StoreAccess {
+  // Even a transaction that only reads goes through the log.
+  const permissions: Permission[] = root.type === 'txn' ? [{ action: 'keys:write' }] : [];
+  const leases: LeaseAccess[] = [];
+  const pending = [root];
+  for (const request of pending) {
+    if (request.type === 'txn') {
+      for (const keys of request.compare) permissions.push({ action: 'keys:read', keys });
+      for (const branch of [request.success, request.failure]) for (const one of branch) pending.push(one);
+      continue;
+    }
+    const keys = request.type === 'put' ? { key: request.key } : request;
+    if (request.type === 'put') permissions.push({ action: 'keys:write', keys });
+    if (request.type === 'delete') permissions.push({ action: 'keys:delete', keys });
+    if (request.type === 'range' || request.previous === true) permissions.push({ action: 'keys:read', keys });
+    // A foreign key on a lease would keep its holder from renewing or revoking it.
+    const lease = request.type === 'put' && typeof request.lease === 'number' ? request.lease : 0;
+    if (lease !== 0 && !leases.some((one) => one.lease === lease)) leases.push({ action: 'keys:write', lease });
+  }
+  return { permissions, leases };
+}
