@@ -19,7 +19,7 @@ export function addPersonalData(addGroup: AddGroup): void {
     'write a value; - reads it from stdin',
     'put',
     'put customer-4711 billing address "12 Harbour Road" --retain 365d',
-  ).option('--retain <period>', 'erase all values of this subject and purpose after this period, such as 90d');
+  ).option('--retain <period>', 'start or extend the retention period of this subject and purpose, such as 90d');
   add('get <subject> <purpose> <name>', 'read a value', 'get', 'get customer-4711 billing address');
   add('delete <subject> <purpose> <name>', 'delete one value', 'remove', 'delete customer-4711 billing address');
   add('list <subject>', 'list what is stored about a subject', 'list', 'list customer-4711').option(...PURPOSE);

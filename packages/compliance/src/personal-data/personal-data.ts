@@ -71,18 +71,15 @@ export class PersonalData {
     this.#deps = deps;
   }
 
-  /** Writes a value. `retainSeconds` sets the retention of all values of this subject and purpose, from now. */
+  /** Writes a value. `retainSeconds` starts or extends the retention period of its purpose, and never shortens it. */
   async put(request: ValueAddress & { value: Uint8Array; retainSeconds?: number | undefined }): Promise<Retention> {
     const { store, clock } = this.#deps;
-    const { subject, purpose, name, value, retainSeconds } = request;
+    const { purpose, name, value, retainSeconds } = request;
     checkInput(request);
     store.checkAvailable();
     let keys = await this.#keysOf(request);
-    if (keys.length === 0 || retainSeconds !== undefined) {
-      const wanted = keys.length > 0 ? keys : [this.#newKey(hashSubject(subject), purpose)];
-      const changes = wanted.map((key) => (retainSeconds === undefined ? key : this.#retained(key, retainSeconds)));
-      keys = await this.#keysOf(request, changes);
-    }
+    const changes = keys.length > 0 ? this.#extended(keys, retainSeconds) : [this.#newKey(request)];
+    if (changes.length > 0) keys = await this.#keysOf(request, changes);
     // Two members can create a key at the same time. Writers then agree on the first one.
     const [key, ...others] = keys;
     if (key === undefined)
@@ -175,8 +172,9 @@ export class PersonalData {
     return settled;
   }
 
-  #newKey(subjectHash: string, purpose: string): DataKey {
-    const { table, clock } = this.#deps;
+  #newKey({ subject, purpose, retainSeconds }: ValueAddress & { retainSeconds?: number | undefined }): DataKey {
+    const { table } = this.#deps;
+    const subjectHash = hashSubject(subject);
     const { live, destroyed } = table.counts;
     if (live + destroyed >= LIMITS.dataKeys)
       throw new HyperSyncError(
@@ -188,16 +186,18 @@ export class PersonalData {
         codes.limitExceeded,
         `A subject may have at most ${LIMITS.purposesPerSubject} purposes.`,
       );
-    const id = randomBytes(16).toString('hex');
-    return {
-      state: 'live',
-      id,
-      subjectHash,
-      purpose,
-      secret: randomBytes(32),
-      expiresAt: null,
-      updatedAt: clock.now(),
-    };
+    const [id, secret] = [randomBytes(16).toString('hex'), randomBytes(32)];
+    const key = { state: 'live', id, subjectHash, purpose, secret, expiresAt: null, updatedAt: 0 } as const;
+    return this.#retained(key, retainSeconds ?? null);
+  }
+
+  /** Returns the keys that `seconds` would keep for longer, with that change. */
+  #extended(keys: readonly DataKey[], seconds: number | undefined): readonly DataKey[] {
+    if (seconds === undefined) return [];
+    const end = this.#deps.clock.now() + 1000 * seconds;
+    return keys
+      .filter(({ expiresAt }) => expiresAt !== null && expiresAt < end)
+      .map((key) => this.#retained(key, seconds));
   }
 
   #retained(key: DataKey, seconds: number | null): DataKey {

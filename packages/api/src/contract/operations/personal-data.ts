@@ -72,7 +72,7 @@ export const PERSONAL_DATA = {
   setRetention: {
     ...post('retention'),
     summary: 'Set when the data of a subject is erased',
-    role: 'write',
+    role: 'admin',
     body: { schema: 'RetentionRequest', example: { ...SUBJECT, retainSeconds: 86_400 } },
     answers: { 200: { description: 'The purposes that were changed.', schema: 'Retentions' } },
     errors: [...ERRORS, codes.storageFailed],

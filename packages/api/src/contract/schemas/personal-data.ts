@@ -17,7 +17,13 @@ export const PERSONAL_DATA_SCHEMAS: Readonly<Record<string, Schema>> = {
   PersonalAddress: object('Identifies one personal value.', { subject, purpose, name }),
   PersonalWrite: object(
     'A personal value to write.',
-    { subject, purpose, name, value: proposedValue('The value.'), retainSeconds },
+    {
+      subject,
+      purpose,
+      name,
+      value: proposedValue('The value.'),
+      retainSeconds: count('Starts or extends the retention period, from now. It never shortens it.'),
+    },
     ['retainSeconds'],
   ),
   PersonalQuery: object(

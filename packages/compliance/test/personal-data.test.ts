@@ -1,0 +1,243 @@
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { codes, LIMITS } from '@hypersync/base';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { PersonalDataService, type RecordStore, type StoredRecord } from '../src/personal-data/index.ts';
+
+const ALICE = { subject: 'alice', purpose: 'billing', name: 'address' };
+const value = Buffer.from('12 Harbour Road');
+
+/** A linearizable store in memory, with pages of two records. */
+class Records implements RecordStore {
+  all = new Map<string, StoredRecord>();
+  #revision = 0;
+  checkAvailable(): void {}
+  get = async (key: string) => this.all.get(key);
+  list = async (prefix: string, { after }: { after: string }) => {
+    const keys = [...this.all.keys()].filter((key) => key.startsWith(prefix) && key > after).sort();
+    return { records: keys.slice(0, 2).map((key) => this.all.get(key)!), more: keys.length > 2 };
+  };
+  put = async (key: string, bytes: Uint8Array, replaced: readonly string[]) => {
+    for (const other of replaced) this.all.delete(other);
+    this.all.set(key, { key, value: bytes, revision: ++this.#revision });
+  };
+  deletePrefix = async (prefix: string) =>
+    [...this.all.keys()].filter((key) => key.startsWith(prefix) && this.all.delete(key)).length;
+}
+
+/** Three members with real key files. A member in `cut` can neither call nor be called. */
+async function cluster() {
+  const folder = mkdtempSync(join(tmpdir(), 'hypersync-personal-'));
+  const store = new Records();
+  const cut = new Set<string>();
+  const clocks: Record<string, number> = { a: 1e12, b: 1e12, c: 1e12 };
+  const expired: string[] = [];
+  const services: Record<string, PersonalDataService> = {};
+  const file = (id: string): string => join(folder, id, 'keys');
+  const start = async (self: string, whileStopped = (): void => {}): Promise<void> => {
+    await services[self]?.close();
+    whileStopped();
+    const call = (to: string, request: Uint8Array): Promise<Uint8Array> =>
+      cut.has(to) || cut.has(self) ? Promise.reject(new Error('It is cut off.')) : services[to]!.answer(request);
+    services[self] = await PersonalDataService.open({
+      directory: join(folder, self),
+      members: { self, ids: () => ['a', 'b', 'c'], call },
+      store,
+      clock: { now: () => clocks[self]! },
+      onExpiry: (ids) => expired.push(...ids),
+      onError: () => {},
+    });
+  };
+  const maintain = async (): Promise<void> => {
+    for (const service of Object.values(services)) await service.maintain();
+  };
+  for (const id of ['a', 'b', 'c']) await start(id);
+  await maintain();
+  onTestFinished(async () => {
+    for (const service of Object.values(services)) await service.close();
+    rmSync(folder, { recursive: true });
+  });
+  const advance = (ms: number): void => Object.keys(clocks).forEach((id) => (clocks[id]! += ms));
+  const at = (id: string) => services[id]!.data;
+  return { at, services, store, cut, clocks, advance, expired, file, start, maintain };
+}
+
+describe('personal values', () => {
+  it('are readable on every member, and the store sees no subject, purpose, name or value', async () => {
+    const { at, store, file } = await cluster();
+    await at('a').put({ ...ALICE, value });
+    expect(await at('c').get(ALICE)).toMatchObject({ name: 'address', purpose: 'billing', value, expiresAt: null });
+    const stored = [...store.all.values()].map((record) => record.key + Buffer.from(record.value).toString()).join();
+    expect(stored).not.toMatch(/alice|billing|address|Harbour/);
+    expect(statSync(file('a')).mode & 0o777).toBe(0o600);
+    expect(await at('b').get({ ...ALICE, subject: 'bob' })).toBeUndefined();
+    expect([await at('b').delete(ALICE), await at('b').delete(ALICE)]).toEqual([true, false]);
+  });
+
+  it('are listed in pages, across purposes and only for their subject', async () => {
+    const { at } = await cluster();
+    const wanted = ['billing', 'support'].flatMap((purpose) => [...'vwxyz'].map((name) => ({ purpose, name })));
+    for (const address of wanted) await at('a').put({ subject: 'alice', ...address, value });
+    await at('a').put({ ...ALICE, subject: 'bob', value });
+    const found: string[] = [];
+    for (let after: string | null = ''; after !== null;) {
+      const page = await at('b').list({ subject: 'alice', after });
+      found.push(...page.values.map(({ purpose, name }) => `${purpose} ${name}`));
+      after = page.next;
+    }
+    expect(found.sort()).toEqual(wanted.map(({ purpose, name }) => `${purpose} ${name}`));
+  });
+
+  it('survive concurrent first writes, whose keys are all erased', async () => {
+    const { at, services, maintain } = await cluster();
+    await Promise.all([...'abc'].map((id) => at(id).put({ ...ALICE, name: id, value })));
+    expect(services['a']!.status.liveKeys).toBeGreaterThan(1);
+    for (const name of 'abc') {
+      expect(await at('a').get({ ...ALICE, name })).toMatchObject({ value });
+      await at('b').put({ ...ALICE, name, value: Buffer.from(name) });
+      expect(await at('c').get({ ...ALICE, name })).toMatchObject({ value: Buffer.from(name) });
+    }
+    await at('a').erase({ subject: 'alice' });
+    await maintain();
+    expect(Object.values(services).map(({ status }) => status.liveKeys)).toEqual([0, 0, 0]);
+  });
+
+  it('cannot be moved to another name or forged', async () => {
+    const { at, store } = await cluster();
+    await at('a').put({ ...ALICE, value });
+    await at('a').put({ ...ALICE, name: 'phone', value });
+    const [first, second] = store.all.values();
+    await store.put(first!.key, second!.value, []);
+    await expect(at('a').get(ALICE)).rejects.toMatchObject({ code: codes.personalValueDamaged });
+  });
+
+  it.each([
+    { subject: '' },
+    { subject: 'é'.repeat(513) },
+    { name: '\ud800' },
+    { purpose: 'Billing' },
+    { purpose: 'p'.repeat(41) },
+    { value: new Uint8Array(LIMITS.personalValueBytes + 1) },
+    { retainSeconds: 0 },
+    { retainSeconds: 1.5 },
+  ])('refuse bad input %#, and nothing changes', async (bad) => {
+    const { at, store, services } = await cluster();
+    const code = codes.invalidPersonalDataRequest;
+    await expect(at('a').put({ ...ALICE, value, ...bad })).rejects.toMatchObject({ code });
+    expect([store.all.size, services['a']!.status.liveKeys]).toEqual([0, 0]);
+  });
+});
+
+describe('erasure', () => {
+  it('affects only the selected subject and purpose', async () => {
+    const { at } = await cluster();
+    const others = [
+      { ...ALICE, purpose: 'support' },
+      { ...ALICE, subject: 'bob' },
+    ];
+    for (const address of [ALICE, ...others]) await at('a').put({ ...address, value });
+    expect(await at('b').erase(ALICE)).toEqual({ keyIds: [expect.any(String)], unconfirmed: [] });
+    expect(await at('c').get(ALICE)).toBeUndefined();
+    for (const address of others) expect(await at('c').get(address)).toMatchObject({ value });
+  });
+
+  it('holds on a member that missed it, also after an old backup is restored', async () => {
+    const { at, store, cut, file, maintain } = await cluster();
+    await at('c').put({ ...ALICE, value });
+    const secret = readFileSync(file('c')).subarray(128 + 33, 128 + 65);
+    const backup = new Map(store.all);
+    cut.add('c');
+    expect(await at('a').erase({ subject: 'alice' })).toMatchObject({ unconfirmed: ['c'] });
+    expect([...'abc'].map((id) => readFileSync(file(id)).includes(secret))).toEqual([false, false, true]);
+    store.all = backup;
+    await expect(at('c').get(ALICE)).rejects.toMatchObject({ code: codes.dataKeysUnavailable });
+    cut.clear();
+    expect(await at('c').get(ALICE)).toBeUndefined();
+    await maintain();
+    expect([...'abc'].map((id) => readFileSync(file(id)).includes(secret))).toEqual([false, false, false]);
+    expect(store.all.size).toBe(0);
+  });
+
+  it('is not undone by an old copy of a key file', async () => {
+    const { at, file, start, maintain, services } = await cluster();
+    await at('c').put({ ...ALICE, value });
+    const copy = readFileSync(file('c'));
+    await at('a').erase(ALICE);
+    await start('c', () => writeFileSync(file('c'), copy));
+    await maintain();
+    expect(Object.values(services).map(({ status }) => status.liveKeys)).toEqual([0, 0, 0]);
+  });
+
+  it('destroys nothing if it cannot be recorded, or without a majority', async () => {
+    const { at, cut } = await cluster();
+    await at('a').put({ ...ALICE, value });
+    await expect(at('a').erase(ALICE, () => Promise.reject(new Error('disk full')))).rejects.toThrow('disk full');
+    cut.add('a');
+    await expect(at('a').erase(ALICE)).rejects.toThrow(/need 2 of 3 members, but 1 answered.*"b".*"c"/);
+    cut.clear();
+    expect(await at('a').get(ALICE)).toMatchObject({ value });
+  });
+});
+
+describe('retention', () => {
+  it('destroys the key when the period ends, without a request', async () => {
+    const { at, advance, maintain, expired, store } = await cluster();
+    await at('a').put({ ...ALICE, value, retainSeconds: 60 });
+    advance(59_999);
+    await maintain();
+    expect([expired.length, store.all.size]).toEqual([0, 1]);
+    advance(1);
+    await maintain();
+    expect([expired.length, store.all.size]).toEqual([1, 0]);
+  });
+
+  it('is extended by a write, but never shortened', async () => {
+    const { at } = await cluster();
+    const put = async (retainSeconds: number) => (await at('a').put({ ...ALICE, value, retainSeconds })).expiresAt;
+    expect([await put(60), await put(1), await put(90)]).toEqual([60, 60, 90].map((seconds) => 1e12 + 1000 * seconds));
+  });
+
+  it('does not end because of one wrong clock, or on a member that missed an extension', async () => {
+    const { at, cut, clocks, advance, services } = await cluster();
+    await at('c').put({ ...ALICE, value, retainSeconds: 60 });
+    clocks['c']! += 1e9;
+    await services['c']!.maintain();
+    cut.add('c');
+    const retention = await at('a').setRetention({ subject: 'alice', retainSeconds: null });
+    expect(retention).toEqual([{ purpose: 'billing', expiresAt: null }]);
+    cut.clear();
+    advance(1e6);
+    expect(await at('c').get(ALICE)).toMatchObject({ value, expiresAt: null });
+  });
+});
+
+describe('a member whose key file is lost or damaged', () => {
+  it.each([
+    ['lost', (path: string) => rmSync(path)],
+    ['damaged', (path: string) => writeFileSync(path, readFileSync(path).fill(7, 170, 171))],
+  ])('does not count until it has copied the keys: %s', async (_how, harm) => {
+    const { at, cut, file, start, services } = await cluster();
+    cut.add('c');
+    await at('a').put({ ...ALICE, value });
+    await start('b', () => harm(file('b')));
+    cut.clear();
+    cut.add('a');
+    await services['b']!.maintain();
+    // Otherwise b and c would be a majority that knows nothing of the subject, and the erasure would seem complete.
+    await expect(at('c').erase(ALICE)).rejects.toMatchObject({ code: codes.dataKeysUnavailable });
+    cut.clear();
+    await services['b']!.maintain();
+    cut.add('a');
+    expect(await at('c').get(ALICE)).toMatchObject({ value });
+  });
+
+  it('refuses some other file, and leaves it alone', async () => {
+    const { file, start, services } = await cluster();
+    await expect(start('a', () => writeFileSync(file('a'), 'notes'))).rejects.toMatchObject({
+      code: codes.keyFileUnusable,
+    });
+    delete services['a'];
+    expect(readFileSync(file('a'), 'utf8')).toBe('notes');
+  });
+});
