@@ -103,8 +103,12 @@ class Declared {
   }
 
   #resolve(module: string, specifier: string): string {
-    const own = /^@hypersync\/([^/]+)$/.exec(specifier);
-    if (own !== null) return `packages/${own[1]}/src/index`;
+    const [, name, entry] = /^@hypersync\/([^/]+)(\/.+)?$/.exec(specifier) ?? [];
+    if (name !== undefined) {
+      // A package's entry points are named after a file or a folder of its sources.
+      const path = `packages/${name}/src${entry ?? ''}`;
+      return this.#texts.has(path) ? path : `${path}/index`;
+    }
     if (specifier.startsWith('.')) return moduleName(posix.join(posix.dirname(module), specifier));
     throw refusal(`${module} uses a type from ${specifier}, which users of the package will not have installed`);
   }
