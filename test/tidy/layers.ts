@@ -128,6 +128,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'plugins',
     'driver',
     'epoch',
+    'governance',
     'datadir',
     'health',
     'telemetry',

@@ -3,9 +3,12 @@ import { canonicalSettings } from '@hypersync/manifest';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
-import type { Epoch } from './epoch/epoch.ts';
+import type { Epoch, Genesis } from './epoch/epoch.ts';
 import { nextFeatures } from './epoch/features.ts';
+import type { GovernanceSettings } from './epoch/governance-record.ts';
 import type { NodeEvent } from './epoch/node-event.ts';
+import { governEpoch } from './governance/ledger.ts';
+import { withGovernance } from './governance/requests.ts';
 import type { NodeDeps } from './lifecycle/deps.ts';
 import { admission, membersOf, signingKeyOf, type BootstrapOptions } from './node/bootstrap.ts';
 import { Node } from './node/node.ts';
@@ -50,6 +53,8 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly featureVersion?: number;
   /** The settings of the built-in store with which to bootstrap the cluster. They must match on all members. */
   readonly store?: Epoch['store'];
+  /** Bootstraps the cluster with governance and these settings, which must match on all members. */
+  readonly governance?: Partial<GovernanceSettings>;
   /** This node's data directory. It is locked from `start` until `stop`. */
   readonly dataDir: string;
   /**
@@ -160,13 +165,14 @@ async function start(
   });
   // Prefer the stored epoch: the mechanism that the cluster was bootstrapped with may no longer be installed.
   const latest = await storage.latest();
-  const epoch = latest?.genesis.epoch ?? bootstrapEpoch(options);
+  const first = latest?.genesis ?? firstEpoch(options);
+  const { epoch } = first;
   admit(epoch, latest === null ? epoch.members.length : null);
   await claimForMachine(options.dataDir, machine, latest === null);
   const node: Node = new Node(
     {
       self,
-      bootstrap: { epoch, transferred: { kind: 'nothing' } },
+      bootstrap: { epoch, ledger: first.ledger, transferred: { kind: 'nothing' } },
       joins: options.joins ?? false,
       plugin: (mechanism) => host.plugin(mechanism),
       admit,
@@ -233,10 +239,12 @@ function networkOf(
   };
 }
 
-function bootstrapEpoch(options: CreateNodeOptions): Epoch {
+function firstEpoch(options: CreateNodeOptions): Pick<Genesis, 'epoch' | 'ledger'> {
   const { host, mechanism } = options;
-  const config = plainConfig({ ...host.plugin(mechanism).entry.config, ...canonicalSettings(options.config ?? {}) });
-  return { number: 1, mechanism, config, members: membersOf(options), ...nextFeatures(null, options) };
+  const { entry, descriptor } = host.plugin(mechanism);
+  const config = plainConfig({ ...entry.config, ...canonicalSettings(options.config ?? {}) });
+  const epoch = { number: 1, mechanism, config, members: membersOf(options), ...nextFeatures(null, options) };
+  return governEpoch(withGovernance(epoch, descriptor, null, options.governance), descriptor, null);
 }
 
 /** Returns the system clock with the given error bound, which is passed to mechanisms that use wall time. */

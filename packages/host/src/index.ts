@@ -71,3 +71,12 @@ export type { StateUsage } from './lifecycle/state-usage.ts';
 export { executeFor } from './service/execute-for.ts';
 export { resumeBackup, startBackup } from './service/backup.ts';
 export { readEntry } from './service/local-store.ts';
+export { GOVERNANCE_RANGES, MAX_STAKE, type GovernanceSettings } from './epoch/governance-record.ts';
+export type { GovernanceChange } from './governance/requests.ts';
+export {
+  governanceReportOf,
+  stakeHistoryOf,
+  type GovernanceReport,
+  type MemberStanding,
+  type StakeHistoryEntry,
+} from './node/governance-report.ts';

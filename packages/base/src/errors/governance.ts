@@ -1,7 +1,27 @@
 import type { ErrorTable } from './entry.ts';
 
 /** HS-260x and HS-261x: stake, reputation and voting weights. */
-export const GOVERNANCE_ERRORS = {} as const satisfies ErrorTable;
+export const GOVERNANCE_ERRORS = {
+  'HS-2601': {
+    title: 'Governance not available',
+    cause:
+      'Governance needs a Byzantine total-order mechanism and feature version 2, and stakes can change only after it has been enabled.',
+    hint: 'Use simple-bft, pbft, tendermint, hotstuff or proof-of-stake, and run hypersync governance enable.',
+    exit: 78,
+    http: 409,
+  },
+  'HS-2602': {
+    title: 'Stake or governance setting not allowed',
+    cause:
+      'A setting or a stake is out of range, or a member of the next epoch would hold less than the minimum stake, for example after it was slashed.',
+    hint: 'hypersync governance status shows the stakes and the minimum. Set a stake with hypersync governance stake NODE AMOUNT.',
+    exit: 65,
+    http: 422,
+  },
+} as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
-export const GOVERNANCE_CODES = {} as const satisfies Record<string, keyof typeof GOVERNANCE_ERRORS>;
+export const GOVERNANCE_CODES = {
+  governanceUnavailable: 'HS-2601',
+  governanceChangeRefused: 'HS-2602',
+} as const satisfies Record<string, keyof typeof GOVERNANCE_ERRORS>;

@@ -9,6 +9,8 @@ export type ReputationEvent =
   | 'proposal-decided'
   | 'vote-included'
   | 'evidence-submitted'
+  | 'epoch-served'
+  | 'epoch-missed'
   | 'vote-missed'
   | 'proposal-missed'
   | 'invalid-proposal'
@@ -24,6 +26,8 @@ export const REPUTATION_EVENTS: Readonly<
   'proposal-decided': { gain: 20_000 },
   'vote-included': { gain: 5_000 },
   'evidence-submitted': { gain: 20_000 },
+  'epoch-served': { gain: 20_000 },
+  'epoch-missed': { loss: 50_000 },
   'vote-missed': { loss: 5_000 },
   'proposal-missed': { loss: 50_000 },
   'invalid-proposal': { loss: 300_000 },

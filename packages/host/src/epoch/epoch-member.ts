@@ -23,6 +23,7 @@ import type { ReplicatedState } from '../state/replicated-state.ts';
 import { BuiltInMachine } from '../state/state-machine.ts';
 import type { Disk } from '../storage/disk.ts';
 import type { Genesis } from './epoch.ts';
+import { mechanismConfigOf } from './features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
 import type { Snapshots } from './snapshots.ts';
 import { importState, storesOwnState } from './state-import.ts';
@@ -246,14 +247,14 @@ export class EpochMember {
   }
 
   #init(): MechanismInit {
-    const { number, members, config } = this.genesis.epoch;
+    const { number, members } = this.genesis.epoch;
     return {
       self: this.self,
       members: members.map(({ id, weight }) => ({ id, weight })),
       epoch: number,
       seed: this.deps.seed(),
       now: this.deps.time.monotonic(),
-      config,
+      config: mechanismConfigOf(this.genesis.epoch),
       applied: this.state.applied,
     };
   }

@@ -12,6 +12,13 @@ import { decodeCheckpoint, encodeCheckpoint, type Checkpoint } from '../checkpoi
 import type { PlainConfig } from '../plugins/config.ts';
 import { STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';
 import { readConvictions, writeConvictions, type Convicted } from './convictions.ts';
+import {
+  isGovernanceRecord,
+  readLedger,
+  writeLedger,
+  type GovernanceLedger,
+  type GovernanceRecord,
+} from './governance-record.ts';
 
 /** A member of the cluster, with the address and key by which the others reach and authenticate it. */
 export interface ClusterMember {
@@ -42,6 +49,8 @@ export interface Epoch {
   readonly featureVersion?: number;
   /** The settings of the built-in store that differ from the defaults. Requires feature version 2. */
   readonly store?: Partial<StoreSettings>;
+  /** Present if governance is enabled. Requires feature version 2. */
+  readonly governance?: GovernanceRecord;
 }
 
 /** The newest feature version that this runtime supports. New clusters start with it. */
@@ -82,6 +91,8 @@ export interface Genesis {
    * store continues above it when the cluster returns. The default is 0.
    */
   readonly revision?: number | undefined;
+  /** Present exactly if the epoch record has governance settings. */
+  readonly ledger?: GovernanceLedger | undefined;
 }
 
 /** The genesis of an epoch, together with this member's own contribution to it. */
@@ -119,10 +130,15 @@ export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
       codes.storageFormatTooNew,
       `${source} needs feature version ${featureVersion}, but this runtime supports only up to ${FEATURE_VERSION}.`,
     );
-  if (featureVersion === undefined && isEpoch(value) && value.store === undefined) return value;
-  if (featureVersion === FEATURE_VERSION && isEpoch(epoch) && isStoreSettings(epoch.store ?? {}))
+  if (featureVersion === undefined && isEpoch(value) && value.store === undefined && value.governance === undefined)
+    return value;
+  if (featureVersion === FEATURE_VERSION && isEpoch(epoch) && hasValidFeatures(epoch))
     return { ...(epoch as Epoch), featureVersion };
   throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid epoch record.`);
+}
+
+function hasValidFeatures({ store = {}, governance }: Epoch): boolean {
+  return isStoreSettings(store) && (governance === undefined || isGovernanceRecord(governance));
 }
 
 function isEpoch(value: unknown): value is Epoch {
@@ -156,10 +172,10 @@ const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].inc
 
 /**
  * Encodes a genesis for storage, transfer and hashing: the epoch record as canonical JSON, the index of the state's
- * kind in `KINDS`, the state if that kind has one, the revision from feature version 2 on, and the convictions if
- * there are any.
+ * kind in `KINDS`, the state if that kind has one, the revision from feature version 2 on, the ledger under governance,
+ * and the convictions if there are any.
  */
-export function encodeGenesis({ epoch, transferred, convictions = [], revision = 0 }: Genesis): Uint8Array {
+export function encodeGenesis({ epoch, transferred, convictions = [], revision = 0, ledger }: Genesis): Uint8Array {
   const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   writer.bytes(encodeEpoch(epoch));
   writer.byte(KINDS.indexOf(transferred.kind));
@@ -168,6 +184,7 @@ export function encodeGenesis({ epoch, transferred, convictions = [], revision =
   if (transferred.kind === 'keyed') encodeEntries(writer, transferred.entries);
   if (transferred.kind === 'checkpoint') writer.bytes(encodeCheckpoint(transferred.checkpoint));
   if (epoch.featureVersion !== undefined) writer.uint(revision);
+  if (ledger !== undefined) writeLedger(writer, ledger);
   if (convictions.length > 0) writeConvictions(writer, convictions);
   return writer.written().slice();
 }
@@ -178,9 +195,10 @@ export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
     const epoch = decodeEpoch(reader.bytes(), source);
     const transferred = readTransferredState(reader, KINDS[reader.byte()]);
     const revision = epoch.featureVersion === undefined ? {} : { revision: reader.uint() };
+    const ledger = epoch.governance === undefined ? {} : { ledger: readLedger(reader) };
     const convictions = reader.atEnd ? undefined : readConvictions(reader);
     reader.end();
-    return { epoch, transferred, convictions, ...revision };
+    return { epoch, transferred, convictions, ...revision, ...ledger };
   } catch (cause) {
     if (isHyperSyncError(cause) && cause.code === codes.storageFormatTooNew) throw cause;
     throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid initial state of an epoch.`, {

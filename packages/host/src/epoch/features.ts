@@ -54,3 +54,11 @@ export function storeSettingsOf(epoch: Epoch): StoreSettings {
   const isLowered = Number(epoch.config['maxSnapshotBytes']) < DEFAULT_SNAPSHOT_BYTES;
   return { ...DEFAULT_STORE_SETTINGS, ...(isLowered && { quotaBytes: inlineQuotaOf(epoch) }), ...epoch.store };
 }
+
+/**
+ * Returns the configuration that the mechanism runs with. Under governance, proof of stake takes the members' weights
+ * as they are, so that the formula is not applied twice.
+ */
+export function mechanismConfigOf({ config, governance }: Epoch): Epoch['config'] {
+  return governance !== undefined && config['weighting'] === 'capped' ? { ...config, weighting: 'stake' } : config;
+}

@@ -2,7 +2,7 @@ import { WeightedVotingSystem } from '@hypersync/governance';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import type { EpochRules } from '../store/store-state.ts';
 import type { Epoch } from './epoch.ts';
-import { storeSettingsOf } from './features.ts';
+import { mechanismConfigOf, storeSettingsOf } from './features.ts';
 import { quorumOf } from './quorum.ts';
 
 /** Under the Byzantine fault model, a lease expires only on the word of more than a third of the voting weight. */
@@ -17,7 +17,7 @@ export function storeRulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
 
 /** The weights must follow from the epoch record alone, so capped stakes count without reputation and uptime. */
 function votersOf(epoch: Epoch, descriptor: Descriptor): readonly Member[] {
-  if (epoch.config['weighting'] !== 'capped') return quorumOf(descriptor, epoch).voters;
+  if (mechanismConfigOf(epoch)['weighting'] !== 'capped') return quorumOf(descriptor, epoch).voters;
   const voting = new WeightedVotingSystem({ minimumStake: 1n });
   for (const { id, weight } of epoch.members) voting.registerNode(id, BigInt(weight));
   return voting.calculateWeights().map(({ nodeId, weight }) => ({ id: nodeId, weight }));

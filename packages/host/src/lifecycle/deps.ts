@@ -59,6 +59,8 @@ export interface NodeDeps {
   readonly retryPolicy?: RetryPolicy;
   /** Makes the node exchange progress reports with its peers. Nodes that share a process do not need them. */
   readonly reporting?: Reporting;
+  /** Receives the time in seconds that governance took to calculate the weights of a new epoch. */
+  readonly onWeightsCalculated?: (seconds: number) => void;
   /** Exports request spans. */
   readonly traces?: Traces;
 }

@@ -1,11 +1,13 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeEntriesReply, type Descriptor, type KeyedValues, type Sealed } from '@hypersync/interface';
 import { outcomeOf } from '../driver/node-driver.ts';
-import { convictedIn } from '../epoch/convictions.ts';
-import { decodeEpoch, type Epoch, type EpochEntry, type TransferredState } from '../epoch/epoch.ts';
+import { convictedIn, type Convicted } from '../epoch/convictions.ts';
+import { decodeEpoch, type Epoch, type EpochEntry, type Genesis, type TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { sealsSameState } from '../epoch/fault-model.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
+import { governEpoch } from '../governance/ledger.ts';
+import { unchangedEpoch } from '../governance/requests.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import { encodeOffer } from '../state/state-offers.ts';
 import { DEFAULT_KEY } from '../state/operations.ts';
@@ -24,16 +26,17 @@ import { exportedEntries, exportProblem } from './state-fit.ts';
 export async function nextEpochEntry(
   member: EpochMember,
   end: Sealed,
-  { plugin: pluginOf }: Pick<NodeDeps, 'plugin'>,
+  { plugin: pluginOf, onWeightsCalculated }: Pick<NodeDeps, 'plugin' | 'onWeightsCalculated'>,
   preloader: Pick<Preloader, 'canImport'>,
   state: Pick<NodeState, 'handOver'>,
 ): Promise<EpochEntry> {
   const wanted = decodeEpoch(end.sign.metadata, "The migration's stop sign");
   const plugin = pluginOf(wanted.mechanism);
+  const deps = { state, onWeightsCalculated };
   const unchanged = (): Promise<EpochEntry> =>
-    buildEntry(member, end, { ...member.genesis.epoch, number: wanted.number }, member.descriptor, state);
+    buildEntry(member, end, unchangedEpoch(member.genesis, wanted.number), member.descriptor, deps);
   if (exportProblem(member.state.machine, wanted, plugin.descriptor) !== null) return unchanged();
-  const entry = await buildEntry(member, end, wanted, plugin.descriptor, state);
+  const entry = await buildEntry(member, end, wanted, plugin.descriptor, deps);
   const { transferred } = entry.genesis;
   const imports = storesOwnState(plugin.descriptor) && (transferred.kind === 'keyed' || transferred.kind === 'own');
   if (!imports || !sealsSameState(member.descriptor) || (await preloader.canImport(plugin, wanted, transferred)))
@@ -41,12 +44,17 @@ export async function nextEpochEntry(
   return unchanged();
 }
 
+interface EntryDeps {
+  readonly state: Pick<NodeState, 'handOver'>;
+  readonly onWeightsCalculated: NodeDeps['onWeightsCalculated'];
+}
+
 async function buildEntry(
   member: EpochMember,
   end: Sealed,
   epoch: Epoch,
   to: Descriptor,
-  state: Pick<NodeState, 'handOver'>,
+  { state, onWeightsCalculated }: EntryDeps,
 ): Promise<EpochEntry> {
   const from = member.descriptor;
   const before = member.genesis;
@@ -54,8 +62,11 @@ async function buildEntry(
   // Members convicted by evidence in the log lose their vote from this epoch on.
   const members = epoch.members.filter(({ id }) => !convicted.some((one) => one.member === id));
   const { machine } = member.state;
+  const began = performance.now();
+  const governed = govern(member, { ...epoch, members }, to, convicted);
+  if (governed.ledger?.isActive === true) onWeightsCalculated?.((performance.now() - began) / 1000);
   const next = {
-    epoch: { ...epoch, members },
+    ...governed,
     convictions: [...(before.convictions ?? []), ...convicted],
     revision: machine instanceof Store ? machine.state.keyspace.state.revision : before.revision,
   };
@@ -68,6 +79,17 @@ async function buildEntry(
   const offer = from.guarantee === 'approximate' ? member.lastOutput : await entriesOf(member, end.state);
   const kind = to.guarantee === 'total-order' ? 'awaited' : 'nothing';
   return { genesis: { ...next, transferred: { kind } }, offer };
+}
+
+/** Applies governance to the requested epoch, with the uptime reports in the member's final state. */
+function govern(
+  { genesis, state: { machine } }: EpochMember,
+  requested: Epoch,
+  to: Descriptor,
+  convicted: readonly Convicted[],
+): Pick<Genesis, 'epoch' | 'ledger'> {
+  const uptimeReports = machine instanceof Store ? machine.state.uptimeReports.of(genesis.epoch.number) : new Map();
+  return governEpoch(requested, to, { ...genesis, convicted, uptimeReports });
 }
 
 /**

@@ -1,95 +1,107 @@
-import { WeightedVotingSystem, WHOLE, type Metric } from '@hypersync/governance';
+import { AdaptiveQuorumManager, THREAT_LEVELS, WHOLE, type Metric } from '@hypersync/governance';
+import { threatOf } from '../epoch/threat.ts';
 import { stabilityOf } from '../lifecycle/peers.ts';
+import { governanceReportOf, type GovernanceReport } from '../node/governance-report.ts';
 import type { Node } from '../node/node.ts';
-import type { NumberedEvent } from '../telemetry/node-stats.ts';
-import { counter, histogram } from './family.ts';
+import { counter, each, histogram, type Family } from './family.ts';
 import { multisigMetrics } from './multisig-metrics.ts';
 
-const seconds = (): number => performance.now() / 1000;
-
 /**
- * Computes one node's governance metrics under a Byzantine mechanism: voting weights, the adaptive quorum, signature
- * checks and equivocations. They are informational and do not affect what the mechanism decides.
+ * Returns the metrics of a Byzantine mechanism: each member's voting weight, and nineteen governance metrics. The names
+ * of those have no `hypersync_` prefix, so that existing dashboards can use them.
  */
-export class GovernanceMetrics {
-  readonly #node: Node;
-  #epoch = 0;
-  #voting = new WeightedVotingSystem();
-  /** Number of the last event processed. */
-  #seen = 0;
+export function governanceMetrics(node: Node): readonly Family[] {
+  const report = governanceReportOf(node);
+  const metrics = [...voting(node, report), ...adaptiveQuorum(node), ...multisigMetrics(node), ...forks(node)];
+  return [
+    each(
+      ['gauge', 'hypersync_voting_weight_ratio', 'Fraction of the voting weight that the mechanism gives a member.'],
+      'member',
+      report.members.filter(({ isMember }) => isMember),
+      ({ id, weight }) => [id, weight],
+    ),
+    ...metrics.map(({ value, ...metric }) => ({ ...metric, samples: [{ labels: {}, value }] })),
+  ];
+}
 
-  constructor(node: Node) {
-    this.#node = node;
-  }
+function voting({ epoch, record }: Node, { state, members }: GovernanceReport): readonly Metric[] {
+  const stakes =
+    state === 'active'
+      ? members.map(({ isMember, stake }) => (isMember ? (stake ?? 0) : 0))
+      : epoch.members.map(({ weight }) => weight);
+  const voters = members.filter(({ weight }) => weight > 0).length;
+  return [
+    gauge(
+      'weighted_voting_total_stake',
+      'Total stake of the members. Without governance, the sum of their configured weights.',
+      stakes.reduce((sum, stake) => sum + stake, 0),
+    ),
+    gauge('weighted_voting_eligible_voters', 'Number of members whose votes the mechanism counts.', voters),
+    gauge(
+      'weighted_voting_avg_weight',
+      'Average fraction of the total voting weight per voter, from 0 to 1.',
+      voters === 0 ? 0 : 1 / voters,
+    ),
+    histogram(
+      'weighted_voting_calc_duration_seconds',
+      'Time taken to calculate the voting weights of a new epoch. Empty without governance.',
+      record.weightLatencies,
+    ),
+  ];
+}
 
-  /**
-   * Returns the nineteen governance metrics. Their names have no `hypersync_` prefix, so that existing dashboards can
-   * use them.
-   */
-  metrics(): readonly Metric[] {
-    this.#resetForEpoch();
-    for (const noted of this.#node.record.noted) if (noted.number > this.#seen) this.#process(noted);
-    this.#measure();
-    return [
-      ...this.#voting.metrics(),
-      ...(this.#node.quorum?.metrics() ?? []),
-      ...multisigMetrics(this.#node),
-      ...this.#forks(),
-    ];
-  }
+function adaptiveQuorum({ member, epoch, peers }: Node): readonly Metric[] {
+  const { level, threshold, detectionRate, levelChanges } = threatOf(member.genesis);
+  const network = new AdaptiveQuorumManager(epoch.members);
+  network.updateStability(stabilityOf(peers));
+  return [
+    gauge(
+      'adaptive_quorum_threshold',
+      'Fraction of the voting weight that a certificate waits for, from 0 to 1.',
+      threshold / WHOLE,
+    ),
+    gauge(
+      'adaptive_quorum_threat_level',
+      'Current threat level: 0 is normal, 1 is elevated and 2 is high.',
+      THREAT_LEVELS.indexOf(level),
+    ),
+    gauge(
+      'adaptive_quorum_detection_rate',
+      'Fraction of members that were convicted in recent epochs, from 0 to 1.',
+      detectionRate / WHOLE,
+    ),
+    gauge(
+      'adaptive_quorum_stability',
+      "Stability of this node's connections to its peers, from 0 to 1.",
+      network.stats().stability / WHOLE,
+    ),
+    counter('adaptive_quorum_level_changes_total', 'Number of threat level changes in all epochs.', levelChanges),
+  ];
+}
 
-  /** Resets the voting system in a new epoch, with each member's configured weight as its stake. */
-  #resetForEpoch(): void {
-    const { number, members } = this.#node.epoch;
-    if (number === this.#epoch) return;
-    this.#epoch = number;
-    this.#voting = new WeightedVotingSystem(
-      { minimumStake: 1n, initialReputation: WHOLE, initialUptime: WHOLE },
-      { stopwatch: seconds },
-    );
-    for (const { id, weight } of members) this.#voting.registerNode(id, BigInt(weight));
-    this.#voting.calculateWeights();
-  }
+function forks({ record }: Node): readonly Metric[] {
+  const { found, open, failed, settling } = record.contradictions;
+  return [
+    counter('fork_detector_forks_detected_total', 'Number of proven equivocations, one per member and epoch.', found),
+    counter(
+      'fork_detector_forks_resolved_total',
+      'Number of equivocations after which the member lost its vote.',
+      found - open - failed,
+    ),
+    counter(
+      'fork_detector_forks_failed_total',
+      'Number of equivocations after which the member kept its vote in the next epoch, and of times that a peer presented a different record for the current epoch.',
+      failed + record.count('stranger'),
+    ),
+    gauge('fork_detector_active_forks', 'Number of members that have equivocated in the current epoch.', open),
+    histogram(
+      'fork_detector_resolution_duration_seconds',
+      'Time from the proof of an equivocation until the member lost its vote.',
+      settling,
+    ),
+  ];
+}
 
-  #process({ number, event }: NumberedEvent): void {
-    this.#seen = number;
-    if (event.type !== 'evidence' || !event.report.provable) return;
-    this.#voting.updateReputation(event.report.culprit, 0);
-  }
-
-  #measure(): void {
-    const { peers } = this.#node;
-    for (const { id, connected } of peers) this.#voting.updateUptime(id, connected ? WHOLE : 0);
-    this.#voting.calculateWeights();
-    this.#node.quorum?.updateStability(stabilityOf(peers));
-  }
-
-  #forks(): readonly Metric[] {
-    const { record } = this.#node;
-    const { found, open, settling } = record.contradictions;
-    return [
-      counter('fork_detector_forks_detected_total', 'Number of proven equivocations by members.', found),
-      counter(
-        'fork_detector_forks_resolved_total',
-        'Number of equivocations after which the cluster made another decision.',
-        found - open,
-      ),
-      counter(
-        'fork_detector_forks_failed_total',
-        'Number of times that a peer presented a different record for the current epoch.',
-        record.count('stranger'),
-      ),
-      {
-        name: 'fork_detector_active_forks',
-        type: 'gauge',
-        help: 'Number of equivocations since the last decision.',
-        value: open,
-      },
-      histogram(
-        'fork_detector_resolution_duration_seconds',
-        'Time from an equivocation until the next decision.',
-        settling,
-      ),
-    ];
-  }
+function gauge(name: string, help: string, value: number): Metric {
+  return { name, type: 'gauge', help, value };
 }

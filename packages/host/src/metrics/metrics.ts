@@ -1,11 +1,10 @@
-import type { Metric } from '@hypersync/governance';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
 import { reportOf } from '../node/report.ts';
 import type { Host } from '../plugins/host.ts';
 import { clusterMetrics } from './cluster-metrics.ts';
 import { single, type Family, type Sample } from './family.ts';
-import { GovernanceMetrics } from './governance-metrics.ts';
+import { governanceMetrics } from './governance-metrics.ts';
 import { installationMetrics } from './installation-metrics.ts';
 import type * as Prometheus from '@prometheus-io/client';
 import { runningQuarantines } from './running-quarantines.ts';
@@ -25,7 +24,6 @@ export class Metrics {
   readonly #options: MetricsOptions;
   /** The process metrics. Their collection starts with the first scrape. */
   #process: Promise<Prometheus.Registry> | null = null;
-  #governanceMetrics: { readonly node: Node; readonly of: GovernanceMetrics } | null = null;
 
   constructor(options: MetricsOptions) {
     this.#options = options;
@@ -60,9 +58,7 @@ export class Metrics {
 
   /** Governance metrics exist only under the Byzantine fault model. */
   #governance(node: Node): readonly Family[] {
-    if (node.descriptor.faults.model !== 'byzantine') return [];
-    if (this.#governanceMetrics?.node !== node) this.#governanceMetrics = { node, of: new GovernanceMetrics(node) };
-    return this.#governanceMetrics.of.metrics().map(familyOf);
+    return node.descriptor.faults.model === 'byzantine' ? governanceMetrics(node) : [];
   }
 }
 
@@ -84,10 +80,6 @@ async function processMetrics(): Promise<Prometheus.Registry> {
   collectDefaultMetrics({ register, prefix: 'hypersync_', eventLoopUtilizationTimeout: 1000 });
   for (const name of MISNAMED_METRICS) register.removeSingleMetric(`hypersync_nodejs_${name}`);
   return register;
-}
-
-function familyOf({ name, type, help, value }: Metric): Family {
-  return { name, type, help, samples: [{ labels: {}, value }] };
 }
 
 /** Wraps a family in the shape that the client library's registry can format. */

@@ -8,6 +8,8 @@ import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
 import { featureVersionOf, hasCheckpoints, nextFeatures } from '../epoch/features.ts';
 import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
 import { quorumOf } from '../epoch/quorum.ts';
+import { governEpoch } from '../governance/ledger.ts';
+import { withConfiguredWeights, withGovernance, type GovernanceChange } from '../governance/requests.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
 import { lostInTransfer, lostOperations, lostWithMembers, withLosses } from './losses.ts';
@@ -26,6 +28,8 @@ export interface MigrationTarget {
   readonly featureVersion?: number;
   /** Settings of the built-in store that override the current ones. They require feature version 2. */
   readonly store?: Epoch['store'];
+  /** Enables or changes governance, or disables it if null. The default keeps it as it is. */
+  readonly governance?: GovernanceChange;
 }
 
 /** The result of a dry run: what a migration would do and what prevents it. */
@@ -146,6 +150,11 @@ export class Migration {
     return this.#isCancelled;
   }
 
+  /** @internal Whether this node itself is running a migration. Unlike `phase`, no peer can influence it. */
+  get isCoordinating(): boolean {
+    return this.#phase !== 'idle';
+  }
+
   /** The members that have not entered the current epoch yet, as far as this node knows. */
   get behind(): readonly NodeId[] {
     return this.#deps.behind();
@@ -179,14 +188,16 @@ export class Migration {
   async #plan(target: MigrationTarget, until: number): Promise<MigrationPlan> {
     const { genesis, descriptor, state } = this.#deps.member();
     const current = genesis.epoch;
-    const { mechanism, members: wanted = current.members } = target;
+    const { mechanism } = target;
+    const wanted = withConfiguredWeights(genesis, target.members);
     const base = mechanism === current.mechanism ? current.config : this.#deps.defaultsOf(mechanism);
     const config = { ...base, ...canonicalSettings(target.config ?? {}) };
-    const to = { number: current.number + 1, mechanism, config, members: wanted, ...nextFeatures(current, target) };
+    const plain = { number: current.number + 1, mechanism, config, members: wanted, ...nextFeatures(current, target) };
+    const next = this.#deps.descriptorOf(mechanism);
+    const to = withGovernance(plain, next, genesis, target.governance);
     const members = await this.#preflightAll(to, current, until);
     const nextIds = new Set(to.members.map(({ id }) => id));
     const lost = Object.keys(members).filter((id) => members[id] === UNREACHABLE && !nextIds.has(id));
-    const next = this.#deps.descriptorOf(to.mechanism);
     const returning = readmitted(genesis.convictions ?? [], current.members, to.members);
     const move = withLosses(assessMigration(descriptor, next), [
       ...lostOperations(state.machine, next),
@@ -194,7 +205,8 @@ export class Migration {
       ...lostInTransfer(descriptor, current.config, next),
       ...returning.map((convicted) => `the exclusion of ${describeConviction(convicted)}`),
     ]);
-    const problem = move.kind === 'refused' ? move.reason : this.#findObstacle(members, lost, current, to);
+    const expected = governEpoch(to, next, { ...genesis, convicted: [], uptimeReports: new Map() }).epoch;
+    const problem = move.kind === 'refused' ? move.reason : this.#findObstacle(members, lost, current, expected);
     const askers = requiredAuthorizers(descriptor, current.members, current.config);
     const from = { epoch: current.number, mechanism: current.mechanism };
     return { from, to, lost, move, askers, members, problem };
@@ -431,7 +443,7 @@ export class Migration {
       const message = `Epoch ${to.number - 1} did not end in time${others}. The migration may still finish.`;
       throw new HyperSyncError(codes.requestTimeout, message, { hint: MAY_STILL_FINISH });
     }
-    const now = member().genesis.epoch;
+    const now = { ...member().genesis.epoch, members: withConfiguredWeights(member().genesis) };
     const members = to.members.filter(({ id }) => !mayConvict || now.members.some((one) => one.id === id));
     const wanted = canonicalJson({ ...to, number: now.number, members } as unknown as JsonValue);
     // Later epochs count too: the others may have gone through several while this node was unreachable.

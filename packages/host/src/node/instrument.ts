@@ -11,6 +11,7 @@ export function instrument(deps: NodeDeps, stats: NodeStats): NodeDeps {
   const seconds = (): number => time.monotonic() / 1_000_000;
   return {
     ...deps,
+    onWeightsCalculated: (took) => stats.weightLatencies.add(took),
     network: async (handlers) =>
       instrumentTransport(
         await network({

@@ -35,6 +35,7 @@ import type { Proposal } from '../state/operations.ts';
 import type { SavedState } from '../state/saved-state.ts';
 import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
+import { Governor } from './governor.ts';
 import { instrument } from './instrument.ts';
 import { NodeStore } from './node-store.ts';
 import { StoreHousekeeping } from './store-housekeeping.ts';
@@ -62,6 +63,7 @@ export class Node {
     send: (to, message) => this.#epochs.send(to, message, 'bulk'),
   });
   readonly #housekeeping: StoreHousekeeping;
+  readonly #governor: Governor;
   /** The node's statistics and recent events since it started. */
   readonly record: NodeStats;
   readonly #onEvent: (event: NodeEvent) => void;
@@ -83,10 +85,13 @@ export class Node {
     this.#traces = deps.traces;
     this.#release = deps.release;
     this.#housekeeping = new StoreHousekeeping(this, deps.time);
+    this.#governor = new Governor(this, deps.time);
     this.store = new NodeStore(this, this.#housekeeping);
     this.#epochs = new EpochManager(instrument(deps, this.record), {
       emit: (event) => {
+        if (event.type === 'epoch') this.record.entered(this.epoch);
         this.emit(event);
+        this.#governor.saw(event);
         if (event.type === 'epoch' || event.type === 'node-failed') this.store.recheckWatches();
         if (event.type === 'epoch' && this.store.isAvailable) this.#housekeeping.wake();
         if (event.type === 'peer' && event.peer.connected) this.migration.resendPrepare(event.peer.id);
@@ -333,6 +338,7 @@ export class Node {
     const drainMs = options.drainMs ?? 1000;
     if (drainMs > 0) await this.#drain(drainMs);
     this.#housekeeping.stop();
+    this.#governor.stop();
     await this.#epochs.end(new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`), drainMs);
     this.#notifier.notify();
     this.store.recheckWatches();

@@ -2,13 +2,16 @@
 import { AbiReader, AbiWriter } from '@hypersync/interface';
 import { checkStoreRequest, COMPARISON_OPERATORS, COMPARISON_TARGETS } from '@hypersync/network';
 import type { Comparison, KeyRange, KeyRequest, RangeRequest, StoreCommand } from '@hypersync/network';
+import { readUptimeReport, writeUptimeReport, type UptimeReport } from './uptime-reports.ts';
 
 /** A command that only a node proposes. */
 export type InternalCommand =
   /** The proposer's vote that these leases have expired, unless their `renewals` have changed since. */
   | { readonly type: 'expire'; readonly leases: readonly { readonly id: number; readonly renewals: number }[] }
   /** Advances a merge or the cleaning of the log. */
-  | { readonly type: 'maintain' };
+  | { readonly type: 'maintain' }
+  /** The proposer's observation of the members' uptime, for governance. */
+  | ({ readonly type: 'uptime' } & UptimeReport);
 
 export type Command = StoreCommand | InternalCommand;
 
@@ -29,6 +32,7 @@ const TYPES = [
   'restore-commit',
   'expire',
   'maintain',
+  'uptime',
 ] as const;
 
 export function isCommand(bytes: Uint8Array): boolean {
@@ -49,7 +53,8 @@ export function decodeCommand(bytes: Uint8Array): Command | null {
     const command = read(reader, 0);
     reader.end();
     if (command.type === 'range') return null;
-    if (command.type !== 'expire' && command.type !== 'maintain') checkStoreRequest(command);
+    if (command.type !== 'expire' && command.type !== 'maintain' && command.type !== 'uptime')
+      checkStoreRequest(command);
     return command;
   } catch {
     return null;
@@ -91,6 +96,8 @@ function write(writer: AbiWriter, command: Command | RangeRequest): void {
       return numbers(command.id, command.length);
     case 'expire':
       return writer.list(command.leases, ({ id, renewals }) => numbers(id, renewals));
+    case 'uptime':
+      return writeUptimeReport(writer, command);
     case 'maintain':
   }
 }
@@ -130,6 +137,8 @@ function read(reader: AbiReader, depth: number): Command | RangeRequest {
       return { type, id: reader.uint(), length: reader.uint() };
     case 'expire':
       return { type, leases: reader.list(() => ({ id: reader.uint(), renewals: reader.uint() })) };
+    case 'uptime':
+      return { type, ...readUptimeReport(reader) };
     case 'maintain':
       return { type };
   }

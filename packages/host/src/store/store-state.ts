@@ -12,6 +12,7 @@ import { Refusal } from './refusal.ts';
 import { Restore } from './restore.ts';
 import type { Geometry, StoreSettings } from './settings.ts';
 import { Transaction } from './transaction.ts';
+import { UptimeReports } from './uptime-reports.ts';
 
 /** What the current epoch contributes to the results of commands. */
 export interface EpochRules extends StoreSettings {
@@ -33,6 +34,7 @@ const RESTORE_SECONDS = 3600;
 export class StoreState {
   readonly keyspace: Keyspace;
   readonly leases: LeaseTable;
+  readonly uptimeReports = new UptimeReports();
   readonly #geometry: Geometry;
   #restore: Restore | null = null;
   /** The revision up to which compaction is wanted. Leases that hold history can keep it from getting there. */
@@ -134,6 +136,7 @@ export class StoreState {
     writer.flag(this.#restore !== null);
     this.#restore?.write(writer);
     this.keyspace.log.write(writer);
+    if (this.uptimeReports.size > 0) this.uptimeReports.write(writer);
     return writer.written();
   }
 
@@ -144,6 +147,7 @@ export class StoreState {
     store.#compactTo = reader.uint();
     store.#restore = reader.flag() ? Restore.read(reader) : null;
     store.keyspace.log.restore(reader, segments);
+    if (!reader.atEnd) store.uptimeReports.read(reader);
     reader.end();
     return store;
   }
@@ -187,6 +191,9 @@ export class StoreState {
         });
       case 'expire':
         this.#expire(command, proposer, rules);
+        return null;
+      case 'uptime':
+        this.uptimeReports.add(proposer, command);
         return null;
       case 'maintain':
         if (this.isMerging) continueMerge(keyspace, this.#geometry);

@@ -1,5 +1,6 @@
 import { codes, isHyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import type { Epoch } from '../epoch/epoch.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { EventStream, type Lagged } from '../primitives/event-stream.ts';
 import type { Time } from '../primitives/time.ts';
@@ -49,6 +50,8 @@ export class NodeStats {
   readonly readLatencies = new Latencies();
   /** Latencies of flushing the write-ahead log. */
   readonly syncLatencies = new Latencies();
+  /** The time that governance took to calculate the weights of each new epoch. */
+  readonly weightLatencies = new Latencies();
   readonly signatures = new Signatures();
   readonly contradictions = new Contradictions();
   /** The history buffer that watches read from. */
@@ -92,15 +95,24 @@ export class NodeStats {
       this.#decidedBytes += event.decision.value.length;
       this.#lastDecision = at;
       if (event.decision.certificate.length > 0) this.signatures.certified(this.clock());
-      if (this.contradictions.open > 0) this.contradictions.decided(this.clock());
       return this.#activity.decided(at);
     }
-    if (event.type === 'evidence' && event.report.provable) this.contradictions.saw(this.clock());
+    if (event.type === 'evidence' && event.report.provable)
+      this.contradictions.saw(this.clock(), event.report.culprit, event.report.kind);
     this.#counts.set(event.type, this.count(event.type) + 1);
     const noted = { number: (this.#noted.at(-1)?.number ?? 0) + 1, at, event };
     this.#noted.push(noted);
     if (this.#noted.length > 2 * KEPT_EVENTS) this.#noted = this.#noted.slice(-KEPT_EVENTS);
     this.#stream.push(noted);
+  }
+
+  /** Notes that the node has entered an epoch. */
+  entered({ number, members }: Epoch): void {
+    this.contradictions.entered(
+      this.clock(),
+      number,
+      members.map(({ id }) => id),
+    );
   }
 
   /** Counts a committed proposal that started at `began`, a value of `clock()`. */

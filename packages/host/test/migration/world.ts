@@ -10,6 +10,9 @@ import { Node } from '../../src/node/node.ts';
 import { decodePeerMessage, PEER_CHANNEL } from '../../src/epoch/peer-messages.ts';
 import { describeEvent } from '../../src/telemetry/event-texts.ts';
 import { nextFeatures } from '../../src/epoch/features.ts';
+import type { GovernanceSettings } from '../../src/epoch/governance-record.ts';
+import { governEpoch } from '../../src/governance/ledger.ts';
+import { withGovernance } from '../../src/governance/requests.ts';
 import type { Geometry } from '../../src/store/settings.ts';
 import { KeyValue } from '../../src/state/key-value.ts';
 import type { StateMachine } from '../../src/state/state-machine.ts';
@@ -47,6 +50,7 @@ export interface WorldOptions extends Partial<Conditions> {
   /** The default is 1. */
   readonly featureVersion?: number;
   readonly store?: Epoch['store'];
+  readonly governance?: Partial<GovernanceSettings>;
   readonly geometry?: Geometry;
   /** Makes the mechanisms keep as little of their logs as they can, so that a member that lags needs a snapshot. */
   readonly shortLogs?: true;
@@ -230,11 +234,13 @@ export class World {
     const config = { ...(host.plugin(mechanism).entry.config as Epoch['config']), ...this.#options.config };
     const { featureVersion = 1, store, geometry } = this.#options;
     const epoch = { number: 1, mechanism, config, members, ...nextFeatures(null, { featureVersion, store }) };
+    const { descriptor } = host.plugin(mechanism);
+    const first = governEpoch(withGovernance(epoch, descriptor, null, this.#options.governance), descriptor, null);
     const wrap = faulty?.[id] ?? ((honest) => honest);
     const node = new Node(
       {
         self: id,
-        bootstrap: { epoch, transferred: { kind: 'nothing' } },
+        bootstrap: { ...first, transferred: { kind: 'nothing' } },
         joins: !nodes.includes(id),
         plugin: (wanted) => host.plugin(wanted),
         admit: () => {},

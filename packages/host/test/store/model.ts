@@ -104,6 +104,8 @@ export class Model {
         for (const { id } of command.leases)
           if (this.leases.has(id) && this.#rules.mayExpire([...this.#lease(id).votes.add(proposer)])) this.#end(id);
         return null;
+      case 'uptime':
+        return null;
       case 'maintain':
         return null;
       case 'restore-begin':

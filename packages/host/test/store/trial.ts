@@ -132,7 +132,7 @@ export class Trial {
       if (command.type === 'restore-begin' && keyspace.state.revision > model.revision) model.advance();
       return response && { ...response, revision: model.revision };
     });
-    const isInternal = command.type === 'expire' || command.type === 'maintain';
+    const isInternal = command.type === 'expire' || command.type === 'maintain' || command.type === 'uptime';
     assert.deepEqual(isInternal ? result : outcomeOf(() => responseTo(keyspace, command, result)), expected);
     this.#count(typeof expected === 'string' ? expected : command.type);
   }

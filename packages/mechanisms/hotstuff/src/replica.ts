@@ -191,6 +191,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         undecidedBundles: s.pool.size,
         pending: s.desk.pending,
         quarantined: s.guard.quarantined(s.now).length,
+        quarantinedMembers: s.guard.quarantined(s.now).join(','),
         proven: new Set(s.guard.provenEvidence().map(({ culprit }) => culprit)).size,
         convicted: s.guard.convictions.map(({ member }) => member).join(' '),
         dropped: s.authenticator.dropped + s.malformed,

@@ -161,6 +161,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         droppedWatermark: dropped.watermark,
         droppedSignature: dropped.signature,
         quarantined: s.guard.quarantined(s.now).length,
+        quarantinedMembers: s.guard.quarantined(s.now).join(','),
         proven: new Set(s.guard.provenEvidence().map(({ culprit }) => culprit)).size,
         convicted: s.guard.convictions.length,
         sealed: ledger.sealed !== null,

@@ -1,0 +1,128 @@
+import { WHOLE } from '@hypersync/governance';
+import type { NodeId } from '@hypersync/interface';
+import { encodeEpoch } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { NodeEvent } from '../epoch/node-event.ts';
+import { unchangedEpoch } from '../governance/requests.ts';
+import { Alarm, type Time } from '../primitives/time.ts';
+import { CommandOp } from '../requests/calls.ts';
+import { Store } from '../store/store.ts';
+import type { Node } from './node.ts';
+
+const TICK_MS = 1000;
+const REPORTS_PER_EPOCH = 10;
+/** The first report waits for this many samples, so that peers that are still connecting do not dominate it. */
+const MIN_SAMPLES = 3;
+/** How often a request to end the epoch is repeated, because a failed migration may have replaced it. */
+const REPEAT_MS = 10_000;
+
+/** This node's progress in one epoch. Times are in ms on the monotonic clock. */
+interface Round {
+  readonly member: EpochMember;
+  readonly intervalMs: number;
+  readonly startedAt: number;
+  /** For each member, the number of samples in which it was reachable. */
+  readonly reachable: Map<NodeId, number>;
+  samples: number;
+  reportedAt: number;
+  requestedAt: number;
+  hasProof: boolean;
+  isBusy: boolean;
+}
+
+/**
+ * Does a member's share of governance: it commits its observation of the others' uptime, and asks to end the epoch
+ * when the interval has passed or it has proof of an equivocation. The epoch ends once more than a third of the weight
+ * has asked. It has a timer only while governance is active.
+ */
+export class Governor {
+  readonly #node: Node;
+  readonly #time: Time;
+  readonly #alarm: Alarm;
+  #round: Round | null = null;
+
+  constructor(node: Node, time: Time) {
+    this.#node = node;
+    this.#time = time;
+    this.#alarm = new Alarm(time, () => this.#tick());
+  }
+
+  saw(event: NodeEvent): void {
+    if (event.type === 'epoch') this.#begin(this.#node.member);
+    else if (event.type === 'evidence' && event.report.provable && this.#round?.reachable.has(event.report.culprit))
+      this.#round.hasProof = true;
+  }
+
+  stop(): void {
+    this.#round = null;
+    this.#alarm.set(null);
+  }
+
+  get #now(): number {
+    return this.#time.monotonic() / 1000;
+  }
+
+  #begin(member: EpochMember): void {
+    const { epoch, ledger } = member.genesis;
+    if (epoch.governance === undefined || ledger?.isActive !== true) return this.stop();
+    this.#round = {
+      member,
+      intervalMs: epoch.governance.epochSeconds * 1000,
+      startedAt: this.#now,
+      reachable: new Map(epoch.members.map(({ id }) => [id, 0])),
+      samples: 0,
+      reportedAt: Number.NEGATIVE_INFINITY,
+      requestedAt: Number.NEGATIVE_INFINITY,
+      hasProof: false,
+      isBusy: false,
+    };
+    this.#alarm.set(this.#time.monotonic() + TICK_MS * 1000);
+  }
+
+  #tick(): void {
+    const round = this.#round;
+    if (round === null) return;
+    this.#alarm.set(this.#time.monotonic() + TICK_MS * 1000);
+    if (this.#node.ended !== null) return;
+    this.#sample(round);
+    if (round.isBusy || round.member.sealed) return;
+    round.isBusy = true;
+    // A failure means that the cluster is not committing. A later tick tries again.
+    void this.#act(round)
+      .catch(() => {})
+      .finally(() => (round.isBusy = false));
+  }
+
+  #sample(round: Round): void {
+    const { id: self, peers } = this.#node;
+    round.samples++;
+    for (const [id, count] of round.reachable) {
+      const isUp = id === self || peers.some((peer) => peer.id === id && peer.connected && !peer.suspected);
+      if (isUp) round.reachable.set(id, count + 1);
+    }
+  }
+
+  async #act(round: Round): Promise<void> {
+    const now = this.#now;
+    const isOver = round.hasProof || now - round.startedAt >= round.intervalMs;
+    const shouldRequest = isOver && now - round.requestedAt >= REPEAT_MS;
+    const shouldReport = round.samples >= MIN_SAMPLES && now - round.reportedAt >= round.intervalMs / REPORTS_PER_EPOCH;
+    // Committing a report first also gives the mechanism a decision in which to commit its evidence.
+    if (shouldReport || shouldRequest) await this.#report(round);
+    // The log keeps one request per member, and an administrator's must not be replaced.
+    if (!shouldRequest || round !== this.#round || this.#node.migration.isCoordinating) return;
+    round.requestedAt = now;
+    const { genesis, driver } = round.member;
+    const next = unchangedEpoch(genesis, genesis.epoch.number + 1);
+    await driver.seal({ nextEpoch: next.number, metadata: encodeEpoch(next) }, []);
+  }
+
+  /** Reports go through the built-in store. With another state machine, only a read is committed. */
+  async #report(round: Round): Promise<void> {
+    const { member, reachable, samples } = round;
+    const uptimes = [...reachable.values()].map((count) => Math.floor((count * WHOLE) / samples));
+    const op = new CommandOp({ type: 'uptime', epoch: member.genesis.epoch.number, uptimes });
+    await (member.state.machine instanceof Store ? this.#node.propose(op) : this.#node.read(''));
+    round.reportedAt = this.#now;
+  }
+}
