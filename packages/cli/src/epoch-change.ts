@@ -13,9 +13,10 @@ export async function changeEpoch(
   flags: AuthorizerFlags,
   change: EpochChange,
   target: object,
+  path = '/v1/cluster/migration',
 ): Promise<Migrated> {
   const remotes = await authorizersOf(context, flags, change);
   context.report.note('Checking that every member is ready, then switching to the next epoch.');
-  const asked = remotes.map((remote) => remote.request<Migrated>('POST', '/v1/cluster/migration', target));
+  const asked = remotes.map((remote) => remote.request<Migrated>('POST', path, target));
   return (await Promise.all(asked))[0]!;
 }

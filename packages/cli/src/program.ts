@@ -5,6 +5,7 @@ import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
 import { addFederation } from './command-line/federation.ts';
 import { addPersonalData } from './command-line/personal-data.ts';
+import { addGovernance } from './command-line/governance.ts';
 import { addSnapshot } from './command-line/snapshot.ts';
 import { addNodes } from './command-line/nodes.ts';
 import { addDiagnostics } from './command-line/diagnostics.ts';
@@ -55,6 +56,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   program.commandsGroup('Work with a cluster:');
   addCluster(add);
   addSnapshot(add);
+  addGovernance(addGroup);
   program.commandsGroup('Coordinate applications:');
   addFederation(addGroup);
   program.commandsGroup('Protect data:');

@@ -80,3 +80,4 @@ export {
   type MemberStanding,
   type StakeHistoryEntry,
 } from './node/governance-report.ts';
+export { quorumOf } from './epoch/quorum.ts';

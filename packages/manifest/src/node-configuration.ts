@@ -27,6 +27,12 @@ export interface NodeConfigurationFile {
     readonly feature_version?: number;
     readonly state?: { readonly quota?: string | number; readonly history?: number };
     readonly personal_data?: { readonly enabled?: boolean; readonly key_dir?: string };
+    readonly governance?: {
+      readonly enabled?: boolean;
+      readonly minimum_stake?: number;
+      readonly slash_percent?: number;
+      readonly epoch_seconds?: number;
+    };
     readonly discovery?: string;
     readonly peers: readonly {
       readonly address?: string;
@@ -147,7 +153,8 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     return path === undefined ? null : settings.absolute(['consensus', 'security', key], path);
   };
   const { data_dir: dataDir } = consensus;
-  const hasFeatures = consensus.feature_version !== undefined || consensus.state !== undefined;
+  const hasFeatures =
+    consensus.feature_version !== undefined || consensus.state !== undefined || consensus.governance?.enabled === true;
   return {
     nodeId,
     clusterName: consensus.cluster_name,

@@ -175,3 +175,29 @@ export interface Problem {
   readonly detail: string;
   readonly hint: string;
 }
+
+export interface MemberStanding {
+  readonly id: string;
+  readonly isMember: boolean;
+  readonly stake: number | null;
+  readonly reputation: number | null;
+  readonly uptime: number | null;
+  readonly weight: number;
+  readonly isQuarantined: boolean;
+  readonly evidence: readonly { readonly offence: string; readonly epoch: number }[];
+}
+
+export interface Governance {
+  readonly node: string;
+  readonly epoch: number;
+  readonly state: 'off' | 'active' | 'suspended';
+  readonly threat: { readonly level: string; readonly threshold: number };
+  readonly members: readonly MemberStanding[];
+  readonly forks: readonly {
+    readonly member: string;
+    readonly offence: string;
+    readonly epoch: number;
+    readonly status: string;
+  }[];
+  readonly diverged: readonly string[];
+}

@@ -1,4 +1,14 @@
-import type { Cluster, NodeEvent, Installation, Mechanism, Migration, Problem, Second, Tier } from './api-types.ts';
+import type {
+  Cluster,
+  Governance,
+  NodeEvent,
+  Installation,
+  Mechanism,
+  Migration,
+  Problem,
+  Second,
+  Tier,
+} from './api-types.ts';
 
 /** All data that the pages show, and its age. */
 export interface FeedState {
@@ -8,6 +18,7 @@ export interface FeedState {
   readonly seconds: readonly Second[];
   readonly events: readonly NodeEvent[];
   readonly migration: Migration | null;
+  readonly governance: Governance | null;
   readonly installation: Installation | null;
   readonly tiers: readonly Tier[];
   readonly mechanisms: readonly Mechanism[];
@@ -34,6 +45,7 @@ export class Feed {
     seconds: [],
     events: [],
     migration: null,
+    governance: null,
     installation: null,
     tiers: [],
     mechanisms: [],
@@ -83,11 +95,12 @@ export class Feed {
     try {
       const cluster = await this.get<Cluster>('/v1/cluster');
       this.#update({ cluster, heardAt: Date.now(), problem: null });
-      const [{ seconds }, migration] = await Promise.all([
+      const [{ seconds }, migration, governance] = await Promise.all([
         this.get<{ seconds: readonly Second[] }>('/v1/cluster/activity'),
         this.get<Migration>('/v1/cluster/migration'),
+        this.get<Governance>('/v1/cluster/governance'),
       ]);
-      this.#update({ seconds, migration });
+      this.#update({ seconds, migration, governance });
     } catch (thrown) {
       // On a network error, keep the last data. The banner shows its age.
       if (isProblem(thrown)) this.#update({ problem: thrown, heardAt: Date.now(), cluster: null });

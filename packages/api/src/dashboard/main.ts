@@ -3,6 +3,7 @@ import { clock } from '@hypersync/web/format';
 import { choose } from './choose.ts';
 import { events } from './events.ts';
 import { Feed } from './feed.ts';
+import { governance } from './governance.ts';
 import { assess, type Health } from './health.ts';
 import { KeyBrowser } from './key-browser.ts';
 import { keys } from './keys.ts';
@@ -19,6 +20,7 @@ const PAGES: readonly (readonly [path: string, title: string, draw: (now: number
   ['members', 'Members', () => members(feed.known)],
   ['mechanism', 'Mechanism', (now) => mechanism(feed.known, now)],
   ['migration', 'Migration', (now) => migration(feed.known, now)],
+  ['governance', 'Governance', () => governance(feed.known)],
   ['keys', 'Keys', () => keys(browser)],
   ['events', 'Events', (now) => events(feed.known, now, draw)],
   ['tiers', 'Tiers', () => tiers(feed.known)],

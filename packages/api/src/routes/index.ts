@@ -3,6 +3,7 @@ import type { OperationId } from '../contract/operations/index.ts';
 import * as catalogue from './catalogue.ts';
 import * as cluster from './cluster.ts';
 import * as data from './data.ts';
+import * as governance from './governance.ts';
 import * as keys from './keys.ts';
 import * as leases from './leases.ts';
 import * as migration from './migration.ts';
@@ -15,6 +16,7 @@ export const HANDLERS: Readonly<Record<OperationId, Handler>> = {
   ...catalogue,
   ...cluster,
   ...data,
+  ...governance,
   ...keys,
   ...leases,
   ...migration,

@@ -10,7 +10,7 @@ import { addValues } from './values.ts';
 
 const online = () => import('../commands/online.ts');
 
-const PARTIAL = 'in a Byzantine cluster, ask only this node; run the same command on other members within 30 s';
+export const PARTIAL = 'in a Byzantine cluster, ask only this node; run the same command on other members within 30 s';
 
 /** Registers the commands that talk to a running cluster. */
 export function addCluster(add: Add): void {

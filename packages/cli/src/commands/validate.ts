@@ -6,6 +6,7 @@ import { usageError, type Context } from '../context.ts';
 import { dataDirOf } from '../data-directory.ts';
 import { withInstallation } from '../installation.ts';
 import { configuredSelection } from '../selection.ts';
+import { checkGovernable, loneQuorumWarning } from './governance/check-configuration.ts';
 
 /**
  * Checks for anything that would prevent `serve` from starting with a file, or with the environment alone. If the
@@ -22,9 +23,12 @@ export async function validate(context: Context, file: string | undefined): Prom
   // Imported lazily, because it pulls in the REST API, which no other command in this chunk needs.
   const { checkStart, checkHandshake } = await import('../check-start.ts');
   checkStart(configuration);
+  checkGovernable(context, configuration);
   await checkHandshake(configuration);
   const { nodeId: node, protocol, peers } = configuration;
   const members = peers.length + 1;
+  const warning = loneQuorumWarning(context, configuration);
+  if (warning !== null) context.report.note(`Warning: ${warning}`);
   const body = {
     schemaVersion: 1,
     kind: 'configuration',
@@ -33,6 +37,7 @@ export async function validate(context: Context, file: string | undefined): Prom
     mechanism: protocol.type,
     members,
     askedPlugin,
+    ...(warning !== null && { warnings: [warning] }),
   };
   const mechanism = protocol.type ?? 'a mechanism that has not been selected yet';
   const remark = askedPlugin ? '' : ' The plugin did not check its settings, because it is not installed here.';

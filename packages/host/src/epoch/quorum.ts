@@ -3,7 +3,8 @@ import type { PlainConfig } from '../plugins/config.ts';
 import { faultyStores } from './fault-model.ts';
 
 /** The parts of a descriptor that determine a mechanism's quorum. */
-interface QuorumTraits extends Pick<Descriptor, 'faults'> {
+interface QuorumTraits {
+  readonly faults: Pick<Descriptor['faults'], 'liveness'>;
   readonly capabilities: Pick<Descriptor['capabilities'], 'weights'>;
 }
 

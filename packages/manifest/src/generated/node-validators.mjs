@@ -3,7 +3,7 @@
 // oxfmt-ignore
 export const NODE_VALIDATORS = (() => {
 
-const schema30 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":2,"description":"the cluster feature version (default: the newest); it must match on all members, and 1 lets nodes of release 0.1.0 take part; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
+const schema30 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":2,"description":"the cluster feature version (default: the newest); it must match on all members, and 1 lets nodes of release 0.1.0 take part; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
 const func1 = Object.prototype.hasOwnProperty;
 const pattern25 = new RegExp("^[a-z0-9._-]{1,64}$", "u");
 const pattern26 = new RegExp("^[A-Za-z0-9._-]{1,64}$", "u");
@@ -509,87 +509,26 @@ else {
 var valid1 = true;
 }
 if(valid1){
-if(data0.state !== undefined){
-let data22 = data0.state;
+if(data0.governance !== undefined){
+let data22 = data0.governance;
 const _errs48 = errors;
 if(errors === _errs48){
 if(data22 && typeof data22 == "object" && !Array.isArray(data22)){
 const _errs50 = errors;
 for(const key4 in data22){
-if(!((key4 === "quota") || (key4 === "history"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.state,data:data22}];
+if(!((((key4 === "enabled") || (key4 === "minimum_stake")) || (key4 === "slash_percent")) || (key4 === "epoch_seconds"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.governance,data:data22}];
 return false;
 break;
 }
 }
 if(_errs50 === errors){
-if(data22.quota !== undefined){
-let data23 = data22.quota;
+if(data22.enabled !== undefined){
+let data23 = data22.enabled;
 const _errs51 = errors;
-const _errs52 = errors;
-let valid6 = false;
-const _errs53 = errors;
-if(errors === _errs53){
-if(typeof data23 === "string"){
-if(data23.length > 32){
-const err0 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/maxLength",keyword:"maxLength",params:{limit: 32},message:"must NOT have more than 32 characters",schema:32,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0],data:data23};
-if(vErrors === null){
-vErrors = [err0];
-}
-else {
-vErrors.push(err0);
-}
-errors++;
-}
-}
-else {
-const err1 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0].type,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0],data:data23};
-if(vErrors === null){
-vErrors = [err1];
-}
-else {
-vErrors.push(err1);
-}
-errors++;
-}
-}
-var _valid0 = _errs53 === errors;
-valid6 = valid6 || _valid0;
-const _errs55 = errors;
-if(!(((typeof data23 == "number") && (!(data23 % 1) && !isNaN(data23))) && (isFinite(data23)))){
-const err2 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/1/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf[1].type,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[1],data:data23};
-if(vErrors === null){
-vErrors = [err2];
-}
-else {
-vErrors.push(err2);
-}
-errors++;
-}
-var _valid0 = _errs55 === errors;
-valid6 = valid6 || _valid0;
-if(!valid6){
-const err3 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf",keyword:"anyOf",params:{},message:"must match a schema in anyOf",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf,parentSchema:schema30.properties.consensus.properties.state.properties.quota,data:data23};
-if(vErrors === null){
-vErrors = [err3];
-}
-else {
-vErrors.push(err3);
-}
-errors++;
-validate82.errors = vErrors;
+if(typeof data23 !== "boolean"){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/enabled",schemaPath:"#/properties/consensus/properties/governance/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.governance.properties.enabled.type,parentSchema:schema30.properties.consensus.properties.governance.properties.enabled,data:data23}];
 return false;
-}
-else {
-errors = _errs52;
-if(vErrors !== null){
-if(_errs52){
-vErrors.length = _errs52;
-}
-else {
-vErrors = null;
-}
-}
 }
 var valid5 = _errs51 === errors;
 }
@@ -597,22 +536,76 @@ else {
 var valid5 = true;
 }
 if(valid5){
-if(data22.history !== undefined){
-let data24 = data22.history;
-const _errs57 = errors;
+if(data22.minimum_stake !== undefined){
+let data24 = data22.minimum_stake;
+const _errs53 = errors;
 if(!(((typeof data24 == "number") && (!(data24 % 1) && !isNaN(data24))) && (isFinite(data24)))){
-validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.state.properties.history.type,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data24}];
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.governance.properties.minimum_stake.type,parentSchema:schema30.properties.consensus.properties.governance.properties.minimum_stake,data:data24}];
 return false;
 }
-if(errors === _errs57){
+if(errors === _errs53){
 if((typeof data24 == "number") && (isFinite(data24))){
-if(data24 > 10000000 || isNaN(data24)){
-validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/maximum",keyword:"maximum",params:{comparison: "<=", limit: 10000000},message:"must be <= 10000000",schema:10000000,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data24}];
+if(data24 > 1000000000 || isNaN(data24)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/maximum",keyword:"maximum",params:{comparison: "<=", limit: 1000000000},message:"must be <= 1000000000",schema:1000000000,parentSchema:schema30.properties.consensus.properties.governance.properties.minimum_stake,data:data24}];
 return false;
 }
 else {
 if(data24 < 1 || isNaN(data24)){
-validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data24}];
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.governance.properties.minimum_stake,data:data24}];
+return false;
+}
+}
+}
+}
+var valid5 = _errs53 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data22.slash_percent !== undefined){
+let data25 = data22.slash_percent;
+const _errs55 = errors;
+if(!(((typeof data25 == "number") && (!(data25 % 1) && !isNaN(data25))) && (isFinite(data25)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.governance.properties.slash_percent.type,parentSchema:schema30.properties.consensus.properties.governance.properties.slash_percent,data:data25}];
+return false;
+}
+if(errors === _errs55){
+if((typeof data25 == "number") && (isFinite(data25))){
+if(data25 > 90 || isNaN(data25)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/maximum",keyword:"maximum",params:{comparison: "<=", limit: 90},message:"must be <= 90",schema:90,parentSchema:schema30.properties.consensus.properties.governance.properties.slash_percent,data:data25}];
+return false;
+}
+else {
+if(data25 < 1 || isNaN(data25)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.governance.properties.slash_percent,data:data25}];
+return false;
+}
+}
+}
+}
+var valid5 = _errs55 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data22.epoch_seconds !== undefined){
+let data26 = data22.epoch_seconds;
+const _errs57 = errors;
+if(!(((typeof data26 == "number") && (!(data26 % 1) && !isNaN(data26))) && (isFinite(data26)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.governance.properties.epoch_seconds.type,parentSchema:schema30.properties.consensus.properties.governance.properties.epoch_seconds,data:data26}];
+return false;
+}
+if(errors === _errs57){
+if((typeof data26 == "number") && (isFinite(data26))){
+if(data26 > 604800 || isNaN(data26)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/maximum",keyword:"maximum",params:{comparison: "<=", limit: 604800},message:"must be <= 604800",schema:604800,parentSchema:schema30.properties.consensus.properties.governance.properties.epoch_seconds,data:data26}];
+return false;
+}
+else {
+if(data26 < 5 || isNaN(data26)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/minimum",keyword:"minimum",params:{comparison: ">=", limit: 5},message:"must be >= 5",schema:5,parentSchema:schema30.properties.consensus.properties.governance.properties.epoch_seconds,data:data26}];
 return false;
 }
 }
@@ -626,8 +619,10 @@ var valid5 = true;
 }
 }
 }
+}
+}
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.state.type,parentSchema:schema30.properties.consensus.properties.state,data:data22}];
+validate82.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.governance.type,parentSchema:schema30.properties.consensus.properties.governance,data:data22}];
 return false;
 }
 }
@@ -637,101 +632,229 @@ else {
 var valid1 = true;
 }
 if(valid1){
-let data25 = data0.protocol;
+if(data0.state !== undefined){
+let data27 = data0.state;
 const _errs59 = errors;
 if(errors === _errs59){
-if(data25 && typeof data25 == "object" && !Array.isArray(data25)){
-if(data25.timeout === undefined){
-data25.timeout = "5s";
-}
-if(data25.retries === undefined){
-data25.retries = 3;
-}
-if(data25.config === undefined){
-data25.config = {};
-}
+if(data27 && typeof data27 == "object" && !Array.isArray(data27)){
 const _errs61 = errors;
-for(const key5 in data25){
-if(!((((key5 === "type") || (key5 === "timeout")) || (key5 === "retries")) || (key5 === "config"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.protocol,data:data25}];
+for(const key5 in data27){
+if(!((key5 === "quota") || (key5 === "history"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.state,data:data27}];
 return false;
 break;
 }
 }
 if(_errs61 === errors){
-if(data25.type !== undefined){
-let data26 = data25.type;
+if(data27.quota !== undefined){
+let data28 = data27.quota;
 const _errs62 = errors;
-if(errors === _errs62){
-if(typeof data26 === "string"){
-if(!pattern7.test(data26)){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema30.properties.consensus.properties.protocol.properties.type,data:data26}];
-return false;
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.protocol.properties.type.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.type,data:data26}];
-return false;
-}
-}
-var valid7 = _errs62 === errors;
-}
-else {
-var valid7 = true;
-}
-if(valid7){
-let data27 = data25.timeout;
+const _errs63 = errors;
+let valid7 = false;
 const _errs64 = errors;
 if(errors === _errs64){
-if(typeof data27 === "string"){
-if(!pattern36.test(data27)){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.protocol.properties.timeout,data:data27}];
-return false;
+if(typeof data28 === "string"){
+if(data28.length > 32){
+const err0 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/maxLength",keyword:"maxLength",params:{limit: 32},message:"must NOT have more than 32 characters",schema:32,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0],data:data28};
+if(vErrors === null){
+vErrors = [err0];
+}
+else {
+vErrors.push(err0);
+}
+errors++;
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.protocol.properties.timeout.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.timeout,data:data27}];
-return false;
+const err1 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0].type,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0],data:data28};
+if(vErrors === null){
+vErrors = [err1];
+}
+else {
+vErrors.push(err1);
+}
+errors++;
 }
 }
-var valid7 = _errs64 === errors;
-if(valid7){
-let data28 = data25.retries;
+var _valid0 = _errs64 === errors;
+valid7 = valid7 || _valid0;
 const _errs66 = errors;
 if(!(((typeof data28 == "number") && (!(data28 % 1) && !isNaN(data28))) && (isFinite(data28)))){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.protocol.properties.retries.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data28}];
-return false;
+const err2 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/1/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf[1].type,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[1],data:data28};
+if(vErrors === null){
+vErrors = [err2];
 }
-if(errors === _errs66){
-if((typeof data28 == "number") && (isFinite(data28))){
-if(data28 > 100 || isNaN(data28)){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data28}];
+else {
+vErrors.push(err2);
+}
+errors++;
+}
+var _valid0 = _errs66 === errors;
+valid7 = valid7 || _valid0;
+if(!valid7){
+const err3 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf",keyword:"anyOf",params:{},message:"must match a schema in anyOf",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf,parentSchema:schema30.properties.consensus.properties.state.properties.quota,data:data28};
+if(vErrors === null){
+vErrors = [err3];
+}
+else {
+vErrors.push(err3);
+}
+errors++;
+validate82.errors = vErrors;
 return false;
 }
 else {
-if(data28 < 0 || isNaN(data28)){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data28}];
-return false;
+errors = _errs63;
+if(vErrors !== null){
+if(_errs63){
+vErrors.length = _errs63;
+}
+else {
+vErrors = null;
 }
 }
 }
+var valid6 = _errs62 === errors;
 }
-var valid7 = _errs66 === errors;
-if(valid7){
-let data29 = data25.config;
+else {
+var valid6 = true;
+}
+if(valid6){
+if(data27.history !== undefined){
+let data29 = data27.history;
 const _errs68 = errors;
+if(!(((typeof data29 == "number") && (!(data29 % 1) && !isNaN(data29))) && (isFinite(data29)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.state.properties.history.type,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data29}];
+return false;
+}
 if(errors === _errs68){
-if(data29 && typeof data29 == "object" && !Array.isArray(data29)){
-if(Object.keys(data29).length > 64){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/maxProperties",keyword:"maxProperties",params:{limit: 64},message:"must NOT have more than 64 properties",schema:64,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data29}];
+if((typeof data29 == "number") && (isFinite(data29))){
+if(data29 > 10000000 || isNaN(data29)){
+validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/maximum",keyword:"maximum",params:{comparison: "<=", limit: 10000000},message:"must be <= 10000000",schema:10000000,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data29}];
 return false;
 }
 else {
-for(const key6 in data29){
+if(data29 < 1 || isNaN(data29)){
+validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data29}];
+return false;
+}
+}
+}
+}
+var valid6 = _errs68 === errors;
+}
+else {
+var valid6 = true;
+}
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.state.type,parentSchema:schema30.properties.consensus.properties.state,data:data27}];
+return false;
+}
+}
+var valid1 = _errs59 === errors;
+}
+else {
+var valid1 = true;
+}
+if(valid1){
+let data30 = data0.protocol;
 const _errs70 = errors;
-if(typeof key6 === "string"){
-if(!pattern37.test(key6)){
-const err4 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[a-z][A-Za-z0-9_]{0,63}$"},message:"must match pattern \""+"^[a-z][A-Za-z0-9_]{0,63}$"+"\"",schema:"^[a-z][A-Za-z0-9_]{0,63}$",parentSchema:schema30.properties.consensus.properties.protocol.properties.config.propertyNames,data:key6,propertyName:key6};
+if(errors === _errs70){
+if(data30 && typeof data30 == "object" && !Array.isArray(data30)){
+if(data30.timeout === undefined){
+data30.timeout = "5s";
+}
+if(data30.retries === undefined){
+data30.retries = 3;
+}
+if(data30.config === undefined){
+data30.config = {};
+}
+const _errs72 = errors;
+for(const key6 in data30){
+if(!((((key6 === "type") || (key6 === "timeout")) || (key6 === "retries")) || (key6 === "config"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.protocol,data:data30}];
+return false;
+break;
+}
+}
+if(_errs72 === errors){
+if(data30.type !== undefined){
+let data31 = data30.type;
+const _errs73 = errors;
+if(errors === _errs73){
+if(typeof data31 === "string"){
+if(!pattern7.test(data31)){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema30.properties.consensus.properties.protocol.properties.type,data:data31}];
+return false;
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.protocol.properties.type.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.type,data:data31}];
+return false;
+}
+}
+var valid8 = _errs73 === errors;
+}
+else {
+var valid8 = true;
+}
+if(valid8){
+let data32 = data30.timeout;
+const _errs75 = errors;
+if(errors === _errs75){
+if(typeof data32 === "string"){
+if(!pattern36.test(data32)){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.protocol.properties.timeout,data:data32}];
+return false;
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.protocol.properties.timeout.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.timeout,data:data32}];
+return false;
+}
+}
+var valid8 = _errs75 === errors;
+if(valid8){
+let data33 = data30.retries;
+const _errs77 = errors;
+if(!(((typeof data33 == "number") && (!(data33 % 1) && !isNaN(data33))) && (isFinite(data33)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.protocol.properties.retries.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data33}];
+return false;
+}
+if(errors === _errs77){
+if((typeof data33 == "number") && (isFinite(data33))){
+if(data33 > 100 || isNaN(data33)){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data33}];
+return false;
+}
+else {
+if(data33 < 0 || isNaN(data33)){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data33}];
+return false;
+}
+}
+}
+}
+var valid8 = _errs77 === errors;
+if(valid8){
+let data34 = data30.config;
+const _errs79 = errors;
+if(errors === _errs79){
+if(data34 && typeof data34 == "object" && !Array.isArray(data34)){
+if(Object.keys(data34).length > 64){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/maxProperties",keyword:"maxProperties",params:{limit: 64},message:"must NOT have more than 64 properties",schema:64,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data34}];
+return false;
+}
+else {
+for(const key7 in data34){
+const _errs81 = errors;
+if(typeof key7 === "string"){
+if(!pattern37.test(key7)){
+const err4 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[a-z][A-Za-z0-9_]{0,63}$"},message:"must match pattern \""+"^[a-z][A-Za-z0-9_]{0,63}$"+"\"",schema:"^[a-z][A-Za-z0-9_]{0,63}$",parentSchema:schema30.properties.consensus.properties.protocol.properties.config.propertyNames,data:key7,propertyName:key7};
 if(vErrors === null){
 vErrors = [err4];
 }
@@ -741,9 +864,9 @@ vErrors.push(err4);
 errors++;
 }
 }
-var valid8 = _errs70 === errors;
-if(!valid8){
-const err5 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames",keyword:"propertyNames",params:{propertyName: key6},message:"property name must be valid",schema:schema30.properties.consensus.properties.protocol.properties.config.propertyNames,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data29};
+var valid9 = _errs81 === errors;
+if(!valid9){
+const err5 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames",keyword:"propertyNames",params:{propertyName: key7},message:"property name must be valid",schema:schema30.properties.consensus.properties.protocol.properties.config.propertyNames,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data34};
 if(vErrors === null){
 vErrors = [err5];
 }
@@ -756,309 +879,310 @@ return false;
 break;
 }
 }
-if(valid8){
-for(const key7 in data29){
-let data30 = data29[key7];
-const _errs72 = errors;
-if(((typeof data30 !== "string") && (!((typeof data30 == "number") && (isFinite(data30))))) && (typeof data30 !== "boolean")){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config/" + key7.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/consensus/properties/protocol/properties/config/additionalProperties/type",keyword:"type",params:{type: schema30.properties.consensus.properties.protocol.properties.config.additionalProperties.type},message:"must be string,number,boolean",schema:schema30.properties.consensus.properties.protocol.properties.config.additionalProperties.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.config.additionalProperties,data:data30}];
-return false;
-}
-var valid9 = _errs72 === errors;
-if(!valid9){
-break;
-}
-}
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.protocol.properties.config.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data29}];
-return false;
-}
-}
-var valid7 = _errs68 === errors;
-}
-}
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.protocol.type,parentSchema:schema30.properties.consensus.properties.protocol,data:data25}];
-return false;
-}
-}
-var valid1 = _errs59 === errors;
-if(valid1){
-let data31 = data0.security;
-const _errs74 = errors;
-if(errors === _errs74){
-if(data31 && typeof data31 == "object" && !Array.isArray(data31)){
-if(data31.tls_enabled === undefined){
-data31.tls_enabled = true;
-}
-const _errs76 = errors;
-for(const key8 in data31){
-if(!((((((key8 === "tls_enabled") || (key8 === "cert_file")) || (key8 === "key_file")) || (key8 === "ca_file")) || (key8 === "api_tokens_file")) || (key8 === "signing_key_file"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key8},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.security,data:data31}];
-return false;
-break;
-}
-}
-if(_errs76 === errors){
-let data32 = data31.tls_enabled;
-const _errs77 = errors;
-if(typeof data32 !== "boolean"){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema30.properties.consensus.properties.security.properties.tls_enabled,data:data32}];
-return false;
-}
-var valid10 = _errs77 === errors;
-if(valid10){
-if(data31.cert_file !== undefined){
-let data33 = data31.cert_file;
-const _errs79 = errors;
-if(errors === _errs79){
-if(typeof data33 === "string"){
-if(data33.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data33}];
-return false;
-}
-else {
-if(data33.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data33}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data33}];
-return false;
-}
-}
-var valid10 = _errs79 === errors;
-}
-else {
-var valid10 = true;
-}
-if(valid10){
-if(data31.key_file !== undefined){
-let data34 = data31.key_file;
-const _errs81 = errors;
-if(errors === _errs81){
-if(typeof data34 === "string"){
-if(data34.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data34}];
-return false;
-}
-else {
-if(data34.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data34}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data34}];
-return false;
-}
-}
-var valid10 = _errs81 === errors;
-}
-else {
-var valid10 = true;
-}
-if(valid10){
-if(data31.ca_file !== undefined){
-let data35 = data31.ca_file;
+if(valid9){
+for(const key8 in data34){
+let data35 = data34[key8];
 const _errs83 = errors;
-if(errors === _errs83){
-if(typeof data35 === "string"){
-if(data35.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data35}];
+if(((typeof data35 !== "string") && (!((typeof data35 == "number") && (isFinite(data35))))) && (typeof data35 !== "boolean")){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config/" + key8.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/consensus/properties/protocol/properties/config/additionalProperties/type",keyword:"type",params:{type: schema30.properties.consensus.properties.protocol.properties.config.additionalProperties.type},message:"must be string,number,boolean",schema:schema30.properties.consensus.properties.protocol.properties.config.additionalProperties.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.config.additionalProperties,data:data35}];
 return false;
-}
-else {
-if(data35.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data35}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data35}];
-return false;
-}
 }
 var valid10 = _errs83 === errors;
+if(!valid10){
+break;
+}
+}
+}
+}
 }
 else {
-var valid10 = true;
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.protocol.properties.config.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data34}];
+return false;
 }
-if(valid10){
-if(data31.api_tokens_file !== undefined){
-let data36 = data31.api_tokens_file;
+}
+var valid8 = _errs79 === errors;
+}
+}
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.protocol.type,parentSchema:schema30.properties.consensus.properties.protocol,data:data30}];
+return false;
+}
+}
+var valid1 = _errs70 === errors;
+if(valid1){
+let data36 = data0.security;
 const _errs85 = errors;
 if(errors === _errs85){
-if(typeof data36 === "string"){
-if(data36.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data36}];
-return false;
+if(data36 && typeof data36 == "object" && !Array.isArray(data36)){
+if(data36.tls_enabled === undefined){
+data36.tls_enabled = true;
 }
-else {
-if(data36.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data36}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data36}];
-return false;
-}
-}
-var valid10 = _errs85 === errors;
-}
-else {
-var valid10 = true;
-}
-if(valid10){
-if(data31.signing_key_file !== undefined){
-let data37 = data31.signing_key_file;
 const _errs87 = errors;
-if(errors === _errs87){
-if(typeof data37 === "string"){
-if(data37.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data37}];
-return false;
-}
-else {
-if(data37.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data37}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data37}];
-return false;
-}
-}
-var valid10 = _errs87 === errors;
-}
-else {
-var valid10 = true;
-}
-}
-}
-}
-}
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.security.type,parentSchema:schema30.properties.consensus.properties.security,data:data31}];
-return false;
-}
-}
-var valid1 = _errs74 === errors;
-if(valid1){
-let data38 = data0.fault_tolerance;
-const _errs89 = errors;
-if(errors === _errs89){
-if(data38 && typeof data38 == "object" && !Array.isArray(data38)){
-if(data38.failure_detector === undefined){
-data38.failure_detector = "phi_accrual";
-}
-if(data38.suspect_threshold === undefined){
-data38.suspect_threshold = 8;
-}
-if(data38.heartbeat_interval === undefined){
-data38.heartbeat_interval = "1s";
-}
-if(data38.max_clock_error === undefined){
-data38.max_clock_error = "100ms";
-}
-const _errs91 = errors;
-for(const key9 in data38){
-if(!((((key9 === "failure_detector") || (key9 === "suspect_threshold")) || (key9 === "heartbeat_interval")) || (key9 === "max_clock_error"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key9},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data38}];
+for(const key9 in data36){
+if(!((((((key9 === "tls_enabled") || (key9 === "cert_file")) || (key9 === "key_file")) || (key9 === "ca_file")) || (key9 === "api_tokens_file")) || (key9 === "signing_key_file"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key9},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.security,data:data36}];
 return false;
 break;
 }
 }
-if(_errs91 === errors){
-let data39 = data38.failure_detector;
-const _errs92 = errors;
-if("phi_accrual" !== data39){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data39}];
+if(_errs87 === errors){
+let data37 = data36.tls_enabled;
+const _errs88 = errors;
+if(typeof data37 !== "boolean"){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema30.properties.consensus.properties.security.properties.tls_enabled,data:data37}];
 return false;
+}
+var valid11 = _errs88 === errors;
+if(valid11){
+if(data36.cert_file !== undefined){
+let data38 = data36.cert_file;
+const _errs90 = errors;
+if(errors === _errs90){
+if(typeof data38 === "string"){
+if(data38.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data38}];
+return false;
+}
+else {
+if(data38.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data38}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data38}];
+return false;
+}
+}
+var valid11 = _errs90 === errors;
+}
+else {
+var valid11 = true;
+}
+if(valid11){
+if(data36.key_file !== undefined){
+let data39 = data36.key_file;
+const _errs92 = errors;
+if(errors === _errs92){
+if(typeof data39 === "string"){
+if(data39.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data39}];
+return false;
+}
+else {
+if(data39.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data39}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data39}];
+return false;
+}
 }
 var valid11 = _errs92 === errors;
+}
+else {
+var valid11 = true;
+}
 if(valid11){
-let data40 = data38.suspect_threshold;
-const _errs93 = errors;
-if(errors === _errs93){
-if((typeof data40 == "number") && (isFinite(data40))){
-if(data40 > 100 || isNaN(data40)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data40}];
+if(data36.ca_file !== undefined){
+let data40 = data36.ca_file;
+const _errs94 = errors;
+if(errors === _errs94){
+if(typeof data40 === "string"){
+if(data40.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data40}];
 return false;
 }
 else {
-if(data40 < 0.5 || isNaN(data40)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data40}];
+if(data40.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data40}];
 return false;
 }
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data40}];
+validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data40}];
 return false;
 }
 }
-var valid11 = _errs93 === errors;
+var valid11 = _errs94 === errors;
+}
+else {
+var valid11 = true;
+}
 if(valid11){
-let data41 = data38.heartbeat_interval;
-const _errs95 = errors;
-if(errors === _errs95){
+if(data36.api_tokens_file !== undefined){
+let data41 = data36.api_tokens_file;
+const _errs96 = errors;
+if(errors === _errs96){
 if(typeof data41 === "string"){
-if(!pattern36.test(data41)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data41}];
+if(data41.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data41}];
 return false;
+}
+else {
+if(data41.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data41}];
+return false;
+}
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data41}];
+validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data41}];
 return false;
 }
 }
-var valid11 = _errs95 === errors;
+var valid11 = _errs96 === errors;
+}
+else {
+var valid11 = true;
+}
 if(valid11){
-let data42 = data38.max_clock_error;
-const _errs97 = errors;
-if(errors === _errs97){
+if(data36.signing_key_file !== undefined){
+let data42 = data36.signing_key_file;
+const _errs98 = errors;
+if(errors === _errs98){
 if(typeof data42 === "string"){
-if(!pattern36.test(data42)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data42}];
+if(data42.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data42}];
 return false;
-}
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data42}];
+if(data42.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data42}];
 return false;
-}
-}
-var valid11 = _errs97 === errors;
-}
-}
 }
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.fault_tolerance.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data38}];
+validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data42}];
 return false;
 }
 }
-var valid1 = _errs89 === errors;
+var valid11 = _errs98 === errors;
+}
+else {
+var valid11 = true;
+}
+}
+}
+}
+}
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.security.type,parentSchema:schema30.properties.consensus.properties.security,data:data36}];
+return false;
+}
+}
+var valid1 = _errs85 === errors;
+if(valid1){
+let data43 = data0.fault_tolerance;
+const _errs100 = errors;
+if(errors === _errs100){
+if(data43 && typeof data43 == "object" && !Array.isArray(data43)){
+if(data43.failure_detector === undefined){
+data43.failure_detector = "phi_accrual";
+}
+if(data43.suspect_threshold === undefined){
+data43.suspect_threshold = 8;
+}
+if(data43.heartbeat_interval === undefined){
+data43.heartbeat_interval = "1s";
+}
+if(data43.max_clock_error === undefined){
+data43.max_clock_error = "100ms";
+}
+const _errs102 = errors;
+for(const key10 in data43){
+if(!((((key10 === "failure_detector") || (key10 === "suspect_threshold")) || (key10 === "heartbeat_interval")) || (key10 === "max_clock_error"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data43}];
+return false;
+break;
+}
+}
+if(_errs102 === errors){
+let data44 = data43.failure_detector;
+const _errs103 = errors;
+if("phi_accrual" !== data44){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data44}];
+return false;
+}
+var valid12 = _errs103 === errors;
+if(valid12){
+let data45 = data43.suspect_threshold;
+const _errs104 = errors;
+if(errors === _errs104){
+if((typeof data45 == "number") && (isFinite(data45))){
+if(data45 > 100 || isNaN(data45)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data45}];
+return false;
+}
+else {
+if(data45 < 0.5 || isNaN(data45)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data45}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data45}];
+return false;
+}
+}
+var valid12 = _errs104 === errors;
+if(valid12){
+let data46 = data43.heartbeat_interval;
+const _errs106 = errors;
+if(errors === _errs106){
+if(typeof data46 === "string"){
+if(!pattern36.test(data46)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data46}];
+return false;
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data46}];
+return false;
+}
+}
+var valid12 = _errs106 === errors;
+if(valid12){
+let data47 = data43.max_clock_error;
+const _errs108 = errors;
+if(errors === _errs108){
+if(typeof data47 === "string"){
+if(!pattern36.test(data47)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data47}];
+return false;
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data47}];
+return false;
+}
+}
+var valid12 = _errs108 === errors;
+}
+}
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.fault_tolerance.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data43}];
+return false;
+}
+}
+var valid1 = _errs100 === errors;
+}
 }
 }
 }

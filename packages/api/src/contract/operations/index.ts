@@ -1,12 +1,22 @@
 import { CATALOGUE } from './catalogue.ts';
 import { CLUSTER } from './cluster.ts';
 import { DATA } from './data.ts';
+import { GOVERNANCE } from './governance.ts';
 import { KEYS } from './keys.ts';
 import { LEASES } from './leases.ts';
 import { NODE } from './node.ts';
 import { PERSONAL_DATA } from './personal-data.ts';
 
 /** All operations by operationId, from which code generators derive method names. */
-export const OPERATIONS = { ...CATALOGUE, ...CLUSTER, ...DATA, ...KEYS, ...LEASES, ...NODE, ...PERSONAL_DATA } as const;
+export const OPERATIONS = {
+  ...CATALOGUE,
+  ...CLUSTER,
+  ...GOVERNANCE,
+  ...DATA,
+  ...KEYS,
+  ...LEASES,
+  ...NODE,
+  ...PERSONAL_DATA,
+} as const;
 
 export type OperationId = keyof typeof OPERATIONS;

@@ -1,6 +1,7 @@
 import type { Schema } from '../operation.ts';
 import { CATALOGUE_SCHEMAS } from './catalogue.ts';
 import { CLUSTER_SCHEMAS } from './cluster.ts';
+import { GOVERNANCE_SCHEMAS } from './governance.ts';
 import { NODE_SCHEMAS } from './node.ts';
 import { PERSONAL_DATA_SCHEMAS } from './personal-data.ts';
 import { STORE_SCHEMAS } from './store.ts';
@@ -13,5 +14,6 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
   ...STORE_SCHEMAS,
   ...PERSONAL_DATA_SCHEMAS,
   ...CLUSTER_SCHEMAS,
+  ...GOVERNANCE_SCHEMAS,
   ...CATALOGUE_SCHEMAS,
 };

@@ -1,0 +1,51 @@
+import { codes } from '@hypersync/base';
+import type { Operation } from '../operation.ts';
+
+/** Operations on stakes and voting weights. */
+export const GOVERNANCE = {
+  getGovernance: {
+    method: 'GET',
+    path: '/v1/cluster/governance',
+    tag: 'cluster',
+    summary: 'Get the stake, reputation and voting weight of each member, the threat level and any forks',
+    role: 'read',
+    answers: { 200: { description: 'The report, also while governance is off.', schema: 'Governance' } },
+    errors: [codes.nodeNotReady, codes.nodeNotRunning],
+  },
+  getStakeHistory: {
+    method: 'GET',
+    path: '/v1/cluster/governance/history',
+    tag: 'cluster',
+    summary: 'List the changes to stakes',
+    role: 'read',
+    answers: { 200: { description: 'The last 64 changes of each open account.', schema: 'StakeHistory' } },
+    errors: [codes.nodeNotReady, codes.nodeNotRunning],
+  },
+  changeGovernance: {
+    method: 'POST',
+    path: '/v1/cluster/governance',
+    tag: 'cluster',
+    summary: 'End the epoch to change governance settings or stakes, or to recompute the voting weights',
+    description:
+      'Like a migration, the request must reach members with more than a third of the voting weight. Responds when this node has entered the next epoch.',
+    role: 'admin',
+    body: { schema: 'GovernanceChange', example: { fromEpoch: 1, stakes: { n1: 5000 } } },
+    idempotent: 'node',
+    answers: { 200: { description: 'The epoch in which the cluster now runs.', schema: 'Migrated' } },
+    errors: [
+      codes.governanceUnavailable,
+      codes.governanceChangeRefused,
+      codes.requestTimeout,
+      codes.operationRejected,
+      codes.nodeNotRunning,
+      codes.clusterStopped,
+      codes.storageFailed,
+      codes.nodeNotInCluster,
+      codes.migrationNotPossible,
+      codes.migrationSuperseded,
+      codes.migrationCancelled,
+      codes.nodeNotReady,
+      codes.staleEpoch,
+    ],
+  },
+} as const satisfies Readonly<Record<string, Operation>>;

@@ -1,0 +1,87 @@
+import { GOVERNANCE_RANGES, MAX_STAKE } from '@hypersync/host';
+import type { Schema } from '../operation.ts';
+import { amount, choice, count, flag, list, object, orNull, ref, table, text } from '../schema.ts';
+
+const setting = (name: keyof typeof GOVERNANCE_RANGES, description: string): Schema => ({
+  type: 'integer',
+  minimum: GOVERNANCE_RANGES[name].min,
+  maximum: GOVERNANCE_RANGES[name].max,
+  description,
+});
+
+const SETTINGS = {
+  minimumStake: setting('minimumStake', 'The stake that every member must hold.'),
+  slashPercent: setting('slashPercent', 'The share of its stake that a convicted member loses, in percent.'),
+  epochSeconds: setting('epochSeconds', 'The time after which the members end an epoch to recompute the weights.'),
+};
+const OFFENCE = { offence: text('The kind of misbehavior.'), epoch: count('The epoch in which it happened.') };
+
+export const GOVERNANCE_SCHEMAS: Readonly<Record<string, Schema>> = {
+  Governance: object('Stakes, voting weights and threats, as seen by this node.', {
+    node: text('ID of the responding node.'),
+    epoch: count('Epoch number.'),
+    mechanism: text('Mechanism ID.'),
+    state: choice(
+      ['off', 'active', 'suspended'],
+      '`suspended` means that the ledger is kept under a mechanism that governance does not apply to.',
+    ),
+    settings: orNull(object('The governance settings; null if it is off.', SETTINGS)),
+    threat: object('The threat level, which follows from the committed convictions.', {
+      level: choice(['normal', 'elevated', 'high'], 'Threat level.'),
+      threshold: amount('Fraction of the voting weight that a certificate waits for.'),
+      detectionRate: amount('Fraction of members that were convicted in recent epochs.'),
+    }),
+    members: list(ref('MemberStanding'), 'The members, followed by other nodes that hold stake or were convicted.'),
+    forks: list(
+      object('A proven equivocation.', {
+        member: text('Node ID.'),
+        ...OFFENCE,
+        status: choice(
+          ['active', 'resolved', 'failed'],
+          '`active` until its epoch ends, then `resolved` if the member lost its vote and otherwise `failed`.',
+        ),
+      }),
+      'All convictions, and the equivocations that this node has seen since it started.',
+    ),
+    diverged: list(text('Node ID.'), 'Peers that started this epoch with another record or state than this node.'),
+  }),
+  MemberStanding: object('The standing of one node.', {
+    id: text('Node ID.'),
+    isMember: flag('Whether it is a member of the current epoch.'),
+    stake: orNull(count('Bonded stake; null without an account.')),
+    unbonding: orNull(count('Withdrawn stake that can still be slashed; null without an account.')),
+    reputation: orNull(amount('From 0 to 1; null if it is not tracked.')),
+    uptime: orNull(amount('The last decided uptime, from 0 to 1; null if it is not tracked.')),
+    weight: amount('Fraction of the voting weight that the mechanism gives it.'),
+    isQuarantined: flag('Whether this node throttles its messages on suspicion. Its vote still counts.'),
+    evidence: list(
+      object('Proof of misbehavior.', { ...OFFENCE, isConviction: flag('Whether it has cost the node its vote.') }),
+      'The proofs against it.',
+    ),
+  }),
+  StakeHistory: object('The retained changes to all stakes.', {
+    changes: list(
+      object('One change.', {
+        member: text('Node ID.'),
+        epoch: count('The epoch in which it took effect, or for a slash that of the offense.'),
+        change: choice(['registered', 'deposited', 'unbonding', 'paid-out', 'slashed'], 'Kind of change.'),
+        amount: count('The amount of stake.'),
+        offence: text('The reason for a slash; otherwise empty.'),
+      }),
+      'Oldest first.',
+    ),
+  }),
+  GovernanceChange: object(
+    'What to change in the next epoch. With only `fromEpoch`, the weights are recomputed.',
+    {
+      fromEpoch: { type: 'integer', minimum: 1, description: 'The current epoch. Any other is rejected.' },
+      enabled: flag('Enables governance, or disables it and discards its ledger.'),
+      ...SETTINGS,
+      stakes: {
+        ...table({ type: 'integer', minimum: 0, maximum: MAX_STAKE }, 'The stakes to set, by node ID.'),
+        maxProperties: 256,
+      },
+    },
+    ['enabled', 'stakes', ...Object.keys(SETTINGS)],
+  ),
+};

@@ -1,0 +1,27 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { governanceReportOf, migrateFor, stakeHistoryOf, type GovernanceChange } from '@hypersync/host';
+import type { Handler } from '../call.ts';
+
+type ChangeBody = NonNullable<GovernanceChange> & { readonly fromEpoch: number; readonly enabled?: boolean };
+
+export const getGovernance: Handler = async (_call, { node }) => governanceReportOf(node());
+
+export const getStakeHistory: Handler = async (_call, { node }) => ({ changes: stakeHistoryOf(node()) });
+
+export const changeGovernance: Handler = async ({ body, caller }, context) => {
+  const node = context.node();
+  const { fromEpoch, enabled, ...change } = body as ChangeBody;
+  const { number, mechanism, governance } = node.epoch;
+  if (enabled === false && Object.keys(change).length > 0)
+    throw new HyperSyncError(codes.invalidRequest, 'A request that disables governance cannot change anything else.');
+  if (governance === undefined && enabled === false) return { epoch: number, mechanism, effect: 'unchanged' };
+  if (governance === undefined && enabled === undefined)
+    throw new HyperSyncError(codes.governanceUnavailable, 'Governance is not enabled. Nothing has changed.');
+  if (fromEpoch !== number)
+    throw new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not epoch ${fromEpoch}.`, {
+      details: { epoch: number, fromEpoch },
+    });
+  const target = { mechanism, governance: enabled === false ? null : change };
+  const { to } = await migrateFor({ by: caller.name, audit: context.audit }, node, target);
+  return { epoch: to.number, mechanism, effect: 'migrated' };
+};

@@ -1,0 +1,55 @@
+import type { Command } from 'commander';
+import type { AuthorizerFlags } from '../authorizers.ts';
+import type { DisableFlags, EnableFlags } from '../commands/governance/changes.ts';
+import type { NodeFlags } from '../endpoints.ts';
+import type { AddGroup } from './add.ts';
+import { PARTIAL, viaApi } from './cluster.ts';
+
+const queries = () => import('../commands/governance/queries.ts');
+const changes = () => import('../commands/governance/changes.ts');
+
+/** Registers the `governance` commands. */
+export function addGovernance(addGroup: AddGroup): void {
+  const add = addGroup('governance', 'derive voting weights from stake, reputation and uptime');
+  const status = add<NodeFlags>(
+    'status',
+    'show stakes, reputations, weights, evidence, the threat level and forks',
+    async (context, flags) => (await queries()).status(context, flags),
+  );
+  withExample(viaApi(status), 'status --output json');
+  const history = add<NodeFlags>('history', 'list the changes to stakes', async (context, flags) =>
+    (await queries()).history(context, flags),
+  );
+  withExample(viaApi(history), 'history');
+  const enable = add<EnableFlags>('enable', 'enable governance, or change its settings', async (context, flags) =>
+    (await changes()).enable(context, flags),
+  )
+    .option('--minimum-stake <amount>', 'stake that every member must hold (at first: 1000)')
+    .option('--slash-percent <percent>', 'share of its stake that a convicted member loses (at first: 50)')
+    .option('--epoch-seconds <seconds>', 'time after which the weights are recomputed (at first: 3600)');
+  asChange(enable, 'enable --epoch-seconds 600');
+  const stake = add<AuthorizerFlags>(
+    'stake <node> <amount>',
+    'set the stake of a node, by registering, depositing or withdrawing',
+    async (context, flags, [node, amount]) => (await changes()).stake(context, flags, node!, amount!),
+  );
+  asChange(stake, 'stake n1 5000');
+  const advance = add<AuthorizerFlags>(
+    'advance',
+    'end the epoch to recompute the weights now',
+    async (context, flags) => (await changes()).advance(context, flags),
+  );
+  asChange(advance, 'advance');
+  const disable = add<DisableFlags>('disable', 'return to the configured weights', async (context, flags) =>
+    (await changes()).disable(context, flags),
+  ).option('--yes', 'confirm that the stakes, their history and the reputations are discarded');
+  asChange(disable, 'disable --yes');
+}
+
+function asChange(command: Command, example: string): void {
+  withExample(viaApi(command.option('--partial', PARTIAL)), example);
+}
+
+function withExample(command: Command, example: string): void {
+  command.addHelpText('after', `\nExample:\n  hypersync governance ${example}\n`);
+}

@@ -1,0 +1,54 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { GOVERNANCE_RANGES, MAX_STAKE, type GovernanceReport, type GovernanceSettings } from '@hypersync/host';
+import type { AuthorizerFlags, EpochChange } from '../../authorizers.ts';
+import { integerFlag, type Context } from '../../context.ts';
+import { remoteOf } from '../../endpoints.ts';
+import { changeEpoch } from '../../epoch-change.ts';
+import { GOVERNANCE_PATH, status } from './queries.ts';
+
+export type EnableFlags = AuthorizerFlags & { readonly [Name in keyof GovernanceSettings]?: string };
+
+export interface DisableFlags extends AuthorizerFlags {
+  readonly yes?: boolean;
+}
+
+export function enable(context: Context, flags: EnableFlags): Promise<number> {
+  const setting = (name: keyof GovernanceSettings, flag: string): object => {
+    const [text, { min: least, max: most }] = [flags[name], GOVERNANCE_RANGES[name]];
+    return text === undefined ? {} : { [name]: integerFlag(text, flag, { least, most }) };
+  };
+  const { minimumStake, slashPercent, epochSeconds } = flags;
+  const command = { words: ['governance', 'enable'], flags: { minimumStake, slashPercent, epochSeconds } };
+  return change(context, flags, command, {
+    enabled: true,
+    ...setting('minimumStake', '--minimum-stake'),
+    ...setting('slashPercent', '--slash-percent'),
+    ...setting('epochSeconds', '--epoch-seconds'),
+  });
+}
+
+export function stake(context: Context, flags: AuthorizerFlags, node: string, amount: string): Promise<number> {
+  const stakes = { [node]: integerFlag(amount, 'The amount', { least: 0, most: MAX_STAKE }) };
+  return change(context, flags, { words: ['governance', 'stake', node, amount], flags: {} }, { stakes });
+}
+
+export function advance(context: Context, flags: AuthorizerFlags): Promise<number> {
+  return change(context, flags, { words: ['governance', 'advance'], flags: {} }, {});
+}
+
+export function disable(context: Context, flags: DisableFlags): Promise<number> {
+  if (flags.yes !== true)
+    throw new HyperSyncError(
+      codes.confirmationRequired,
+      'Disabling governance discards the stakes, their history and the reputations. Nothing has changed yet.',
+      { hint: 'Keep the output of hypersync governance history if you need it, then repeat this command with --yes.' },
+    );
+  return change(context, flags, { words: ['governance', 'disable'], flags: { yes: true } }, { enabled: false });
+}
+
+/** Ends the epoch with a change, and prints the status of the next one. */
+async function change(context: Context, flags: AuthorizerFlags, command: EpochChange, body: object): Promise<number> {
+  const { epoch } = await remoteOf(context, flags).request<GovernanceReport>('GET', GOVERNANCE_PATH);
+  await changeEpoch(context, flags, command, { ...body, fromEpoch: epoch }, GOVERNANCE_PATH);
+  return status(context, flags);
+}

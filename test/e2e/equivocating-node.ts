@@ -1,0 +1,30 @@
+/**
+ * @file Runs a member that equivocates, until it is killed. The arguments are its configuration file, and the
+ * mechanism's settings as JSON.
+ */
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { parse } from 'yaml';
+import { createNode } from '../../packages/host/src/index.ts';
+import { bundle } from '../../packages/host/test/bundle.ts';
+import { handMadeHost } from '../../packages/host/test/hand-made.ts';
+import type { NodeConfigurationFile } from '../../packages/manifest/src/node-configuration.ts';
+import plugin from './equivocating-plugin.ts';
+
+const [path, config] = process.argv.slice(2) as [string, string];
+const { consensus } = parse(readFileSync(path, 'utf8')) as NodeConfigurationFile;
+const read = (name: string): string => readFileSync(join(dirname(path), name), 'utf8');
+const source = await bundle('test/e2e/equivocating-plugin.ts');
+
+await createNode({
+  host: await handMadeHost([{ source, descriptor: plugin.descriptor }]),
+  nodeId: consensus.node_id,
+  bindAddress: consensus.bind_address,
+  peers: consensus.peers.map((peer) => ({ id: peer.id!, address: peer.address!, publicKey: peer.public_key! })),
+  mechanism: 'pbft',
+  config: JSON.parse(config) as Record<string, unknown>,
+  governance: {},
+  dataDir: join(dirname(path), 'data'),
+  signingKey: read('signing.key'),
+  credentials: { ca: read('ca.crt'), certificate: read('node.crt'), key: read('node.key') },
+}).start();
