@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
-import { dirname, join, parse, posix, relative, sep } from 'node:path';
+import { basename, dirname, join, parse, posix, relative, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { readSourcePackage } from './bundle.ts';
 
 /** Patterns for named imports and exports, `export *` and inline `import()` types, as tsc emits them. */
 const NAMES = /^(import|export)( type)? \{([^}]*)\} from ['"]([^'"]+)['"];$/gm;
@@ -172,7 +173,7 @@ export async function compileTypes(
       outDir: join(stage, 'out'),
       typeRoots: [join(checkout, 'node_modules/@types')],
       // Otherwise tsc treats these as installed packages and emits nothing for them.
-      paths: { '@hypersync/*': [join(checkout, 'packages/*/src/index.ts')] },
+      paths: entryPointsIn(checkout),
     };
     const project = join(stage, 'tsconfig.json');
     writeFileSync(
@@ -197,6 +198,19 @@ export async function compileTypes(
   } finally {
     rmSync(stage, { recursive: true, force: true });
   }
+}
+
+/** Maps the specifier of each package's entry points to its source. */
+function entryPointsIn(checkout: string): Record<string, string[]> {
+  const packages = globSync('packages/*/package.json', { cwd: checkout }).map((path) => join(checkout, dirname(path)));
+  return Object.fromEntries(
+    packages.flatMap((directory) =>
+      Object.entries(readSourcePackage(directory).exports ?? {}).map(([entry, path]) => [
+        posix.join('@hypersync', basename(directory), entry),
+        [join(directory, path)],
+      ]),
+    ),
+  );
 }
 
 function refusal(message: string): HyperSyncError {
