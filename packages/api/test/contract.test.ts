@@ -48,6 +48,13 @@ describe('the contract', () => {
     expect(body).toMatchObject({ mechanism: 'paxos', effect: 'unchanged' });
   });
 
+  it('holds for disabling governance that is off', async () => {
+    const request = { method: 'POST', body: { fromEpoch: 1, enabled: false } };
+    expect((await ask(running.apis[0]!, '/v1/cluster/governance', request)).body).toMatchObject({
+      effect: 'unchanged',
+    });
+  });
+
   it('was checked for every operation', () => {
     expect(examples.map(([id]) => id).filter((id) => !answered.has(id))).toEqual([]);
   });

@@ -134,6 +134,7 @@ export const CLUSTER = {
       codes.clusterStopped,
       codes.nodeNotInCluster,
       codes.migrationSuperseded,
+      codes.governanceChangeRefused,
     ],
   },
   cancelMigration: {
@@ -173,6 +174,7 @@ export const CLUSTER = {
       codes.nodeNotInCluster,
       codes.migrationNotPossible,
       codes.migrationSuperseded,
+      codes.governanceChangeRefused,
       codes.migrationNeedsConsent,
       codes.migrationCancelled,
       codes.nodeNotReady,
