@@ -84,7 +84,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(3, 'packages/client', 'base interface network'),
   rules(4, 'packages/federation', 'base web client', 'fastify jose @prometheus-io/client'),
   rules(3, 'packages/compliance', 'base manifest network', 'casbin'),
-  rules(4, 'packages/agents', 'base client', '@nats-io/transport-node @nats-io/jetstream @nats-io/kv'),
+  rules(4, 'packages/agents', 'base', '@nats-io/transport-node @nats-io/jetstream'),
   rules(5, 'packages/api', 'base interface schemas manifest web compliance network host', 'fastify ajv'),
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
   rules(
@@ -105,12 +105,12 @@ export const PACKAGES: readonly PackageRules[] = [
     'base interface consensus-kit governance network manifest trust entitlement registry-client store',
     'vitest fast-check tar @tufjs/models @sigstore/sign',
   ),
-  rules(5, 'packages/examples', 'client host consensus-kit governance mechanism-crdt mechanism-pbft', 'yaml'),
+  rules(5, 'packages/examples', 'agents client host consensus-kit governance mechanism-crdt mechanism-pbft', 'yaml'),
   rules(
     6,
     'packages/benchmark',
-    'client federation base interface governance host manifest trust store testkit',
-    '@grpc/grpc-js',
+    'agents client federation base interface governance host manifest trust store testkit',
+    '@grpc/grpc-js @nats-io/transport-node',
   ),
 ];
 

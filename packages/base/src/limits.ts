@@ -100,6 +100,22 @@ export const LIMITS = {
   epochBytes: 64 * KIB,
   /** An epoch's initial record and state, as received from a peer. */
   beginningBytes: 1024 * MIB,
+  /** An agent's ID, capability or group name, and the capabilities or groups of one agent. */
+  agentNameChars: 128,
+  agentTags: 16,
+  /** The payload of an agent's message or reply. */
+  agentPayloadBytes: 256 * KIB,
+  /** Agents in one page of a listing. */
+  agentPageSize: 200,
+  /** Unhandled messages in one agent's mailbox, and their size in all mailboxes of a gateway. */
+  agentMailboxMessages: 1024,
+  gatewayMailboxBytes: 64 * MIB,
+  /** Messages that a gateway has not yet handed to other gateways. */
+  gatewayOutboundBytes: 16 * MIB,
+  /** A gateway's open requests, and its open registry calls. */
+  gatewayOpenCalls: 10_000,
+  /** Routes to remote agents that a gateway remembers. */
+  gatewayRoutes: 1_000_000,
   /** The body of a request to the forge. */
   federationMessageBytes: 16 * KIB,
   /** Seals accepted at the same time. */

@@ -24,6 +24,7 @@ export function median(values: readonly number[]): number {
  */
 const OPTIONAL_PEERS = [
   { group: 'raft', name: "etcd's library", how: "install Debian's golang-go and golang-etcd-server-dev" },
+  { group: 'agents', name: 'raw NATS', how: "install Debian's nats-server" },
   { group: 'cluster', name: 'etcd', how: "install Debian's etcd-server" },
   { group: 'state', name: 'etcd', how: "install Debian's etcd-server" },
   {

@@ -1,6 +1,7 @@
 import { Command, CommanderError, Option } from 'commander';
 import about from '../package.json' with { type: 'json' };
 import type { Add, AddGroup } from './command-line/add.ts';
+import { addAgents } from './command-line/agents.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
 import { addFederation } from './command-line/federation.ts';
@@ -59,6 +60,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   addGovernance(addGroup);
   program.commandsGroup('Coordinate applications:');
   addFederation(addGroup);
+  addAgents(addGroup);
   program.commandsGroup('Protect data:');
   addPersonalData(addGroup);
   program.commandsGroup('Test, diagnose and recover:');

@@ -1,0 +1,50 @@
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { checkInteger, MAX_TIMEOUT_MS } from './checks.ts';
+import { gatewayClosed, handlerFailed } from './errors.ts';
+
+interface OpenRequest {
+  readonly to: string;
+  readonly timer: NodeJS.Timeout;
+  readonly resolve: (reply: Uint8Array) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The requests of a gateway that wait for a reply. */
+export class OpenRequests {
+  readonly #open = new Map<number, OpenRequest>();
+  #lastId = 0;
+
+  /** Opens a request, passes its ID to `send`, and resolves to the reply. */
+  run(to: string, timeoutMs: number, send: (id: number) => Promise<unknown>): Promise<Uint8Array> {
+    checkInteger(timeoutMs, 'The timeout in ms', 1, MAX_TIMEOUT_MS);
+    if (this.#open.size >= LIMITS.gatewayOpenCalls)
+      throw new HyperSyncError(codes.agentQueueFull, `${LIMITS.gatewayOpenCalls} requests already wait for a reply.`);
+    const id = ++this.#lastId;
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        const message = `Agent "${to}" did not reply within ${timeoutMs} ms.`;
+        this.#take(id)?.reject(new HyperSyncError(codes.agentOutcomeUnknown, message));
+      }, timeoutMs);
+      this.#open.set(id, { to, timer, resolve, reject });
+      send(id).catch((error: unknown) => this.#take(id)?.reject(error));
+    });
+  }
+
+  /** Completes a request with its reply, or with the reason why its handler failed. A late outcome is ignored. */
+  settle(id: number, outcome: Uint8Array | string): void {
+    const request = this.#take(id);
+    if (typeof outcome === 'string') request?.reject(handlerFailed(request.to, outcome));
+    else request?.resolve(outcome);
+  }
+
+  close(): void {
+    for (const id of this.#open.keys()) this.#take(id)!.reject(gatewayClosed());
+  }
+
+  #take(id: number): OpenRequest | undefined {
+    const request = this.#open.get(id);
+    this.#open.delete(id);
+    clearTimeout(request?.timer);
+    return request;
+  }
+}

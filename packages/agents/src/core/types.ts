@@ -1,0 +1,125 @@
+import type { HyperSyncError } from '@hypersync/base';
+
+/** The content of a message. Text is sent as UTF-8. */
+export type Payload = Uint8Array | string;
+
+export interface AgentSpec {
+  readonly id: string;
+  /** What the agent can do. Others find it by these names. */
+  readonly capabilities?: readonly string[] | undefined;
+  /** The groups whose messages the agent receives. */
+  readonly groups?: readonly string[] | undefined;
+}
+
+export interface AgentInfo {
+  readonly id: string;
+  readonly capabilities: readonly string[];
+  readonly groups: readonly string[];
+  /** The ID of the gateway that registered the agent. */
+  readonly gateway: string;
+  readonly presence: 'online' | 'offline';
+}
+
+export interface AgentMessage {
+  readonly kind: 'direct' | 'group' | 'request';
+  /** The receiving agent, so that many agents can share one handler. */
+  readonly to: string;
+  /** The name that the sender gave. It is not authenticated. */
+  readonly from: string | null;
+  readonly group: string | null;
+  /** The members of a group share these bytes, so a handler must not change them. */
+  readonly payload: Uint8Array;
+}
+
+/** Handles an agent's messages, one at a time. For a request, a returned string or byte array is the reply. */
+export type AgentHandler = (message: AgentMessage) => unknown;
+
+export interface AgentQuery {
+  readonly capability?: string | undefined;
+  /** The page size. @default 100 */
+  readonly limit?: number | undefined;
+  /** The `next` of the previous page. */
+  readonly after?: string | undefined;
+}
+
+export interface AgentPage {
+  readonly agents: readonly AgentInfo[];
+  /** Continues the listing, or is null on the last page. */
+  readonly next: string | null;
+  /** Online gateways that did not answer. Their agents are missing from the page. */
+  readonly unreachable: readonly string[];
+}
+
+export interface GroupReceipt {
+  /** Members whose mailbox accepted the message. */
+  readonly delivered: number;
+  /** Members whose mailbox was full. */
+  readonly dropped: number;
+  /** Online gateways that did not acknowledge the message. Their members may or may not receive it. */
+  readonly unreachable: readonly string[];
+}
+
+export interface SendOptions {
+  readonly from?: string | undefined;
+}
+
+export interface RequestOptions extends SendOptions {
+  /** How long to wait for the reply, in ms. The default is the gateway's `timeoutMs`. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** Hosts agents and routes their messages. Every message is delivered at most once. */
+export interface AgentGateway {
+  readonly id: string;
+  /** Registers an agent on this gateway. Rejects with HS-2701 if an online agent has the ID. */
+  register(agent: AgentSpec, handler: AgentHandler): Promise<void>;
+  /**
+   * Removes an agent of this gateway or an offline agent, and resolves to whether it existed. Messages that its mailbox
+   * has accepted are still handled. Rejects with HS-2701 if the agent is online on another gateway.
+   */
+  unregister(id: string): Promise<boolean>;
+  lookup(id: string): Promise<AgentInfo | null>;
+  /** Lists online agents in a stable order that is not alphabetical. */
+  find(query?: AgentQuery): Promise<AgentPage>;
+  /**
+   * Resolves when the agent's mailbox has accepted the message. Accepted messages from one gateway to one agent are
+   * handled in the order of the calls. HS-2702, HS-2703 and HS-2704 mean that nothing was delivered; after HS-2705 the
+   * outcome is unknown.
+   */
+  send(to: string, payload: Payload, options?: SendOptions): Promise<void>;
+  /** Sends a message like `send`, and resolves to the handler's reply. */
+  request(to: string, payload: Payload, options?: RequestOptions): Promise<Uint8Array>;
+  /** Offers a message to each online member of a group. Group messages from one gateway keep their order. */
+  publish(group: string, payload: Payload, options?: SendOptions): Promise<GroupReceipt>;
+  /** Takes this gateway's agents offline, discards their unhandled messages and fails the open requests. */
+  close(): Promise<void>;
+}
+
+/** How to reach NATS. Credentials and certificates are given as content, not as paths. */
+export interface NatsOptions {
+  /** `nats://HOST:PORT` or `tls://HOST:PORT`, in order of preference. The gateway connects to no other server. */
+  readonly servers: readonly string[];
+  /** Separates independent registries in one NATS account. @default 'default' */
+  readonly namespace?: string | undefined;
+  readonly token?: string | undefined;
+  readonly user?: string | undefined;
+  readonly password?: string | undefined;
+  /** A user's JWT and NKey seed, in the format of a `.creds` file. */
+  readonly creds?: string | undefined;
+  /** PEM certificates to trust instead of the system's. Setting `ca` or `cert` requires TLS. */
+  readonly ca?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  /** How long a silent gateway stays online, in ms. It applies when the namespace is created. @default 30000 */
+  readonly presenceTtlMs?: number | undefined;
+  /** Copies of the registry. It applies when the namespace is created. The default is 3 in a cluster, otherwise 1. */
+  readonly replicas?: number | undefined;
+}
+
+export interface GatewayOptions {
+  readonly nats?: NatsOptions | undefined;
+  /** Timeout for a reply and for each exchange with NATS, in ms. @default 5000 */
+  readonly timeoutMs?: number | undefined;
+  /** Receives errors that no call can report, such as a failed handler. The default emits a process warning. */
+  readonly onError?: ((error: HyperSyncError) => void) | undefined;
+}

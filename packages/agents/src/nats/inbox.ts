@@ -1,0 +1,55 @@
+import { errorFrom, type HyperSyncError } from '@hypersync/base';
+import type { AgentHost } from '../core/agent-host.ts';
+import { decodeBatch, type Result, type WireMessage } from './batch.ts';
+import type { Presence } from './presence.ts';
+import type { Router } from './router.ts';
+
+const REMEMBERED_SENDERS = 10_000;
+
+/** Hands the batches from other gateways to this gateway's agents and open requests. */
+export class Inbox {
+  readonly #host: AgentHost;
+  readonly #presence: Presence;
+  readonly #router: Router;
+  readonly #onError: (error: HyperSyncError) => void;
+  /** The last sequence number of each sender, least recently heard first. */
+  readonly #sequences = new Map<string, number>();
+
+  constructor(host: AgentHost, presence: Presence, router: Router, onError: (error: HyperSyncError) => void) {
+    this.#host = host;
+    this.#presence = presence;
+    this.#router = router;
+    this.#onError = onError;
+  }
+
+  /** Returns the results of a batch. Throws if it is malformed, or was overtaken after its sender gave up on it. */
+  receive(bytes: Uint8Array): Result[] {
+    const { gateway, sequence, messages } = decodeBatch(bytes);
+    if (sequence <= (this.#sequences.get(gateway) ?? 0)) throw new RangeError('the batch is out of order');
+    this.#sequences.delete(gateway);
+    this.#sequences.set(gateway, sequence);
+    if (this.#sequences.size > REMEMBERED_SENDERS) this.#sequences.delete(this.#sequences.keys().next().value!);
+    const isServing = this.#presence.term !== null;
+    return messages.map((message) => this.#accept(gateway, message, isServing));
+  }
+
+  #accept(sender: string, message: WireMessage, isServing: boolean): Result {
+    const { kind, to, requestId, payload } = message;
+    if (kind === 'reply' || kind === 'failure') {
+      this.#host.requests.settle(requestId, kind === 'reply' ? payload : Buffer.from(payload).toString());
+      return 'accepted';
+    }
+    if (!isServing) return 'absent';
+    if (kind === 'group') return this.#host.deliverToGroup(message);
+    if (kind === 'direct') return this.#host.deliver(message);
+    return this.#host.deliver(message, (outcome) => {
+      const reply =
+        typeof outcome === 'string'
+          ? ({ kind: 'failure', payload: Buffer.from(outcome) } as const)
+          : ({ kind: 'reply', payload: outcome } as const);
+      this.#router
+        .toGateway(sender, { ...reply, to: sender, from: to, requestId })
+        .catch((thrown: unknown) => this.#onError(errorFrom(thrown)));
+    });
+  }
+}

@@ -1,0 +1,42 @@
+import { shardOf } from '../core/agent-table.ts';
+import { invalidOptions } from './connection.ts';
+
+export const isGatewayId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{24}$/.test(id);
+
+/**
+ * The subjects and streams of a namespace. An agent ID appears only as base64url, so it is always one literal token.
+ * Capabilities and group names never appear in a subject.
+ */
+export class Subjects {
+  readonly registryStream: string;
+  readonly presenceStream: string;
+  readonly allAgents: string;
+  readonly #prefix: string;
+
+  constructor(namespace = 'default') {
+    if (!/^[a-z0-9][a-z0-9-]{0,31}$/.test(namespace))
+      throw invalidOptions('A namespace must have 1 to 32 lowercase letters, digits and hyphens.');
+    this.#prefix = `hypersync.agents.${namespace}`;
+    this.registryStream = `HYPERSYNC_AGENTS_${namespace}`;
+    this.presenceStream = `HYPERSYNC_GATEWAYS_${namespace}`;
+    this.allAgents = `${this.#prefix}.agent.*.*`;
+  }
+
+  agent(id: string): string {
+    return `${this.#prefix}.agent.${shardOf(id)}.${Buffer.from(id).toString('base64url')}`;
+  }
+
+  presence(gateway: string): string {
+    return `${this.#prefix}.presence.${gateway}`;
+  }
+
+  /** Where a gateway receives batches of messages. */
+  inbox(gateway: string): string {
+    return `${this.#prefix}.inbox.${gateway}`;
+  }
+
+  /** Where a gateway answers queries for its agents. */
+  query(gateway: string): string {
+    return `${this.#prefix}.query.${gateway}`;
+  }
+}

@@ -1,0 +1,70 @@
+/** @file Opens a gateway on NATS from flags and environment variables. */
+import { openGateway, type AgentGateway, type GatewayOptions, type NatsOptions } from '@hypersync/agents';
+import { LIMITS, readUserText } from '@hypersync/base';
+import { aborted, absolute, integerFlag, usageError, type Context } from '../../context.ts';
+
+export interface GatewayFlags {
+  readonly server?: string;
+  readonly namespace?: string;
+  readonly tokenFile?: string;
+  readonly user?: string;
+  readonly passwordFile?: string;
+  readonly creds?: string;
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly presenceTtl?: string;
+  readonly replicas?: string;
+  readonly timeout: string;
+}
+
+const milliseconds = (seconds: string, flag: string): number => integerFlag(seconds, flag, { most: 3600 }) * 1000;
+
+/** Runs `use` with a gateway, which is closed afterwards or when the program is interrupted. */
+export async function withGateway<T>(
+  context: Context,
+  flags: GatewayFlags,
+  use: (gateway: AgentGateway) => Promise<T>,
+  onError?: GatewayOptions['onError'],
+): Promise<T> {
+  const { interrupted } = context.environment;
+  const timeoutMs = milliseconds(flags.timeout, '--timeout');
+  const gateway = await openGateway({ nats: natsOptionsOf(context, flags), timeoutMs, onError });
+  void aborted(interrupted).then(() => gateway.close());
+  try {
+    return await use(gateway);
+  } catch (thrown) {
+    interrupted.throwIfAborted();
+    throw thrown;
+  } finally {
+    await gateway.close();
+  }
+}
+
+function natsOptionsOf({ environment }: Context, flags: GatewayFlags): NatsOptions {
+  const variable = (name: string): string | undefined => environment.env[name] || undefined;
+  const read = (path: string | undefined): string | undefined =>
+    path === undefined ? undefined : readUserText(absolute(environment, path), LIMITS.configBytes).trim();
+  const servers = flags.server ?? variable('NATS_URL');
+  if (servers === undefined)
+    throw usageError(
+      'No NATS server is named.',
+      'Pass --server or set NATS_URL. hypersync agents demo needs no server.',
+    );
+  // A flag that chooses one kind of credential overrides the other kinds in the environment.
+  const hasFlag = (flags.tokenFile ?? flags.creds ?? flags.user ?? flags.passwordFile) !== undefined;
+  const usesUser = !hasFlag || (flags.user ?? flags.passwordFile) !== undefined;
+  return {
+    servers: servers.split(',').map((server) => server.trim()),
+    namespace: flags.namespace ?? variable('HYPERSYNC_AGENTS_NAMESPACE'),
+    token: hasFlag ? read(flags.tokenFile) : variable('NATS_TOKEN'),
+    creds: read(hasFlag ? flags.creds : variable('NATS_CREDS')),
+    user: usesUser ? (flags.user ?? variable('NATS_USER')) : undefined,
+    password: usesUser ? (read(flags.passwordFile) ?? variable('NATS_PASSWORD')) : undefined,
+    ca: read(flags.ca ?? variable('NATS_CA')),
+    cert: read(flags.cert ?? variable('NATS_CERT')),
+    key: read(flags.key ?? variable('NATS_KEY')),
+    presenceTtlMs: flags.presenceTtl === undefined ? undefined : milliseconds(flags.presenceTtl, '--presence-ttl'),
+    replicas: flags.replicas === undefined ? undefined : integerFlag(flags.replicas, '--replicas', { most: 5 }),
+  };
+}
