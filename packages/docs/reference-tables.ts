@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { errorsOf, type Operation, type Schema } from '../api/src/contract/operation.ts';
 import { OPERATIONS } from '../api/src/contract/operations/index.ts';
 import { NODE_SETTINGS } from '../manifest/src/settings/node-setting-names.ts';
+import { auditEvents } from './audit-events.ts';
 
 const MARK = '<!-- Generated from the schemas by `npm run docs`. Do not edit. -->';
 
@@ -10,6 +11,7 @@ const MARK = '<!-- Generated from the schemas by `npm run docs`. Do not edit. --
 export function referencePages(): ReadonlyMap<string, string> {
   return new Map([
     ['reference/rest-api.md', restApi()],
+    ['reference/audit-events.md', [MARK, ...auditEvents()].join('\n')],
     ['reference/configuration.md', configuration()],
   ]);
 }

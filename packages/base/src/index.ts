@@ -17,4 +17,5 @@ export { systemClock, fixedClock, systemRandom, seededRandom, type Clock, type R
 export { bytesEqual, bytesToJson, concatBytes, fromHex, fromUtf8, toHex, toUtf8, type JsonBytes } from './bytes.ts';
 export { containsJwt, redact } from './redact.ts';
 export { decodeUserText, readUserFile, readUserText, tokenIn } from './user-file.ts';
+export { parseInstant } from './instant.ts';
 export { formatSize, parseSize } from './size.ts';

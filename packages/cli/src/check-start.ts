@@ -48,6 +48,12 @@ export async function checkHandshake(
   if (configuration.tls !== null && credentials !== null) await tryHandshake(credentials, configuration.tls);
 }
 
+/** Checks the access policy and the key for audit checkpoints. Their code is loaded only if they are configured. */
+export async function checkCompliance({ accessPolicy, audit }: NodeConfiguration): Promise<void> {
+  if (accessPolicy !== undefined) await (await import('./commands/access/policy-file.ts')).readPolicy(accessPolicy);
+  if (audit !== undefined) (await import('./commands/audit/keeper.ts')).readCheckpointKey(audit);
+}
+
 /** Returns this node and its peers, as the members that a certificate can identify. */
 export function rosterOf(
   { nodeId: self, advertisedAddress, bindAddress }: NodeConfiguration,

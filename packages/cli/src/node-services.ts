@@ -1,11 +1,21 @@
 import { openApi, type Api, type Selection } from '@hypersync/api';
 import type { ErrorCode } from '@hypersync/base';
-import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type Node } from '@hypersync/host';
+import {
+  clientHandler,
+  reportRefusals,
+  type AuditEventId,
+  type AuditLog,
+  type Host,
+  type Log,
+  type Node,
+} from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { openClientService, type ClientService, type Refusal } from '@hypersync/network';
+import { DEFAULT_POLICY, type DecisionPoint } from '@hypersync/network/access';
 import type { AccessReloader } from './access-reloader.ts';
 import { isApiGuarded, rosterOf } from './check-start.ts';
 import type { Context } from './context.ts';
+import { dataDirOf } from './data-directory.ts';
 
 /** The certificates and tokens in force. They change when their files do. */
 type CurrentAccess = Pick<AccessReloader, 'credentials' | 'tokens'>;
@@ -13,10 +23,36 @@ type CurrentAccess = Pick<AccessReloader, 'credentials' | 'tokens'>;
 export interface ApiDeps {
   readonly host: Host;
   readonly current: CurrentAccess;
+  readonly policy: DecisionPoint;
   readonly audit: AuditLog;
   readonly log: Log;
   /** Absent if a mechanism is already chosen. */
   readonly select?: (selection: Selection) => Promise<void>;
+}
+
+/**
+ * Starts the access policy and the maintenance of the audit log, as far as they are configured, and returns the
+ * decision point for all listeners. They stop when `opened` is disposed.
+ */
+export async function openCompliance(
+  context: Context,
+  configuration: NodeConfiguration,
+  { audit, log, opened }: Pick<ApiDeps, 'audit' | 'log'> & { readonly opened: AsyncDisposableStack },
+): Promise<DecisionPoint> {
+  const { nodeId: node, accessPolicy, audit: settings } = configuration;
+  let restrict = (policy: DecisionPoint): DecisionPoint => policy;
+  if (settings !== undefined) {
+    const { AuditKeeper, refusingWhenFull } = await import('./commands/audit/keeper.ts');
+    const directory = `${dataDirOf(context, configuration)}/audit`;
+    opened.defer(new AuditKeeper(settings, { node, directory, audit, log }).start());
+    restrict = (policy) => refusingWhenFull(policy, audit, settings.whenFull);
+  }
+  if (accessPolicy === undefined) return restrict(DEFAULT_POLICY);
+  const { PolicyFile } = await import('./commands/access/policy-file.ts');
+  const file = await PolicyFile.open(accessPolicy, { audit, log });
+  opened.defer(() => file.close());
+  opened.defer(context.environment.onHangUp(() => void file.reload()));
+  return restrict(file.controller);
 }
 
 /**
@@ -26,7 +62,7 @@ export interface ApiDeps {
 export async function startApi(
   { environment }: Context,
   configuration: NodeConfiguration,
-  { host, current, audit, log, select }: ApiDeps,
+  { host, current, policy, audit, log, select }: ApiDeps,
 ): Promise<Api | null> {
   const { apiAddress } = configuration;
   if (apiAddress === null) return null;
@@ -39,6 +75,7 @@ export async function startApi(
     node: null,
     listen: apiAddress,
     tokens,
+    policy,
     roster: () => rosterOf(configuration, node?.peers ?? configuration.peers),
     ...(tokens === null || credentials === null ? {} : { tls: credentials }),
     ...(select === undefined ? {} : { select }),
@@ -65,6 +102,7 @@ export async function serveClients(
   configuration: NodeConfiguration,
   { credentials, tokens }: CurrentAccess,
   audit: AuditLog,
+  policy: DecisionPoint,
 ): Promise<ClientService | null> {
   const { clientAddress: listen } = configuration;
   if (listen === null) return null;
@@ -72,6 +110,7 @@ export async function serveClients(
     listen,
     tokens,
     roster: () => rosterOf(configuration, node.peers),
+    policy,
     handler: clientHandler(node, audit),
     ...(credentials === null ? { insecure: true } : { credentials }),
   });
@@ -88,6 +127,6 @@ export function logRefusals(
   const counts = Object.entries(listeners).map(([name, one]) => [name, () => one?.refusals() ?? new Map()] as const);
   return reportRefusals(Object.fromEntries(counts), ({ id: event, text, facts }) => {
     log.warn({ event, ...facts }, text);
-    audit.note({ by: 'node', event, facts });
+    audit.note({ by: 'node', event: event as AuditEventId, facts });
   });
 }

@@ -1,5 +1,6 @@
 import { Command, CommanderError, Option } from 'commander';
 import about from '../package.json' with { type: 'json' };
+import { addAccess } from './command-line/access.ts';
 import type { Add, AddGroup } from './command-line/add.ts';
 import { addAgents } from './command-line/agents.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
@@ -62,6 +63,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   addFederation(addGroup);
   addAgents(addGroup);
   program.commandsGroup('Protect data:');
+  addAccess(addGroup);
   addPersonalData(addGroup);
   program.commandsGroup('Test, diagnose and recover:');
   addDiagnostics(add);

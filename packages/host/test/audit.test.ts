@@ -2,6 +2,7 @@ import { HyperSyncError } from '@hypersync/base';
 import type { Decision } from '@hypersync/interface';
 import { describe, expect, it, vi } from 'vitest';
 import { openAuditLog, type AuditLog } from '../src/audit/audit-log.ts';
+import type { AuditEventId } from '../src/audit/catalogue.ts';
 import { verifyAudit } from '../src/audit/verify-audit.ts';
 import { systemTime } from '../src/primitives/time.ts';
 import { FakeFiles } from './storage-fake.ts';
@@ -10,7 +11,7 @@ const directory = '/audit';
 const FIRST = `${directory}/000000000001.ndjson`;
 
 const open = (files: FakeFiles, node = 'n1'): Promise<AuditLog> => openAuditLog({ directory, node, files });
-const act = (event: string) => ({ by: 'ops', event });
+const act = (event: string) => ({ by: 'ops', event: event as AuditEventId });
 const decision = (index: number, value = 'v'): Decision => ({
   position: { class: 'total-order', epoch: 1, index },
   proposer: 'a',
@@ -143,7 +144,7 @@ describe('the audit log', () => {
   it('rotates files at the size limit, however many entries were buffered', async () => {
     const files = new FakeFiles();
     const log = await open(files);
-    const long = { by: 'ops', event: 'long', facts: { words: 'x'.repeat(30_000) } };
+    const long = { ...act('long'), facts: { words: 'x'.repeat(30_000) } };
     for (let i = 0; i < 1200; i++) log.note(long);
     await log.close();
     const summary = await verifyAudit(directory, { files });

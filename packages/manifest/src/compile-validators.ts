@@ -17,6 +17,8 @@ const INSTALLATION = new Set(['lock', 'revocations', 'signer-policy', 'tier-mani
 const NODE = new Set(['node-configuration']);
 /** The schema of `bridge.runtime.yaml`, which only the federation commands load. */
 const FEDERATION = new Set(['federation-configuration']);
+/** The schema of the access policy, which only a node that has one loads. */
+const ACCESS = new Set(['access-policy']);
 
 /** Reads the schemas of input documents, or of program output (`output-*`), keyed by name. */
 export function readSchemas(which: 'input' | 'output' = 'input'): ReadonlyMap<string, AnySchemaObject> {
@@ -69,11 +71,13 @@ export function generateValidators(): ReadonlyMap<string, string> {
   const own = names.filter((name) => INSTALLATION.has(name));
   const node = names.filter((name) => NODE.has(name));
   const federation = names.filter((name) => FEDERATION.has(name));
-  const others = names.filter((name) => ![...own, ...node, ...federation].includes(name));
+  const access = names.filter((name) => ACCESS.has(name));
+  const others = names.filter((name) => ![...own, ...node, ...federation, ...access].includes(name));
   return new Map([
     ['installation-validators.mjs', module('INSTALLATION_VALIDATORS', own)],
     ['node-validators.mjs', module('NODE_VALIDATORS', node)],
     ['federation-validators.mjs', module('FEDERATION_VALIDATORS', federation)],
+    ['access-validators.mjs', module('ACCESS_VALIDATORS', access)],
     ['vendor-validators.mjs', module('VENDOR_VALIDATORS', others)],
   ]);
 }

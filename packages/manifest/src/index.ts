@@ -50,6 +50,7 @@ export { compareMechanisms, type Aspect } from './compare.ts';
 export { parseYaml, type YamlLimits } from './parse-yaml.ts';
 export {
   readNodeConfiguration,
+  type AuditConfiguration,
   type MechanismOffer,
   type NodeConfiguration,
   type PeerConfiguration,

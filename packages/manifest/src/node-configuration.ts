@@ -33,6 +33,13 @@ export interface NodeConfigurationFile {
       readonly slash_percent?: number;
       readonly epoch_seconds?: number;
     };
+    readonly audit?: {
+      readonly retention_days?: number;
+      readonly when_full?: AuditConfiguration['whenFull'];
+      readonly checkpoint_key_file?: string;
+      readonly checkpoint_dir?: string;
+      readonly checkpoint_interval?: string;
+    };
     readonly discovery?: string;
     readonly peers: readonly {
       readonly address?: string;
@@ -52,6 +59,7 @@ export interface NodeConfigurationFile {
       readonly key_file?: string;
       readonly ca_file?: string;
       readonly api_tokens_file?: string;
+      readonly access_policy_file?: string;
       readonly signing_key_file?: string;
     };
     readonly fault_tolerance: {
@@ -101,9 +109,19 @@ export interface NodeConfiguration {
   readonly tls: { readonly certificate: string; readonly key: string; readonly ca: string } | null;
   readonly signingKey: string | null;
   readonly apiTokens: string | null;
+  /** The path of the access policy, if there is one. */
+  readonly accessPolicy?: string;
+  readonly audit?: AuditConfiguration;
   readonly suspectThreshold: number;
   readonly heartbeatIntervalMs: number;
   readonly maxClockErrorMs: number;
+}
+
+/** How a node maintains its audit log. */
+export interface AuditConfiguration {
+  readonly retentionDays: number | null;
+  readonly whenFull: 'continue' | 'refuse-writes' | 'refuse-all';
+  readonly checkpoints: { readonly keyFile: string; readonly directory: string; readonly intervalMs: number } | null;
 }
 
 type ServiceKey = keyof typeof PORT_OFFSETS;
@@ -186,6 +204,8 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     tls: security.tls_enabled ? tlsFiles(settings, file) : null,
     signingKey: file('signing_key_file'),
     apiTokens: file('api_tokens_file'),
+    ...(security.access_policy_file !== undefined && { accessPolicy: file('access_policy_file')! }),
+    ...(consensus.audit !== undefined && { audit: auditOf(settings) }),
     suspectThreshold: faults.suspect_threshold,
     heartbeatIntervalMs: milliseconds(faults.heartbeat_interval),
     maxClockErrorMs: milliseconds(faults.max_clock_error),
@@ -195,6 +215,22 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
 function personalDataOf(settings: NodeSettings): { readonly keyDir: string | null } {
   const path = settings.document.consensus.personal_data?.key_dir;
   return { keyDir: path === undefined ? null : settings.absolute(['consensus', 'personal_data', 'key_dir'], path) };
+}
+
+function auditOf(settings: NodeSettings): AuditConfiguration {
+  const { audit = {} } = settings.document.consensus;
+  const need = (key: 'checkpoint_key_file' | 'checkpoint_dir'): string => {
+    if (audit[key] !== undefined) return settings.absolute(['consensus', 'audit', key], audit[key]);
+    const fix = 'Set both checkpoint_key_file and checkpoint_dir.';
+    throw settings.errorAt(['consensus', 'audit'], { message: `lacks the key "${key}", which checkpoints need.`, fix });
+  };
+  const intervalMs = milliseconds(audit.checkpoint_interval ?? '10m');
+  const signs = Object.keys(audit).some((key) => key.startsWith('checkpoint_'));
+  return {
+    retentionDays: audit.retention_days ?? null,
+    whenFull: audit.when_full ?? 'continue',
+    checkpoints: signs ? { keyFile: need('checkpoint_key_file'), directory: need('checkpoint_dir'), intervalMs } : null,
+  };
 }
 
 /** The value of `client_address` or `api_address` that disables the service. */
@@ -208,7 +244,7 @@ function serviceAddress({ document: { consensus } }: NodeSettings, key: ServiceK
   return loopbackBeside(consensus.bind_address, PORT_OFFSETS[key], taken);
 }
 
-type FileKey = 'signing_key_file' | 'api_tokens_file' | 'cert_file' | 'key_file' | 'ca_file';
+type FileKey = 'access_policy_file' | 'signing_key_file' | 'api_tokens_file' | 'cert_file' | 'key_file' | 'ca_file';
 
 const UNITS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 

@@ -89,7 +89,7 @@ export function errorsOf({
     codes.rateLimited,
     codes.invalidRequest,
     codes.originNotAllowed,
-    ...(role === null ? [] : ([codes.apiUnauthenticated, codes.apiForbidden] as const)),
+    ...(role === null ? [] : ([codes.apiUnauthenticated, codes.apiForbidden, codes.auditUnavailable] as const)),
     ...(parameters === undefined ? [] : ([codes.routeNotFound] as const)),
     ...(body === undefined ? [] : ([codes.malformedJson, codes.limitExceeded, codes.unsupportedMediaType] as const)),
     ...(idempotent === undefined ? [] : ([codes.idempotencyKeyReused] as const)),

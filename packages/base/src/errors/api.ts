@@ -12,7 +12,7 @@ export const API_ERRORS = {
   'HS-2302': {
     title: 'Permission denied',
     cause:
-      'The role of the token or certificate does not allow this request. The roles are read, write and admin, and each includes the previous ones.',
+      'The access policy, or else the role of the token or certificate, does not allow this request. The roles are read, write and admin, and each includes the previous ones.',
     hint: 'Use a token or certificate that has the role named in the message.',
     exit: 77,
     http: 403,

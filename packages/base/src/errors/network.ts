@@ -83,7 +83,7 @@ export const NETWORK_ERRORS = {
   'HS-2211': {
     title: 'Permission denied',
     cause:
-      "The client's role does not allow this request. The roles are read, write and admin, and each includes the previous ones.",
+      "The access policy, or else the client's role, does not allow this request. The roles are read, write and admin, and each includes the previous ones.",
     hint: 'Use credentials that have the role named in the message.',
     exit: 77,
     http: 403,

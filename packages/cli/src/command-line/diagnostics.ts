@@ -1,8 +1,8 @@
 import type { RunFlags, SelfTestFlags } from '../commands/installed.ts';
-import type { AuditFlags } from '../commands/audit.ts';
 import type { RecoverFlags } from '../commands/recover.ts';
 import type { ReplayFlags } from '../commands/replay.ts';
 import type { BundleFlags } from '../commands/support-bundle.ts';
+import { addAudit } from './access.ts';
 import { collect, type Add } from './add.ts';
 import { viaApi } from './cluster.ts';
 
@@ -33,13 +33,7 @@ export function addDiagnostics(add: Add): void {
   add('explain <code>', 'show the cause and remedy of an error code', async (context, _, [code]) =>
     (await import('../commands/offline.ts')).explain(context, code!),
   );
-  add<AuditFlags>(
-    'audit <action> [data-dir]',
-    'verify: check the audit log of a node for tampering',
-    async (context, flags, args) => (await online()).audit(context, flags, args),
-  )
-    .option('--config <file>', 'configuration file of the node, instead of its data directory')
-    .option('--head <number:hash>', 'an entry that you recorded earlier and that the log must contain');
+  addAudit(add);
   add<RecoverFlags>(
     'recover',
     'restart a cluster from one member after its quorum is permanently lost',

@@ -6,7 +6,6 @@ export { select } from './select.ts';
 export { propose, read } from './data.ts';
 export { watch } from './watch.ts';
 export { recover } from './recover.ts';
-export { audit } from './audit.ts';
 export { replay } from './replay.ts';
 export { snapshot } from './snapshot.ts';
 export { status } from './status.ts';

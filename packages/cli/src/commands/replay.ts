@@ -13,7 +13,7 @@ import {
 import { absolute, integerFlag, usageError, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { plain } from '../report.ts';
-import { resolveDataDir, type DataDirFlags } from './audit.ts';
+import { resolveDataDir, type DataDirFlags } from './audit/flags.ts';
 
 export interface ReplayFlags extends DataDirFlags {
   readonly epoch?: string;

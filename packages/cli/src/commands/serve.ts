@@ -17,14 +17,14 @@ import type { NodeConfiguration } from '@hypersync/manifest';
 import { podApi, type ClientService, type DiscoverySource } from '@hypersync/network';
 import { AccessReloader } from '../access-reloader.ts';
 import { checkMechanism } from '../check-mechanism.ts';
-import { checkHandshake, checkStart } from '../check-start.ts';
+import { checkCompliance, checkHandshake, checkStart } from '../check-start.ts';
 import { bootstrapMembersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
 import { aborted, type Context } from '../context.ts';
 import { dataDirOf } from '../data-directory.ts';
 import type { Environment } from '../environment.ts';
 import { openEventLog } from '../event-log.ts';
 import { withInstallation } from '../installation.ts';
-import { serveClients, startApi, logRefusals } from '../node-services.ts';
+import { serveClients, startApi, logRefusals, openCompliance } from '../node-services.ts';
 import { withPeerNames } from '../peer-names.ts';
 import { logQuarantines } from '../quarantine-log.ts';
 import { quotedList } from '../report.ts';
@@ -38,6 +38,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const configuration = readConfiguration(context, flags, offerOf(host, context));
     checkStart(configuration);
     await checkHandshake(configuration);
+    await checkCompliance(configuration);
     const { nodeId, logLevel } = configuration;
     const dataDir = dataDirOf(context, configuration);
     const options = nodeOptions(host, configuration, dataDir, environment.env);
@@ -46,6 +47,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     opened.defer(await lockDataFolder(dataDir));
     const audit = await openAuditLog({ directory: `${dataDir}/audit`, node: nodeId });
     opened.defer(() => audit.close());
+    const policy = await openCompliance(context, configuration, { audit, log, opened });
     const choice = choiceOf(context, host, configuration);
     const access = new AccessReloader(configuration, { log, audit });
     opened.defer(access.watch());
@@ -53,7 +55,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const listening = listenerOpener(configuration, log);
     // The API opens before the node and closes after it, so that probes are answered throughout.
     const api = await listening('api_address', () =>
-      startApi(context, configuration, { host, current: access, audit, log, ...choice }),
+      startApi(context, configuration, { host, current: access, policy, audit, log, ...choice }),
     );
     if (api !== null) opened.defer(() => api.close());
     access.attach({ api });
@@ -86,7 +88,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
       api?.attachPersonalData?.(personalData);
     }
     api?.attach(node);
-    const clients = await listening('client_address', () => serveClients(node, configuration, access, audit));
+    const clients = await listening('client_address', () => serveClients(node, configuration, access, audit, policy));
     if (clients !== null) opened.defer(() => clients.close());
     access.attach({ clients });
     warnIfSmall(node, log);

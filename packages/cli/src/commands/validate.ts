@@ -21,10 +21,11 @@ export async function validate(context: Context, file: string | undefined): Prom
     );
   const { configuration, askedPlugin } = await examine(context, flags);
   // Imported lazily, because it pulls in the REST API, which no other command in this chunk needs.
-  const { checkStart, checkHandshake } = await import('../check-start.ts');
+  const { checkStart, checkHandshake, checkCompliance } = await import('../check-start.ts');
   checkStart(configuration);
   checkGovernable(context, configuration);
   await checkHandshake(configuration);
+  await checkCompliance(configuration);
   const { nodeId: node, protocol, peers } = configuration;
   const members = peers.length + 1;
   const warning = loneQuorumWarning(context, configuration);

@@ -6,6 +6,7 @@ import type { LogFile, LogFiles } from '../storage/log-files.ts';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
+import type { AuditEventId } from './catalogue.ts';
 import { DecisionDigest } from './decision-digest.ts';
 import { hashEntry, ZERO_HASH, type AuditEntry } from './entry.ts';
 import { auditFile, auditFiles, lastEntry, linesOf, WRITE_BYTES } from './files.ts';
@@ -17,7 +18,7 @@ export interface AuditedAct {
    * itself.
    */
   readonly by: string;
-  readonly event: string;
+  readonly event: AuditEventId;
   readonly facts?: Readonly<Record<string, JsonValue>>;
 }
 
@@ -136,7 +137,7 @@ export class AuditLog {
     // `migrateFor` records a failed migration itself, with the administrator's name.
     if (event.type === 'migration-failed') return;
     const { id, facts } = describeEvent(event);
-    this.#append({ by: 'node', event: id, facts });
+    this.#append({ by: 'node', event: id as AuditEventId, facts });
   };
 
   /**
@@ -160,6 +161,26 @@ export class AuditLog {
   /** Logs something that has already happened, without waiting for the disk. */
   note(act: AuditedAct): void {
     this.#append(act);
+  }
+
+  /**
+   * Writes the pending digest and the buffered entries, and returns a head that is durable.
+   *
+   * @throws HS-2027 if they cannot be written.
+   */
+  async flush(): Promise<AuditHead> {
+    this.#endBatch();
+    const head = this.#head;
+    await this.#writeSoon();
+    if (this.#problem !== null) throw this.#problem;
+    return head;
+  }
+
+  /** Makes the next write start a new file. A file with a failed write stays, because that write must be repeated. */
+  rotate(): void {
+    this.#writing = this.#writing.then(() => {
+      if (this.#problem === null && this.#tail.size > 0) this.#tail.size = Number.POSITIVE_INFINITY;
+    });
   }
 
   /**

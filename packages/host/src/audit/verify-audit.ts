@@ -84,7 +84,8 @@ function hashBeforeFirst({ number, previous }: AuditEntry, source: string): stri
   );
 }
 
-function checkLink(head: AuditHead, { number, previous }: AuditEntry, source: string): void {
+/** @throws HS-2081 unless the entry directly follows `head`. */
+export function checkLink(head: AuditHead, { number, previous }: AuditEntry, source: string): void {
   if (number === head.number + 1 && previous === head.hash) return;
   const what = number === head.number + 1 ? 'does not link to the previous entry' : `follows entry ${head.number}`;
   throw new HyperSyncError(

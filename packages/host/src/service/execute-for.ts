@@ -1,6 +1,7 @@
 import { errorFrom } from '@hypersync/base';
 import type { StoreRequest, StoreResponse } from '@hypersync/network';
 import type { AuditedAct, AuditLog } from '../audit/audit-log.ts';
+import type { AuditEventId } from '../audit/catalogue.ts';
 import type { StoreOptions } from '../node/node-store.ts';
 import type { Node } from '../node/node.ts';
 
@@ -19,31 +20,36 @@ export async function executeFor<Request extends StoreRequest>(
 ): Promise<StoreResponse<Request>> {
   const act = actOf(request);
   if (act === null || audit === null) return node.store.execute(request, options);
-  const { subject, before, after, facts } = act;
-  await audit.record({ by, event: `${subject}.${before}`, facts });
+  const { before, after, failed, facts } = act;
+  await audit.record({ by, event: before, facts });
   try {
     const response = await node.store.execute(request, options);
-    if (after !== undefined) audit.note({ by, event: `${subject}.${after}`, facts });
+    if (after !== undefined) audit.note({ by, event: after, facts });
     return response;
   } catch (thrown) {
-    audit.note({ by, event: `${subject}.failed`, facts: { ...facts, code: errorFrom(thrown).code } });
+    audit.note({ by, event: failed, facts: { ...facts, code: errorFrom(thrown).code } });
     throw thrown;
   }
 }
 
-/** How a request appears in the audit log: as `<subject>.<before>`, and on success as `<subject>.<after>`. */
+/** How a request appears in the audit log: before it is proposed, after its success, and after its failure. */
 interface Act extends Required<Pick<AuditedAct, 'facts'>> {
-  readonly subject: string;
-  readonly before: string;
-  readonly after?: string;
+  readonly before: AuditEventId;
+  readonly after?: AuditEventId;
+  readonly failed: AuditEventId;
 }
 
 function actOf(request: StoreRequest): Act | null {
   if (request.type === 'compact')
-    return { subject: 'compaction', before: 'asked', after: 'done', facts: { revision: request.revision } };
+    return {
+      before: 'compaction.asked',
+      after: 'compaction.done',
+      failed: 'compaction.failed',
+      facts: { revision: request.revision },
+    };
   if (request.type === 'restore-begin')
-    return { subject: 'restore', before: 'asked', facts: { id: request.id, exact: request.exact } };
+    return { before: 'restore.asked', failed: 'restore.failed', facts: { id: request.id, exact: request.exact } };
   if (request.type === 'restore-commit')
-    return { subject: 'restore', before: 'committing', after: 'done', facts: { id: request.id } };
+    return { before: 'restore.committing', after: 'restore.done', failed: 'restore.failed', facts: { id: request.id } };
   return null;
 }

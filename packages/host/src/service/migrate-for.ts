@@ -18,7 +18,8 @@ export async function migrateFor(
 ): Promise<MigrationPlan> {
   const { mechanism: from, number } = node.epoch;
   const members = target.members === undefined ? {} : { members: target.members.map(({ id }) => id) };
-  const facts = { from, to: target.mechanism, epoch: number + 1, ...members };
+  const governance = target.governance === undefined ? {} : { governance: JSON.stringify(target.governance) };
+  const facts = { from, to: target.mechanism, epoch: number + 1, ...members, ...governance };
   await audit?.record({ by, event: 'migration.asked', facts });
   let plan: MigrationPlan;
   try {

@@ -3,7 +3,7 @@
 // oxfmt-ignore
 export const NODE_VALIDATORS = (() => {
 
-const schema30 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":2,"description":"the cluster feature version (default: the newest); it must match on all members, and 1 lets nodes of release 0.1.0 take part; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
+const schema30 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":2,"description":"the cluster feature version (default: the newest); it must match on all members, and 1 lets nodes of release 0.1.0 take part; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"audit":{"type":"object","properties":{"retention_days":{"type":"integer","minimum":1,"maximum":36500,"description":"a number of days from 1 to 36500, after which audit files are removed unless a legal hold is in force; by default they are kept; takes effect at a restart"},"when_full":{"enum":["continue","refuse-writes","refuse-all"],"description":"continue (the default), refuse-writes or refuse-all: what the node does with requests while its audit log cannot be written; takes effect at a restart"},"checkpoint_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the Ed25519 key that signs checkpoints of the audit log; takes effect at a restart"},"checkpoint_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory for signed checkpoints, preferably on another host; takes effect at a restart"},"checkpoint_interval":{"type":"string","pattern":"^[1-9][0-9]{0,5}(s|m|h)$","description":"a duration such as 30s, 10m (the default) or 1h: the interval between checkpoints; takes effect at a restart"}},"additionalProperties":false},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"access_policy_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of roles and rules that decide what each client may do; without it, the role of the token or certificate decides; reloaded when it changes"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
 const func1 = Object.prototype.hasOwnProperty;
 const pattern25 = new RegExp("^[a-z0-9._-]{1,64}$", "u");
 const pattern26 = new RegExp("^[A-Za-z0-9._-]{1,64}$", "u");
@@ -15,6 +15,7 @@ const pattern34 = new RegExp("^https?://[^\\s]{1,2000}$", "u");
 const pattern7 = new RegExp("^[a-z][a-z0-9-]{0,63}$", "u");
 const pattern36 = new RegExp("^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$", "u");
 const pattern37 = new RegExp("^[a-z][A-Za-z0-9_]{0,63}$", "u");
+const pattern38 = new RegExp("^[1-9][0-9]{0,5}(s|m|h)$", "u");
 
 function validate82(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/node-configuration.schema.json" */;
@@ -913,50 +914,53 @@ return false;
 }
 var valid1 = _errs70 === errors;
 if(valid1){
-let data36 = data0.security;
+if(data0.audit !== undefined){
+let data36 = data0.audit;
 const _errs85 = errors;
 if(errors === _errs85){
 if(data36 && typeof data36 == "object" && !Array.isArray(data36)){
-if(data36.tls_enabled === undefined){
-data36.tls_enabled = true;
-}
 const _errs87 = errors;
 for(const key9 in data36){
-if(!((((((key9 === "tls_enabled") || (key9 === "cert_file")) || (key9 === "key_file")) || (key9 === "ca_file")) || (key9 === "api_tokens_file")) || (key9 === "signing_key_file"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key9},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.security,data:data36}];
+if(!(((((key9 === "retention_days") || (key9 === "when_full")) || (key9 === "checkpoint_key_file")) || (key9 === "checkpoint_dir")) || (key9 === "checkpoint_interval"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key9},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.audit,data:data36}];
 return false;
 break;
 }
 }
 if(_errs87 === errors){
-let data37 = data36.tls_enabled;
+if(data36.retention_days !== undefined){
+let data37 = data36.retention_days;
 const _errs88 = errors;
-if(typeof data37 !== "boolean"){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema30.properties.consensus.properties.security.properties.tls_enabled,data:data37}];
+if(!(((typeof data37 == "number") && (!(data37 % 1) && !isNaN(data37))) && (isFinite(data37)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.audit.properties.retention_days.type,parentSchema:schema30.properties.consensus.properties.audit.properties.retention_days,data:data37}];
 return false;
+}
+if(errors === _errs88){
+if((typeof data37 == "number") && (isFinite(data37))){
+if(data37 > 36500 || isNaN(data37)){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/maximum",keyword:"maximum",params:{comparison: "<=", limit: 36500},message:"must be <= 36500",schema:36500,parentSchema:schema30.properties.consensus.properties.audit.properties.retention_days,data:data37}];
+return false;
+}
+else {
+if(data37 < 1 || isNaN(data37)){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.audit.properties.retention_days,data:data37}];
+return false;
+}
+}
+}
 }
 var valid11 = _errs88 === errors;
+}
+else {
+var valid11 = true;
+}
 if(valid11){
-if(data36.cert_file !== undefined){
-let data38 = data36.cert_file;
+if(data36.when_full !== undefined){
+let data38 = data36.when_full;
 const _errs90 = errors;
-if(errors === _errs90){
-if(typeof data38 === "string"){
-if(data38.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data38}];
+if(!(((data38 === "continue") || (data38 === "refuse-writes")) || (data38 === "refuse-all"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/when_full",schemaPath:"#/properties/consensus/properties/audit/properties/when_full/enum",keyword:"enum",params:{allowedValues: schema30.properties.consensus.properties.audit.properties.when_full.enum},message:"must be equal to one of the allowed values",schema:schema30.properties.consensus.properties.audit.properties.when_full.enum,parentSchema:schema30.properties.consensus.properties.audit.properties.when_full,data:data38}];
 return false;
-}
-else {
-if(data38.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data38}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data38}];
-return false;
-}
 }
 var valid11 = _errs90 === errors;
 }
@@ -964,109 +968,76 @@ else {
 var valid11 = true;
 }
 if(valid11){
-if(data36.key_file !== undefined){
-let data39 = data36.key_file;
-const _errs92 = errors;
-if(errors === _errs92){
+if(data36.checkpoint_key_file !== undefined){
+let data39 = data36.checkpoint_key_file;
+const _errs91 = errors;
+if(errors === _errs91){
 if(typeof data39 === "string"){
 if(data39.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data39}];
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data39}];
 return false;
 }
 else {
 if(data39.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data39}];
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data39}];
 return false;
 }
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data39}];
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file.type,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data39}];
 return false;
 }
 }
-var valid11 = _errs92 === errors;
+var valid11 = _errs91 === errors;
 }
 else {
 var valid11 = true;
 }
 if(valid11){
-if(data36.ca_file !== undefined){
-let data40 = data36.ca_file;
-const _errs94 = errors;
-if(errors === _errs94){
+if(data36.checkpoint_dir !== undefined){
+let data40 = data36.checkpoint_dir;
+const _errs93 = errors;
+if(errors === _errs93){
 if(typeof data40 === "string"){
 if(data40.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data40}];
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir,data:data40}];
 return false;
 }
 else {
 if(data40.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data40}];
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir,data:data40}];
 return false;
 }
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data40}];
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir.type,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir,data:data40}];
 return false;
 }
 }
-var valid11 = _errs94 === errors;
+var valid11 = _errs93 === errors;
 }
 else {
 var valid11 = true;
 }
 if(valid11){
-if(data36.api_tokens_file !== undefined){
-let data41 = data36.api_tokens_file;
-const _errs96 = errors;
-if(errors === _errs96){
+if(data36.checkpoint_interval !== undefined){
+let data41 = data36.checkpoint_interval;
+const _errs95 = errors;
+if(errors === _errs95){
 if(typeof data41 === "string"){
-if(data41.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data41}];
+if(!pattern38.test(data41)){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/pattern",keyword:"pattern",params:{pattern: "^[1-9][0-9]{0,5}(s|m|h)$"},message:"must match pattern \""+"^[1-9][0-9]{0,5}(s|m|h)$"+"\"",schema:"^[1-9][0-9]{0,5}(s|m|h)$",parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_interval,data:data41}];
 return false;
-}
-else {
-if(data41.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data41}];
-return false;
-}
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data41}];
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.audit.properties.checkpoint_interval.type,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_interval,data:data41}];
 return false;
 }
 }
-var valid11 = _errs96 === errors;
-}
-else {
-var valid11 = true;
-}
-if(valid11){
-if(data36.signing_key_file !== undefined){
-let data42 = data36.signing_key_file;
-const _errs98 = errors;
-if(errors === _errs98){
-if(typeof data42 === "string"){
-if(data42.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data42}];
-return false;
-}
-else {
-if(data42.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data42}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data42}];
-return false;
-}
-}
-var valid11 = _errs98 === errors;
+var valid11 = _errs95 === errors;
 }
 else {
 var valid11 = true;
@@ -1077,111 +1048,315 @@ var valid11 = true;
 }
 }
 }
-}
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.security.type,parentSchema:schema30.properties.consensus.properties.security,data:data36}];
+validate82.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.audit.type,parentSchema:schema30.properties.consensus.properties.audit,data:data36}];
 return false;
 }
 }
 var valid1 = _errs85 === errors;
+}
+else {
+var valid1 = true;
+}
 if(valid1){
-let data43 = data0.fault_tolerance;
-const _errs100 = errors;
-if(errors === _errs100){
-if(data43 && typeof data43 == "object" && !Array.isArray(data43)){
-if(data43.failure_detector === undefined){
-data43.failure_detector = "phi_accrual";
+let data42 = data0.security;
+const _errs97 = errors;
+if(errors === _errs97){
+if(data42 && typeof data42 == "object" && !Array.isArray(data42)){
+if(data42.tls_enabled === undefined){
+data42.tls_enabled = true;
 }
-if(data43.suspect_threshold === undefined){
-data43.suspect_threshold = 8;
-}
-if(data43.heartbeat_interval === undefined){
-data43.heartbeat_interval = "1s";
-}
-if(data43.max_clock_error === undefined){
-data43.max_clock_error = "100ms";
-}
-const _errs102 = errors;
-for(const key10 in data43){
-if(!((((key10 === "failure_detector") || (key10 === "suspect_threshold")) || (key10 === "heartbeat_interval")) || (key10 === "max_clock_error"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data43}];
+const _errs99 = errors;
+for(const key10 in data42){
+if(!(((((((key10 === "tls_enabled") || (key10 === "cert_file")) || (key10 === "key_file")) || (key10 === "ca_file")) || (key10 === "api_tokens_file")) || (key10 === "access_policy_file")) || (key10 === "signing_key_file"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.security,data:data42}];
 return false;
 break;
 }
 }
-if(_errs102 === errors){
-let data44 = data43.failure_detector;
-const _errs103 = errors;
-if("phi_accrual" !== data44){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data44}];
+if(_errs99 === errors){
+let data43 = data42.tls_enabled;
+const _errs100 = errors;
+if(typeof data43 !== "boolean"){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema30.properties.consensus.properties.security.properties.tls_enabled,data:data43}];
 return false;
 }
-var valid12 = _errs103 === errors;
+var valid12 = _errs100 === errors;
 if(valid12){
-let data45 = data43.suspect_threshold;
+if(data42.cert_file !== undefined){
+let data44 = data42.cert_file;
+const _errs102 = errors;
+if(errors === _errs102){
+if(typeof data44 === "string"){
+if(data44.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data44}];
+return false;
+}
+else {
+if(data44.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data44}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data44}];
+return false;
+}
+}
+var valid12 = _errs102 === errors;
+}
+else {
+var valid12 = true;
+}
+if(valid12){
+if(data42.key_file !== undefined){
+let data45 = data42.key_file;
 const _errs104 = errors;
 if(errors === _errs104){
-if((typeof data45 == "number") && (isFinite(data45))){
-if(data45 > 100 || isNaN(data45)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data45}];
+if(typeof data45 === "string"){
+if(data45.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data45}];
 return false;
 }
 else {
-if(data45 < 0.5 || isNaN(data45)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data45}];
+if(data45.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data45}];
 return false;
 }
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data45}];
+validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data45}];
 return false;
 }
 }
 var valid12 = _errs104 === errors;
+}
+else {
+var valid12 = true;
+}
 if(valid12){
-let data46 = data43.heartbeat_interval;
+if(data42.ca_file !== undefined){
+let data46 = data42.ca_file;
 const _errs106 = errors;
 if(errors === _errs106){
 if(typeof data46 === "string"){
-if(!pattern36.test(data46)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data46}];
+if(data46.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data46}];
+return false;
+}
+else {
+if(data46.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data46}];
 return false;
 }
 }
+}
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data46}];
+validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data46}];
 return false;
 }
 }
 var valid12 = _errs106 === errors;
+}
+else {
+var valid12 = true;
+}
 if(valid12){
-let data47 = data43.max_clock_error;
+if(data42.api_tokens_file !== undefined){
+let data47 = data42.api_tokens_file;
 const _errs108 = errors;
 if(errors === _errs108){
 if(typeof data47 === "string"){
-if(!pattern36.test(data47)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data47}];
+if(data47.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data47}];
+return false;
+}
+else {
+if(data47.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data47}];
 return false;
 }
 }
+}
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data47}];
+validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data47}];
 return false;
 }
 }
 var valid12 = _errs108 === errors;
 }
+else {
+var valid12 = true;
+}
+if(valid12){
+if(data42.access_policy_file !== undefined){
+let data48 = data42.access_policy_file;
+const _errs110 = errors;
+if(errors === _errs110){
+if(typeof data48 === "string"){
+if(data48.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.access_policy_file,data:data48}];
+return false;
+}
+else {
+if(data48.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.access_policy_file,data:data48}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.access_policy_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.access_policy_file,data:data48}];
+return false;
+}
+}
+var valid12 = _errs110 === errors;
+}
+else {
+var valid12 = true;
+}
+if(valid12){
+if(data42.signing_key_file !== undefined){
+let data49 = data42.signing_key_file;
+const _errs112 = errors;
+if(errors === _errs112){
+if(typeof data49 === "string"){
+if(data49.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data49}];
+return false;
+}
+else {
+if(data49.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data49}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data49}];
+return false;
+}
+}
+var valid12 = _errs112 === errors;
+}
+else {
+var valid12 = true;
+}
+}
+}
+}
+}
 }
 }
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.fault_tolerance.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data43}];
+validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.security.type,parentSchema:schema30.properties.consensus.properties.security,data:data42}];
 return false;
 }
 }
-var valid1 = _errs100 === errors;
+var valid1 = _errs97 === errors;
+if(valid1){
+let data50 = data0.fault_tolerance;
+const _errs114 = errors;
+if(errors === _errs114){
+if(data50 && typeof data50 == "object" && !Array.isArray(data50)){
+if(data50.failure_detector === undefined){
+data50.failure_detector = "phi_accrual";
+}
+if(data50.suspect_threshold === undefined){
+data50.suspect_threshold = 8;
+}
+if(data50.heartbeat_interval === undefined){
+data50.heartbeat_interval = "1s";
+}
+if(data50.max_clock_error === undefined){
+data50.max_clock_error = "100ms";
+}
+const _errs116 = errors;
+for(const key11 in data50){
+if(!((((key11 === "failure_detector") || (key11 === "suspect_threshold")) || (key11 === "heartbeat_interval")) || (key11 === "max_clock_error"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key11},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data50}];
+return false;
+break;
+}
+}
+if(_errs116 === errors){
+let data51 = data50.failure_detector;
+const _errs117 = errors;
+if("phi_accrual" !== data51){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data51}];
+return false;
+}
+var valid13 = _errs117 === errors;
+if(valid13){
+let data52 = data50.suspect_threshold;
+const _errs118 = errors;
+if(errors === _errs118){
+if((typeof data52 == "number") && (isFinite(data52))){
+if(data52 > 100 || isNaN(data52)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data52}];
+return false;
+}
+else {
+if(data52 < 0.5 || isNaN(data52)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data52}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data52}];
+return false;
+}
+}
+var valid13 = _errs118 === errors;
+if(valid13){
+let data53 = data50.heartbeat_interval;
+const _errs120 = errors;
+if(errors === _errs120){
+if(typeof data53 === "string"){
+if(!pattern36.test(data53)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data53}];
+return false;
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data53}];
+return false;
+}
+}
+var valid13 = _errs120 === errors;
+if(valid13){
+let data54 = data50.max_clock_error;
+const _errs122 = errors;
+if(errors === _errs122){
+if(typeof data54 === "string"){
+if(!pattern36.test(data54)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data54}];
+return false;
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data54}];
+return false;
+}
+}
+var valid13 = _errs122 === errors;
+}
+}
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.fault_tolerance.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data50}];
+return false;
+}
+}
+var valid1 = _errs114 === errors;
+}
 }
 }
 }

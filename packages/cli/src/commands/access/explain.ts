@@ -1,0 +1,71 @@
+import { isIP } from 'node:net';
+import { parseInstant, systemClock, toUtf8 } from '@hypersync/base';
+import { describeVerdict, Policy } from '@hypersync/compliance/access';
+import { ACTIONS, isKeyAction, permissionsFor, prefixRange, type Action, type Role } from '@hypersync/network/access';
+import { absolute, usageError, type Context } from '../../context.ts';
+import { ownNode } from '../../endpoints.ts';
+import { plain } from '../../report.ts';
+import { readPolicy } from './policy-file.ts';
+
+export interface ExplainFlags {
+  readonly policy?: string;
+  readonly config?: string;
+  readonly role: Role;
+  readonly key?: string;
+  readonly prefix?: string;
+  readonly address?: string;
+  readonly at?: string;
+}
+
+const EXIT_DENIED = 77;
+
+/** Evaluates a request as a node would, and names the rule that decides each permission that it needs. */
+export async function explain(
+  context: Context,
+  flags: ExplainFlags,
+  [name, wanted]: readonly string[],
+): Promise<number> {
+  const { role, address } = flags;
+  const action = actionOf(wanted!);
+  const permissions = permissionsFor(action, keysOf(action, flags));
+  const now = flags.at === undefined ? systemClock.now() : parseInstant(flags.at);
+  if (now === null) throw usageError('--at must be a time such as 2030-01-31T17:00:00Z.');
+  if (address !== undefined && isIP(address) === 0) throw usageError('--address must be an IP address.');
+  const file = policyFileOf(context, flags);
+  const policy = await (file === null ? Policy.parse('version: 1', 'the default policy') : readPolicy(file));
+  const verdicts = policy.verdictsFor({ name: name!, role, address }, policy.closedAt(now));
+  const checks = permissions.map((permission) => {
+    const verdict = verdicts.of(permission);
+    const { allowed, reason, rule } = verdict;
+    const named = { rule: rule?.name ?? null, origin: rule?.origin ?? null };
+    return { action: permission.action, allowed, reason, ...named, text: describeVerdict(verdict) };
+  });
+  const allowed = checks.every((check) => check.allowed);
+  const tenant = policy.ruleSet.principals.get(name!)?.tenant ?? null;
+  const lines = checks.map((one) => `  ${one.action}: ${one.text}${one.origin === null ? '' : ` (${one.origin})`}`);
+  const head = `${allowed ? 'Allowed' : 'Denied'} for client "${name}"${tenant === null ? '' : ` of tenant "${tenant}"`}:`;
+  const result = { schemaVersion: 1, kind: 'access-decision', file, client: name, tenant, allowed, checks } as const;
+  context.report.result(result, plain([head, ...lines].join('\n')));
+  return allowed ? 0 : EXIT_DENIED;
+}
+
+function actionOf(text: string): Action {
+  if (Object.hasOwn(ACTIONS, text)) return text as Action;
+  const hint = `The actions are ${Object.keys(ACTIONS).join(', ')}.`;
+  throw usageError(`There is no action ${JSON.stringify(text.slice(0, 40))}.`, hint);
+}
+
+function keysOf(action: Action, { key, prefix }: ExplainFlags) {
+  if (key === undefined && prefix === undefined) return undefined;
+  if (!isKeyAction(action)) throw usageError(`The action ${action} takes neither --key nor --prefix.`);
+  if (key !== undefined && prefix !== undefined) throw usageError('Give either --key or --prefix.');
+  return key ?? prefixRange(toUtf8(prefix!));
+}
+
+/** Returns null for a node that has no policy file. */
+function policyFileOf(context: Context, flags: ExplainFlags): string | null {
+  if (flags.policy !== undefined) return absolute(context.environment, flags.policy);
+  const configuration = ownNode(context, flags.config === undefined ? {} : { config: flags.config });
+  if (configuration !== null) return configuration.accessPolicy ?? null;
+  throw usageError('No policy was specified. Pass it with --policy, or the configuration of a node with --config.');
+}

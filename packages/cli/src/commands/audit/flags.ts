@@ -1,0 +1,37 @@
+import { absolute, usageError, type Context } from '../../context.ts';
+import { dataDirOf } from '../../data-directory.ts';
+import { ownNode } from '../../endpoints.ts';
+
+export interface DataDirFlags {
+  readonly config?: string;
+}
+
+/** Returns the given path, or else the data directory of the node configured on this host. */
+export function resolveDataDir(context: Context, flags: DataDirFlags, folder: string | undefined): string {
+  if (folder !== undefined) return absolute(context.environment, folder);
+  const configuration = ownNode(context, flags);
+  if (configuration !== null) return dataDirOf(context, configuration);
+  throw usageError('No node was specified. Pass its data directory, or its configuration file with --config.');
+}
+
+export interface AuditFlags extends DataDirFlags {
+  readonly head?: string;
+  readonly checkpoints?: string;
+  readonly publicKey?: readonly string[];
+  readonly archived?: boolean;
+  readonly key?: string;
+  readonly out?: string;
+  readonly event?: readonly string[];
+  readonly by?: string;
+  readonly since?: string;
+  readonly until?: string;
+  readonly after?: string;
+  readonly limit?: string;
+  readonly name?: string;
+  readonly reason?: string;
+}
+
+export function required<T>(value: T | undefined, flag: string): T {
+  if (value === undefined) throw usageError(`${flag} is required.`);
+  return value;
+}

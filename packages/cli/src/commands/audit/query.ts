@@ -1,0 +1,78 @@
+import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cannotWrite, canonicalJson, isHyperSyncError, parseInstant, type JsonValue } from '@hypersync/base';
+import { verifyAudit, type AuditEntry } from '@hypersync/host';
+import { AUDIT_EVENTS } from '@hypersync/host/audit-events';
+import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
+import { plain } from '../../report.ts';
+import { required, type AuditFlags } from './flags.ts';
+
+/** Prints the oldest entries that match. The whole log is verified first. */
+export async function query({ report }: Context, flags: AuditFlags, directory: string): Promise<void> {
+  const [matches, limit] = [filterOf(flags), integerFlag(flags.limit ?? '1000', '--limit')];
+  const entries: AuditEntry[] = [];
+  let matched = 0;
+  await verifyAudit(directory, { entry: (entry) => void (matches(entry) && matched++ < limit && entries.push(entry)) });
+  const lines = entries.map(({ number, at, by, event, facts }) =>
+    plain([number, at, JSON.stringify(by), event, JSON.stringify(facts)].join(' ')),
+  );
+  if (matched > limit)
+    lines.push(`${matched - limit} more entries match. Continue with --after ${entries.at(-1)!.number}.`);
+  const text = matched === 0 ? 'No entry matches.' : lines.join('\n');
+  report.result({ schemaVersion: 1, kind: 'audit-entries', directory, matched, entries }, text);
+}
+
+/** Writes the entries that match as JSON Lines. The file appears only if the whole log passes verification. */
+export async function exportEntries(context: Context, flags: AuditFlags, directory: string): Promise<void> {
+  const [matches, file] = [filterOf(flags), absolute(context.environment, required(flags.out, '--out'))];
+  if (existsSync(file)) throw usageError(`${file} already exists.`, 'Choose another file for --out.');
+  const partial = `${file}.partial-${process.pid}`;
+  let [entries, handle] = [0, -1];
+  const write = (entry: AuditEntry): void => {
+    if (!matches(entry)) return;
+    writeFileSync(handle, `${canonicalJson(entry as unknown as JsonValue)}\n`);
+    entries++;
+  };
+  try {
+    handle = openSync(partial, 'wx', 0o600);
+    const { head } = await verifyAudit(directory, { entry: write });
+    fsyncSync(handle);
+    renameSync(partial, file);
+    const text = `Wrote ${entries} entries to ${file}. The log ends at entry ${head.number}.`;
+    context.report.result({ schemaVersion: 1, kind: 'audit-export', file, entries, head }, text);
+  } catch (thrown) {
+    if (handle >= 0) rmSync(partial, { force: true });
+    throw isHyperSyncError(thrown) ? thrown : cannotWrite(file, thrown);
+  } finally {
+    if (handle >= 0) closeSync(handle);
+  }
+}
+
+function filterOf(flags: AuditFlags): (entry: AuditEntry) => boolean {
+  const events = flags.event === undefined ? null : new Set(flags.event.flatMap(eventsNamed));
+  const since = timeOf(flags.since, '--since') ?? Number.NEGATIVE_INFINITY;
+  const until = timeOf(flags.until, '--until') ?? Number.POSITIVE_INFINITY;
+  if (since >= until) throw usageError('--until must be later than --since.');
+  const after = integerFlag(flags.after ?? '0', '--after', { least: 0, most: Number.MAX_SAFE_INTEGER });
+  return ({ number, event, by, at }) => {
+    const time = Date.parse(at);
+    return number > after && events?.has(event) !== false && by === (flags.by ?? by) && time >= since && time < until;
+  };
+}
+
+/** Expands an event ID or a pattern such as `access.*`. A misspelled one must not look like the absence of events. */
+function eventsNamed(pattern: string): readonly string[] {
+  const ids = Object.keys(AUDIT_EVENTS);
+  const named = ids.filter((id) => (pattern.endsWith('*') ? id.startsWith(pattern.slice(0, -1)) : id === pattern));
+  if (named.length > 0) return named;
+  throw usageError(
+    `No audit event matches ${JSON.stringify(pattern.slice(0, 60))}.`,
+    `The events are ${ids.join(', ')}.`,
+  );
+}
+
+function timeOf(text: string | undefined, flag: string): number | null {
+  if (text === undefined) return null;
+  const time = parseInstant(text) ?? parseInstant(`${text}T00:00:00Z`);
+  if (time === null) throw usageError(`${flag} must be a date or a time, such as 2030-01-31 or 2030-01-31T17:00:00Z.`);
+  return time;
+}

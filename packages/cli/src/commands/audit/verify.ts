@@ -1,0 +1,74 @@
+import { LIMITS, readUserText, systemClock } from '@hypersync/base';
+import {
+  ChainEvidence,
+  parseCheckpointKey,
+  readCheckpoints,
+  signCheckpoint,
+  writeCheckpoint,
+  type CheckpointSummary,
+} from '@hypersync/compliance/audit';
+import { verifyAudit, type AuditHead, type AuditSummary } from '@hypersync/host';
+import { absolute, usageError, type Context } from '../../context.ts';
+import { required, type AuditFlags } from './flags.ts';
+
+/** Verifies a node's whole audit log. Fails if an entry was changed, removed or inserted. */
+export async function verify(context: Context, flags: AuditFlags, directory: string): Promise<void> {
+  const known = headOf(flags.head);
+  const signed = checkpointsOf(context, flags);
+  const evidence = new ChainEvidence(signed ?? []);
+  const summary = await verifyAudit(directory, { ...(known && { known }), entry: (entry) => evidence.add(entry) });
+  const checkpoints = signed && evidence.conclude(flags.archived === true);
+  const { prunedBy } = evidence;
+  const more = { ...(prunedBy !== null && { prunedBy }), ...(checkpoints && { checkpoints }) };
+  const text = describe(summary, prunedBy, checkpoints);
+  context.report.result({ schemaVersion: 1, kind: 'audit', directory, ...summary, ...more }, text);
+}
+
+function describe(summary: AuditSummary, prunedBy: number | null, checkpoints: CheckpointSummary | null): string {
+  const { entries, first, head, from, to, decisions, torn } = summary;
+  const fate =
+    prunedBy === null
+      ? 'are missing. Unless they were archived, someone deleted them.'
+      : `were removed by retention, as entry ${prunedBy} records.`;
+  return [
+    `The audit log is intact: ${entries} entries from ${from ?? '-'} to ${to ?? '-'}, covering ${decisions} decisions.`,
+    checkpoints === null
+      ? `Head ${head.number}:${head.hash}. Record it elsewhere and pass it to --head later to detect truncation.`
+      : `It matches ${checkpoints.matched} signed checkpoints, which cover it up to entry ${checkpoints.through} of ${head.number}.`,
+    ...(first <= 1 ? [] : [`Entries 1 to ${first - 1} ${fate}`]),
+    ...(torn === 0 ? [] : [`${torn} lines were left incomplete by a crash; they had not been acknowledged.`]),
+  ].join('\n');
+}
+
+function headOf(text: string | undefined): AuditHead | undefined {
+  if (text === undefined) return undefined;
+  const [, number, hash] = /^(\d{1,15}):([0-9a-f]{64})$/.exec(text) ?? [];
+  if (hash === undefined)
+    throw usageError('--head must be of the form number:hash, as printed by hypersync audit verify.');
+  return { number: Number(number), hash };
+}
+
+function checkpointsOf(context: Context, { checkpoints, publicKey, archived }: AuditFlags) {
+  if (checkpoints === undefined && publicKey === undefined && archived === undefined) return null;
+  const path = absolute(context.environment, required(checkpoints, '--checkpoints'));
+  const keys = required(publicKey, '--public-key').map((file) => keyIn(context, file, 'public'));
+  return readCheckpoints(path, keys);
+}
+
+function keyIn({ environment }: Context, file: string, type: 'private' | 'public') {
+  const path = absolute(environment, file);
+  return parseCheckpointKey(readUserText(path, LIMITS.keyFileBytes), type, path);
+}
+
+/** Verifies the log and signs its head, with a key that the node need not have. */
+export async function checkpoint(context: Context, flags: AuditFlags, directory: string): Promise<void> {
+  const out = absolute(context.environment, required(flags.out, '--out'));
+  const key = keyIn(context, required(flags.key, '--key'), 'private');
+  let node = '';
+  const { head } = await verifyAudit(directory, { entry: (entry) => void (node = entry.node) });
+  if (head.number === 0) throw usageError(`The audit log in ${directory} is empty, so there is nothing to sign.`);
+  const at = new Date(systemClock.now()).toISOString();
+  const file = await writeCheckpoint(out, signCheckpoint({ node, ...head, at }, key));
+  const text = `Wrote ${file}, which covers the log of node "${node}" up to entry ${head.number}.`;
+  context.report.result({ schemaVersion: 1, kind: 'audit-checkpoint', file, node, head }, text);
+}

@@ -1,0 +1,33 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { ACTIONS, type Action, type DecisionPoint } from '@hypersync/network/access';
+
+/** What a node refuses while its audit log cannot be written, besides the actions that must be logged first. */
+export type FullDiskPolicy = 'continue' | 'refuse-writes' | 'refuse-all';
+
+/** Operators need these to find out what is wrong. */
+const DIAGNOSTIC: readonly Action[] = ['cluster:read', 'metrics:read'];
+
+/** Returns a decision point that also throws HS-2624 for what `whenFull` refuses while the audit log is failing. */
+export function refusingWhenFull(
+  policy: DecisionPoint,
+  audit: { readonly problem: unknown },
+  whenFull: FullDiskPolicy,
+): DecisionPoint {
+  if (whenFull === 'continue') return policy;
+  const isRefused = (action: Action): boolean =>
+    whenFull === 'refuse-all' ? !DIAGNOSTIC.includes(action) : ACTIONS[action] !== 'read';
+  return {
+    decide(requester, permissions) {
+      const denial = policy.decide(requester, permissions);
+      if (denial !== null || audit.problem === null || !permissions.some(({ action }) => isRefused(action)))
+        return denial;
+      throw new HyperSyncError(
+        codes.auditUnavailable,
+        'This node refuses the request until it can write its audit log.',
+        { details: { retryable: true } },
+      );
+    },
+    allows: (requester, permission) => policy.allows(requester, permission),
+    onChange: (listener) => policy.onChange(listener),
+  };
+}

@@ -1,0 +1,66 @@
+/**
+ * @file Legal holds, as an append-only file of changes beside the audit log. Commands append to it whether or not the
+ * node runs, and the node copies each change to the audit log, which only it may write.
+ */
+import { appendFileSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
+
+export interface HoldChange {
+  readonly change: 'placed' | 'released';
+  readonly name: string;
+  readonly reason: string;
+  /** The operating system user who ran the command. */
+  readonly user: string;
+  readonly at: string;
+}
+
+const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
+const MAX_REASON_LENGTH = 1000;
+
+const fileIn = (directory: string): string => join(directory, 'holds.jsonl');
+
+/** @throws HS-2623 if the file is unreadable or damaged, in which case any hold may be in force. */
+export function readHoldChanges(directory: string): readonly HoldChange[] {
+  const path = fileIn(directory);
+  try {
+    const lines = readFileSync(path, 'utf8').split('\n');
+    const changes = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as HoldChange);
+    if (changes.every(isHoldChange)) return changes;
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code === 'ENOENT') return [];
+    if (code !== undefined) throw new HyperSyncError(codes.holdsUnreadable, `${path} cannot be read: ${code}.`);
+  }
+  throw new HyperSyncError(codes.holdsUnreadable, `${path} has a line that is not a change of a legal hold.`);
+}
+
+function isHoldChange({ change, name, reason, user, at }: HoldChange): boolean {
+  return ['placed', 'released'].includes(change) && [name, reason, user, at].every((one) => typeof one === 'string');
+}
+
+/** Returns the holds in force, each as the change that placed it. */
+export function activeHolds(changes: readonly HoldChange[]): readonly HoldChange[] {
+  const latest = new Map(changes.map((change) => [change.name, change]));
+  return [...latest.values()].filter(({ change }) => change === 'placed');
+}
+
+/** @throws HS-2622 for an invalid name or reason, or if the hold is already in the wanted state. */
+export function changeHold(directory: string, wanted: HoldChange): void {
+  const { change, name, reason } = wanted;
+  if (!NAME.test(name))
+    throw invalid('The name of a hold must be 1 to 64 letters, digits, dots, dashes or underscores.');
+  if (reason.trim() === '' || reason.length > MAX_REASON_LENGTH || !reason.isWellFormed())
+    throw invalid(`The reason must be a text of 1 to ${MAX_REASON_LENGTH} characters.`);
+  const isActive = activeHolds(readHoldChanges(directory)).some((hold) => hold.name === name);
+  if (isActive === (change === 'placed'))
+    throw invalid(`The hold "${name}" is ${isActive ? 'already' : 'not'} in force.`);
+  try {
+    // The node must be able to read a file that root created. The directory keeps other users out.
+    appendFileSync(fileIn(directory), `${JSON.stringify(wanted)}\n`, { flush: true, mode: 0o644 });
+  } catch (thrown) {
+    throw cannotWrite(fileIn(directory), thrown);
+  }
+}
+
+const invalid = (message: string): HyperSyncError => new HyperSyncError(codes.invalidHold, message);

@@ -1,0 +1,76 @@
+/** @file Every event that the audit log can contain. The manual's page of audit events is generated from it. */
+
+/** The category of an event, what it records, and the names of its facts. */
+type EventEntry = readonly [
+  category: 'access' | 'administration' | 'audit' | 'cluster' | 'personal-data',
+  meaning: string,
+  facts: string,
+];
+
+const REFUSALS = 'one per error code, with count, last and from';
+const MIGRATION = 'from, to, epoch, members, governance';
+
+export const AUDIT_EVENTS = {
+  'access.read': ['access', 'The node reloaded its certificates and tokens.', 'access'],
+  'access.denied': ['access', 'The access policy denied a request.', 'role, address, action, key, end, reason, rule'],
+  'access.denials-counted': ['access', 'A client had further denials, which were only counted.', 'count'],
+  'access.policy-loaded': ['access', 'An access policy came into force.', 'file, sha256'],
+  'access.policy-refused': ['access', 'A changed policy file was unusable, and the old policy stays.', 'file, code'],
+  'api.refused': ['access', 'The REST API refused connections or requests.', REFUSALS],
+  'clients.refused': ['access', 'The client port refused connections or requests.', REFUSALS],
+  'peers.refused': ['access', 'The peer port refused connections or messages.', REFUSALS],
+
+  'mechanism.selected': ['administration', 'A mechanism was selected for a new cluster.', 'mechanism, config'],
+  'mechanism.refused': ['administration', 'The selection of a mechanism failed.', 'mechanism, code'],
+  'migration.asked': ['administration', 'A migration or a change of members was requested.', MIGRATION],
+  'migration.done': ['administration', 'A migration completed.', MIGRATION],
+  'migration.failed': ['administration', 'A migration did not complete.', `${MIGRATION}, code`],
+  'migration.cancelling': ['administration', 'The cancellation of a migration was requested.', 'epoch'],
+  'migration.cancelled': ['administration', 'A migration was cancelled.', 'epoch'],
+  'snapshot.taken': ['administration', 'A backup was started or resumed.', 'epoch, revision, skipped'],
+  'restore.asked': ['administration', 'A restore was requested.', 'id, exact'],
+  'restore.committing': ['administration', 'A restore is about to take effect.', 'id'],
+  'restore.done': ['administration', 'A restore took effect.', 'id'],
+  'restore.failed': ['administration', 'A restore failed.', 'id, code'],
+  'compaction.asked': ['administration', 'A compaction of the history was requested.', 'revision'],
+  'compaction.done': ['administration', 'The history was compacted.', 'revision'],
+  'compaction.failed': ['administration', 'A compaction failed.', 'revision, code'],
+  'cluster.recovering': [
+    'administration',
+    'A recovery from the loss of the quorum was started.',
+    'from, mechanism, members',
+  ],
+  'cluster.recovered': ['administration', 'A recovery completed.', 'from, mechanism, members, epoch, kept'],
+
+  'audit.configured': ['audit', 'The node started with these settings.', 'retentionDays, whenFull, checkpoints'],
+  'audit.skipped': ['audit', 'Entries were lost while the log could not be written.', 'entries'],
+  'audit.pruned': ['audit', 'Retention removes a file.', 'from, through, hash, retentionDays'],
+  'audit.hold-placed': ['audit', 'A legal hold was placed.', 'name, reason, user, at'],
+  'audit.hold-released': ['audit', 'A legal hold was released.', 'name, reason, user, at'],
+  'audit.task-failed': ['audit', 'A checkpoint, retention or the reading of holds failed.', 'task, code'],
+
+  decisions: ['cluster', 'The digest of a batch of decisions.', 'epoch, from, to, digest'],
+  'leader.changed': ['cluster', 'A member became the leader.', 'leader, term'],
+  'epoch.began': ['cluster', 'An epoch started.', 'epoch, mechanism, convictions'],
+  'epoch.ended': ['cluster', 'An epoch ended.', 'epoch'],
+  'epoch.certified': ['cluster', 'The members signed an epoch.', 'the whole certificate'],
+  'checkpoint.certified': ['cluster', 'The members signed a checkpoint of the state.', ''],
+  'members.changed': ['cluster', 'The voting members changed.', 'members'],
+  'member.misbehaved': ['cluster', 'A member violated the protocol, or is suspected to.', 'member, kind, provable'],
+  'peer.stranger': ['cluster', 'A peer has a different configuration for the epoch.', 'peer'],
+  'peer.forgetful': ['cluster', 'A peer rejoined without its data.', 'peer'],
+  'discovery.failed': ['cluster', 'The addresses of the members could not be looked up.', 'code'],
+  'state.fetching': ['cluster', 'The node started to fetch a checkpoint from its peers.', ''],
+  'state.fetched': ['cluster', 'The node loaded a checkpoint from its peers.', ''],
+  'log.cut': ['cluster', 'A torn write was removed from the write-ahead log.', 'file, offset'],
+  'node.failed': ['cluster', 'The mechanism failed.', 'code'],
+  'node.restarted': ['cluster', 'The mechanism was restarted.', ''],
+
+  'personal-data.erasure-asked': ['personal-data', 'The erasure of a data subject was requested.', 'keyIds'],
+  'personal-data.erased': ['personal-data', 'The keys of a data subject were destroyed.', 'keyIds, unconfirmed'],
+  'personal-data.expired': ['personal-data', 'Data keys were destroyed at the end of their retention.', 'keyIds'],
+  'personal-data.exported': ['personal-data', 'The values of a data subject were exported.', 'values'],
+  'personal-data.retention-set': ['personal-data', 'The retention of data was changed.', 'keyIds, retainSeconds'],
+} as const satisfies Record<string, EventEntry>;
+
+export type AuditEventId = keyof typeof AUDIT_EVENTS;

@@ -1,0 +1,3 @@
+import type { ValidateFunction } from 'ajv';
+
+export declare const ACCESS_VALIDATORS: Readonly<Record<'access-policy', ValidateFunction>>;

@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import { AUDIT_EVENTS } from '../../packages/host/src/audit/catalogue.ts';
+import { filesBelow, read } from './source-files.ts';
+
+const matchesIn = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, found]) => found!);
+
+/** The compiler checks every other event, because `AuditedAct.event` has the type of the catalogue's keys. */
+function describedEvents(): readonly string[] {
+  const descriptions = filesBelow('packages/host/src', (path) => path.endsWith('.ts'))
+    .map(read)
+    .filter((text) => text.includes('EventDescription'));
+  const listeners = /logRefusals\(\{ (.*?) \}/.exec(read('packages/cli/src/commands/serve.ts'))![1]!;
+  return [
+    ...matchesIn(descriptions.join('\n'), /\bid: '([a-z-]+\.[a-z.-]+)'/g),
+    ...listeners.split(', ').map((listener) => `${listener.split(':')[0]}.refused`),
+  ];
+}
+
+it('lists every emitted event in the catalogue', () => {
+  const unlisted = describedEvents().filter((id) => !Object.hasOwn(AUDIT_EVENTS, id));
+  // Connects and disconnects are logged, but not audited.
+  expect(unlisted.toSorted()).toEqual(['peer.connected', 'peer.lost']);
+});
+
+it('lists no event that is never emitted', () => {
+  const isSource = (path: string): boolean => /\/src\/.*\.ts$/.test(path) && !path.endsWith('audit/catalogue.ts');
+  const [source, described] = [filesBelow('packages', isSource).map(read).join('\n'), describedEvents()];
+  expect(Object.keys(AUDIT_EVENTS).filter((id) => !source.includes(`'${id}'`) && !described.includes(id))).toEqual([]);
+});
+
+it('names only tests that exist on the page of audit controls', () => {
+  const page = read('packages/docs/operations/audit-controls.md');
+  const named = [...page.matchAll(/\[([^\]]+)\]\(\.\.\/\.\.\/\.\.\/([^)]+\.test\.ts)\)/g)];
+  expect(named.length).toBeGreaterThan(20);
+  expect(named.filter(([, title, path]) => !read(path!).includes(`it('${title}'`)).map(([link]) => link)).toEqual([]);
+});
