@@ -22,7 +22,7 @@ function restApi(): string {
     '',
     [`${operation.summary}.`, operation.description ?? ''].join(' ').trim(),
     '',
-    `The operation ID is \`${id}\`. It requires ${operation.role === null ? 'no credentials' : `the role \`${operation.role}\` or higher`}.`,
+    `The operation ID is \`${id}\`. It requires ${operation.role === null ? 'no credentials' : `the role \`${operation.role}\` or higher, or under an access policy the action \`${operation.action}\``}.`,
     ...parametersOf(operation),
     ...bodyOf(operation),
     '',

@@ -102,7 +102,7 @@ describe('a policy on the client port', () => {
       grpc.propose({ value: encodeWrite({ key: 'other/a', value }) }),
       grpc.read({ key: 'in/a' }),
       grpc.admin('plan', { mechanism: 'raft' }),
-      grpc.watch(null)[Symbol.asyncIterator]().next(),
+      grpc.watch()[Symbol.asyncIterator]().next(),
       grpc.watchKeys(range('acme/'))[Symbol.asyncIterator]().next(),
     ];
     expect(await Promise.all(denied.map(outcome))).toEqual(denied.map(() => 'HS-2211'));

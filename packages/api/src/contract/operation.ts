@@ -26,17 +26,18 @@ export interface Answer {
 }
 
 /** One method on one path. It drives both request validation and the published OpenAPI documents. */
-export interface Operation {
+export type Operation = Route & Protection;
+
+/** A route is public, or names the action that the policy must allow and the role that has it by default. */
+type Protection = { readonly role: null; readonly action?: never } | { readonly role: Role; readonly action: Action };
+
+interface Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** Path template, with `{name}` for a parameter. */
   readonly path: string;
   readonly tag: 'catalogue' | 'cluster' | 'data' | 'leases' | 'personal-data' | 'node';
   readonly summary: string;
   readonly description?: string;
-  /** The role that the default policy requires; null for a public route. */
-  readonly role: Role | null;
-  /** What the access policy must allow. The default is the `cluster:` action of the role. */
-  readonly action?: Action;
   /** Set if the handler checks the keys that a request touches. Otherwise an action on keys needs all keys. */
   readonly checksKeys?: true;
   readonly parameters?: Readonly<Record<string, Parameter>>;
@@ -57,9 +58,8 @@ export interface Operation {
 }
 
 /** Returns the permissions that are checked before the body of a request is read. */
-export function permissionsOf({ role, action, checksKeys }: Operation): readonly Permission[] {
-  if (role === null) return [];
-  if (action === undefined) return permissionsFor(`cluster:${role}`);
+export function permissionsOf({ action, checksKeys }: Operation): readonly Permission[] {
+  if (action === undefined) return [];
   return checksKeys === true ? [{ action }] : permissionsFor(action);
 }
 

@@ -9,6 +9,7 @@ export const GOVERNANCE = {
     tag: 'cluster',
     summary: 'Get the stake, reputation and voting weight of each member, the threat level and any forks',
     role: 'read',
+    action: 'cluster:read',
     answers: { 200: { description: 'The report, also while governance is off.', schema: 'Governance' } },
     errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
@@ -18,6 +19,7 @@ export const GOVERNANCE = {
     tag: 'cluster',
     summary: 'List the changes to stakes',
     role: 'read',
+    action: 'cluster:read',
     answers: { 200: { description: 'The last 64 changes of each open account.', schema: 'StakeHistory' } },
     errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
@@ -29,6 +31,7 @@ export const GOVERNANCE = {
     description:
       'Like a migration, the request must reach members with more than a third of the voting weight. Responds when this node has entered the next epoch.',
     role: 'admin',
+    action: 'cluster:admin',
     body: { schema: 'GovernanceChange', example: { fromEpoch: 1, stakes: { n1: 5000 } } },
     idempotent: 'node',
     answers: { 200: { description: 'The epoch in which the cluster now runs.', schema: 'Migrated' } },
