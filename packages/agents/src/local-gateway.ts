@@ -1,7 +1,7 @@
 import { AgentHost, pageOf, type HostSettings } from './core/agent-host.ts';
 import { checkHandler, checkName, checkQuery, checkSpec, envelopeOf, type Envelope } from './core/checks.ts';
 import { idTaken, mailboxFull, unknownAgent } from './core/errors.ts';
-import type { Respond } from './core/mailboxes.ts';
+import type { Respond } from './core/agent-table.ts';
 import type {
   AgentGateway,
   AgentHandler,

@@ -75,8 +75,14 @@ function registryContract(pair: () => Promise<Pair>): void {
       const specs = [{ id: name }, { id: 'w', capabilities: [name] }, { id: 'w', groups: [name] }];
       const calls = [
         ...specs.map((spec) => a.register(spec, ignore)),
-        ...[a.lookup(name), a.unregister(name), a.find({ capability: name }), a.find({ after: name })],
-        ...[a.send(name, ''), a.request(name, ''), a.publish(name, ''), a.send('w', '', { from: name })],
+        a.lookup(name),
+        a.unregister(name),
+        a.find({ capability: name }),
+        a.find({ after: name }),
+        a.send(name, ''),
+        a.request(name, ''),
+        a.publish(name, ''),
+        a.send('w', '', { from: name }),
       ];
       expect(new Set(await Promise.all(calls.map(codeOf)))).toEqual(new Set([codes.agentNameInvalid]));
     }
@@ -179,9 +185,13 @@ describe('the in-process gateway', () => {
 describe.runIf(IS_STRICT)('gateways on NATS (needs HYPERSYNC_STRICT=1)', { timeout: 60_000 }, () => {
   let server: NatsServer;
   let namespaces = 0;
-  beforeAll(async () => void (server = await NatsServer.start()));
+  // The user has only the permissions that the manual lists.
+  const allowed = JSON.stringify(['hypersync.agents.>', '_INBOX.>', '$JS.API.INFO', '$JS.API.STREAM.>']);
+  const user = `{ user: app, password: secret, permissions: { publish: ${allowed}, subscribe: ${allowed} } }`;
+  beforeAll(async () => void (server = await NatsServer.start(`authorization { users: [${user}] }`)));
   afterAll(() => server.kill());
-  const pair = () => open({ nats: { servers: [server.url], namespace: `n${namespaces++}` } });
+  const pair = () =>
+    open({ nats: { servers: [server.url], user: 'app', password: 'secret', namespace: `n${namespaces++}` } });
   for (const contract of CONTRACTS) contract(pair);
 
   it('keeps the agents of a closed gateway as offline, until they are taken over or removed', async () => {

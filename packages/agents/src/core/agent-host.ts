@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import type { HyperSyncError } from '@hypersync/base';
-import { AgentTable, inPageOrder, type HostedAgent } from './agent-table.ts';
+import { AgentTable, inPageOrder, type HostedAgent, type Respond } from './agent-table.ts';
 import type { CheckedQuery, Envelope } from './checks.ts';
 import { gatewayClosed } from './errors.ts';
-import { Mailboxes, type Respond } from './mailboxes.ts';
+import { Mailboxes } from './mailboxes.ts';
 import { OpenRequests } from './open-requests.ts';
 import type { AgentInfo, AgentPage } from './types.ts';
 

@@ -1,5 +1,5 @@
 import type { CheckedQuery, Profile } from './checks.ts';
-import type { AgentHandler } from './types.ts';
+import type { AgentHandler, AgentMessage } from './types.ts';
 
 const SHARDS = 256;
 
@@ -14,10 +14,20 @@ export function shardOf(id: string): number {
 export const inPageOrder = (a: { readonly id: string }, b: { readonly id: string }): number =>
   shardOf(a.id) - shardOf(b.id) || (a.id < b.id ? -1 : 1);
 
+/** Receives a request's reply, or as a string the reason why its handler failed. */
+export type Respond = (outcome: Uint8Array | string) => void;
+
+export interface Delivery {
+  readonly message: AgentMessage;
+  readonly respond: Respond | undefined;
+}
+
 export interface HostedAgent {
   readonly id: string;
   readonly profile: Profile;
   readonly handler: AgentHandler;
+  /** The unhandled messages. An idle agent has no queue. */
+  mailbox: Delivery[] | null;
 }
 
 type Index = Map<string, Set<HostedAgent>>;
@@ -45,7 +55,7 @@ export class AgentTable {
     const key = keyOf(profile);
     const shared = this.#profiles.get(key) ?? { profile, users: 0 };
     if (shared.users++ === 0) this.#profiles.set(key, shared);
-    const agent = { id, profile: shared.profile, handler };
+    const agent = { id, profile: shared.profile, handler, mailbox: null };
     const shard = this.#shards[shardOf(id)]!;
     shard.agents.set(id, agent);
     addTo(shard.capabilities, shared.profile.capabilities, agent);

@@ -78,10 +78,14 @@ export const isPayload = (value: unknown): value is Payload => typeof value === 
 /** Copies a payload, so that the caller can reuse its buffer while the message is queued. */
 export function copyPayload(payload: Payload): Uint8Array {
   if (!isPayload(payload)) throw new HyperSyncError(codes.invalidUsage, 'A payload must be a string or a Uint8Array.');
-  if (Buffer.byteLength(payload) > LIMITS.agentPayloadBytes)
+  const length = typeof payload === 'string' ? Buffer.byteLength(payload) : payload.length;
+  if (length > LIMITS.agentPayloadBytes)
     throw new HyperSyncError(
       codes.limitExceeded,
       `The payload exceeds the limit of ${LIMITS.agentPayloadBytes} bytes.`,
     );
-  return Buffer.from(payload);
+  if (typeof payload === 'string') return Buffer.from(payload);
+  const copy = Buffer.allocUnsafe(length);
+  copy.set(payload);
+  return copy;
 }

@@ -1,24 +1,16 @@
 import { errorFrom, LIMITS, type HyperSyncError } from '@hypersync/base';
-import type { HostedAgent } from './agent-table.ts';
+import type { Delivery, HostedAgent, Respond } from './agent-table.ts';
 import { copyPayload, isPayload } from './checks.ts';
 import { handlerFailed } from './errors.ts';
 import type { AgentMessage } from './types.ts';
 
-/** Receives a request's reply, or as a string the reason why its handler failed. */
-export type Respond = (outcome: Uint8Array | string) => void;
-
-interface Delivery {
-  readonly message: AgentMessage;
-  readonly respond: Respond | undefined;
-}
-
 /** What a queued message counts in addition to its payload, so that empty messages are bounded too. */
-export const MESSAGE_OVERHEAD_BYTES = 256;
+const MESSAGE_OVERHEAD_BYTES = 256;
 const MAX_REASON_CHARS = 1000;
 
-/** The bounded queues of a gateway's agents. An idle agent has no queue, so it costs nothing here. */
+/** The bounded queues of a gateway's agents. */
 export class Mailboxes {
-  readonly #queues = new Map<HostedAgent, Delivery[]>();
+  readonly #woken: HostedAgent[] = [];
   readonly #onError: (error: HyperSyncError) => void;
   #bytes = 0;
   #isClosed = false;
@@ -29,11 +21,11 @@ export class Mailboxes {
 
   /** Queues a message, or returns false if a limit is reached. */
   offer(agent: HostedAgent, message: AgentMessage, respond?: Respond): boolean {
-    const queue = this.#queues.get(agent);
+    const queue = agent.mailbox;
     const bytes = this.#bytes + sizeOf(message);
     if (bytes > LIMITS.gatewayMailboxBytes || queue?.length === LIMITS.agentMailboxMessages) return false;
     this.#bytes = bytes;
-    if (queue === undefined) void this.#drain(agent, [{ message, respond }]);
+    if (queue === null) this.#wake(agent, { message, respond });
     else queue.push({ message, respond });
     return true;
   }
@@ -42,27 +34,54 @@ export class Mailboxes {
     this.#isClosed = true;
   }
 
-  async #drain(agent: HostedAgent, queue: Delivery[]): Promise<void> {
-    this.#queues.set(agent, queue);
-    // A handler never runs inside the sender's call.
-    await Promise.resolve();
-    const { handler } = agent;
+  /** Creates an agent's queue. Its handler starts in a microtask, so that it never runs inside the sender's call. */
+  #wake(agent: HostedAgent, delivery: Delivery): void {
+    agent.mailbox = [delivery];
+    if (this.#woken.push(agent) > 1) return;
+    queueMicrotask(() => {
+      for (const woken of this.#woken.splice(0)) this.#drain(woken);
+    });
+  }
+
+  /** Handles an agent's messages until none is left or a handler has to be awaited. */
+  #drain(agent: HostedAgent): void {
+    const queue = agent.mailbox!;
     while (queue.length > 0 && !this.#isClosed) {
-      const { message, respond } = queue[0]!;
-      try {
-        const returned = handler(message);
-        const reply = returned === undefined ? returned : await returned;
-        respond?.(copyPayload(isPayload(reply) ? reply : ''));
-      } catch (thrown) {
-        const reason = errorFrom(thrown).message.slice(0, MAX_REASON_CHARS);
-        if (respond === undefined) this.#onError(handlerFailed(agent.id, reason));
-        else respond(reason);
+      const running = this.#handle(agent, queue[0]!);
+      if (running !== undefined) {
+        void running.then(() => {
+          this.#dequeue(queue);
+          this.#drain(agent);
+        });
+        return;
       }
-      queue.shift();
-      this.#bytes -= sizeOf(message);
+      this.#dequeue(queue);
     }
-    this.#queues.delete(agent);
+    agent.mailbox = null;
+  }
+
+  #dequeue(queue: Delivery[]): void {
+    this.#bytes -= sizeOf(queue.shift()!.message);
+  }
+
+  /** Runs a handler. The common case, a synchronous handler that has nothing to reply, needs no promise. */
+  #handle({ id, handler }: HostedAgent, { message, respond }: Delivery): Promise<void> | undefined {
+    let returned: unknown;
+    try {
+      returned = handler(message);
+      if (returned === undefined && respond === undefined) return undefined;
+    } catch (thrown) {
+      returned = Promise.reject(thrown);
+    }
+    return Promise.resolve(returned)
+      .then((reply) => respond?.(copyPayload(isPayload(reply) ? reply : '')))
+      .catch((thrown: unknown) => {
+        const reason = errorFrom(thrown).message.slice(0, MAX_REASON_CHARS);
+        if (respond === undefined) this.#onError(handlerFailed(id, reason));
+        else respond(reason);
+      });
   }
 }
 
-const sizeOf = ({ payload }: AgentMessage): number => payload.length + MESSAGE_OVERHEAD_BYTES;
+/** Returns what a message counts toward the limit of a queue. */
+export const sizeOf = ({ payload }: Pick<AgentMessage, 'payload'>): number => payload.length + MESSAGE_OVERHEAD_BYTES;

@@ -25,11 +25,19 @@ export interface Batch {
 export type Result = DeliveryStatus | GroupCounts;
 type Header = [string, number, [number, string, string | null, number, number][]];
 
+/** Returns an upper bound for the bytes that a message adds to a batch. */
+export const encodedSizeOf = ({ to, from, payload }: WireMessage): number =>
+  payload.length + to.length + (from?.length ?? 0) + 40;
+
 export function encodeBatch({ gateway, sequence, messages }: Batch): Uint8Array {
   const rows = messages.map((one) => [KINDS.indexOf(one.kind), one.to, one.from, one.requestId, one.payload.length]);
   const header = Buffer.from(JSON.stringify([gateway, sequence, rows]));
-  const bytes = Buffer.concat([Buffer.alloc(4), header, ...messages.map(({ payload }) => payload)]);
-  bytes.writeUInt32BE(header.length);
+  const bytes = Buffer.allocUnsafe(messages.reduce((sum, { payload }) => sum + payload.length, 4 + header.length));
+  let offset = bytes.writeUInt32BE(header.length) + header.copy(bytes, 4);
+  for (const { payload } of messages) {
+    bytes.set(payload, offset);
+    offset += payload.length;
+  }
   return bytes;
 }
 

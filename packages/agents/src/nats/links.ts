@@ -1,9 +1,8 @@
 import { RequestError, type NatsConnection } from '@nats-io/transport-node';
-import { MESSAGE_OVERHEAD_BYTES } from '../core/mailboxes.ts';
-import { decodeResults, encodeBatch, type Result, type WireMessage } from './batch.ts';
+import { decodeResults, encodeBatch, encodedSizeOf, type Result, type WireMessage } from './batch.ts';
 import type { Subjects } from './subjects.ts';
 
-/** With the longest names, a full batch still fits into the server's default `max_payload`. */
+/** Half of the server's default `max_payload`. */
 const BATCH_BYTES = 512 * 1024;
 
 export interface Outgoing {
@@ -11,8 +10,6 @@ export interface Outgoing {
   /** Receives the result. `absent` is certain not to be delivered, and `unknown` may have been. */
   readonly settle: (result: Result | 'unknown') => void;
 }
-
-export const sizeOf = ({ payload }: WireMessage): number => payload.length + MESSAGE_OVERHEAD_BYTES;
 
 /**
  * The queues to other gateways. Each has one batch in flight, and collects the next while it waits. This keeps messages
@@ -43,7 +40,7 @@ export class Links {
   async #drain(gateway: string): Promise<void> {
     for (let queue = this.#queues.get(gateway)!; queue.length > 0; queue = this.#queues.get(gateway)!) {
       let bytes = 0;
-      const end = queue.findIndex(({ message }) => (bytes += sizeOf(message)) > BATCH_BYTES);
+      const end = queue.findIndex(({ message }) => (bytes += encodedSizeOf(message)) > BATCH_BYTES);
       const batch = queue.splice(0, end < 0 ? queue.length : end);
       const results = await this.#exchange(gateway, batch);
       // Messages that wait behind a refused one are refused with it, so that none overtakes it on a new route. If the

@@ -126,10 +126,15 @@ export class NatsGateway implements AgentGateway {
     );
   }
 
-  async send(to: string, payload: Payload, options?: SendOptions): Promise<void> {
-    this.#host.assertOpen();
-    const envelope = envelopeOf(to, 'agent ID', payload, options);
-    await this.#router.toAgent({ kind: 'direct', to, from: envelope.from, requestId: 0, payload: envelope.payload });
+  // Not `async`, which would double the number of promises per message.
+  send(to: string, payload: Payload, options?: SendOptions): Promise<void> {
+    try {
+      this.#host.assertOpen();
+      const { from, payload: copy } = envelopeOf(to, 'agent ID', payload, options);
+      return this.#router.toAgent({ kind: 'direct', to, from, requestId: 0, payload: copy });
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   async request(to: string, payload: Payload, options?: RequestOptions): Promise<Uint8Array> {

@@ -1,10 +1,11 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { GroupCounts } from '../core/agent-host.ts';
 import { mailboxFull, unknownAgent } from '../core/errors.ts';
+import { sizeOf } from '../core/mailboxes.ts';
 import type { GroupReceipt } from '../core/types.ts';
 import type { Result, WireMessage } from './batch.ts';
 import type { Directory } from './directory.ts';
-import { sizeOf, type Links } from './links.ts';
+import type { Links } from './links.ts';
 
 interface Pending {
   readonly message: WireMessage;

@@ -10,7 +10,7 @@ import { inTurn, pairedRatio } from '../paired.ts';
 import { median, type BenchmarkRow } from '../result.ts';
 
 const AGENTS = 10_000;
-const MESSAGES = 100_000;
+const MESSAGES = 60_000;
 const WINDOW = 2000;
 const PAYLOAD = new Uint8Array(128);
 const IDS = Array.from({ length: AGENTS }, (_, i) => `agent-${i}`);
@@ -44,11 +44,11 @@ async function compare(url: string): Promise<BenchmarkRow> {
   let window = Promise.withResolvers<void>();
   const receive = (): void => void (--missing === 0 && window.resolve());
   /** Sends all messages, a window at a time, and waits until each window has been received. */
-  const run = (send: (id: string) => unknown) => async (): Promise<void> => {
+  const run = (send: (id: string) => Promise<void> | void) => async (): Promise<void> => {
     for (let sent = 0; sent < MESSAGES; sent += WINDOW) {
       [missing, window] = [WINDOW, Promise.withResolvers<void>()];
       const calls = Array.from({ length: WINDOW }, (_, i) => send(IDS[(sent + i) % AGENTS]!));
-      await Promise.all([window.promise, ...calls.filter((call) => call !== undefined)]);
+      await Promise.all([window.promise, ...calls.filter((call) => call instanceof Promise)]);
     }
   };
   const options = { nats: { servers: [url] }, timeoutMs: 30_000 };
@@ -62,7 +62,7 @@ async function compare(url: string): Promise<BenchmarkRow> {
     { name: 'ours', run: run((id) => sender.send(id, PAYLOAD)) },
     { name: 'raw', run: run(() => publisher.publish('raw', PAYLOAD)) },
   ];
-  const timings = await inTurn(contenders, 5);
+  const timings = await inTurn(contenders, 9);
   await Promise.all([sender, receiver, publisher, subscriber].map((one) => one.close()));
   const ratesOf = (name: string): number[] => timings.get(name)!.map((ms) => (MESSAGES * 1000) / ms);
   const ratio = pairedRatio(ratesOf('ours'), ratesOf('raw'));
