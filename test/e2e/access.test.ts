@@ -17,7 +17,7 @@ async function configure(name: string, settings: string): Promise<string> {
   const own = [
     `node_id: n1`,
     `bind_address: 127.0.0.1:${await freePort()}`,
-    'client_address: "off"',
+    `client_address: 127.0.0.1:${await freePort()}`,
     `data_dir: ${name}`,
   ];
   const lines = [...own, 'protocol: { type: raft }'].map((line) => `  ${line}\n`);

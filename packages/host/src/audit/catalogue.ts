@@ -54,7 +54,16 @@ export const AUDIT_EVENTS = {
   'epoch.began': ['cluster', 'An epoch started.', 'epoch, mechanism, convictions'],
   'epoch.ended': ['cluster', 'An epoch ended.', 'epoch'],
   'epoch.certified': ['cluster', 'The members signed an epoch.', 'the whole certificate'],
-  'checkpoint.certified': ['cluster', 'The members signed a checkpoint of the state.', ''],
+  'epoch.multisigned': [
+    'cluster',
+    'The members signed an epoch with ML-DSA-87.',
+    'type, epoch, record, beginning, threatLevel, confidence, signers',
+  ],
+  'checkpoint.certified': [
+    'cluster',
+    'The members signed a checkpoint with ML-DSA-87.',
+    'type, epoch, index, head, threatLevel, confidence, signers',
+  ],
   'members.changed': ['cluster', 'The voting members changed.', 'members'],
   'member.misbehaved': ['cluster', 'A member violated the protocol, or is suspected to.', 'member, kind, provable'],
   'peer.stranger': ['cluster', 'A peer has a different configuration for the epoch.', 'peer'],

@@ -1,4 +1,4 @@
-/** @file The access policy file. It is a separate entry point, so that a node without one does not load its validator. */
+/** @file The access policy file. It is a separate entry point, so that only a node with one loads its validator. */
 import { toUtf8, type HyperSyncError } from '@hypersync/base';
 import { ACCESS_VALIDATORS } from '../generated/access-validators.mjs';
 import { LayeredSettings } from './layered-settings.ts';
