@@ -1,4 +1,18 @@
 /** @file An agent registry and message router that runs in one process or across gateways on NATS. */
 export { checkName, checkQuery, checkSpec } from './core/checks.ts';
-export type * from './core/types.ts';
+export type {
+  AgentGateway,
+  AgentHandler,
+  AgentInfo,
+  AgentMessage,
+  AgentPage,
+  AgentQuery,
+  AgentSpec,
+  GatewayOptions,
+  GroupReceipt,
+  NatsOptions,
+  Payload,
+  RequestOptions,
+  SendOptions,
+} from './core/types.ts';
 export { openGateway } from './open-gateway.ts';
