@@ -4,7 +4,7 @@ import { accessibilityProblems, executablePath } from '../../web/test/chromium.t
 import { openApi } from '../src/index.ts';
 import { catalog, startRunning, tokenFor, type Running } from './running.ts';
 
-const PAGES = ['', 'members', 'mechanism', 'migration', 'keys', 'events', 'tiers', 'trust', 'choose'];
+const PAGES = ['', 'members', 'mechanism', 'migration', 'governance', 'keys', 'events', 'tiers', 'trust', 'choose'];
 
 /** Tests the dashboard in a real browser. */
 describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian package chromium)', () => {
@@ -34,6 +34,24 @@ describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian p
     await page.waitForSelector('main');
     return { page, context, faults };
   }
+
+  it('shows standing, the threat level and forks on the governance page', async () => {
+    const { page, context, faults } = await open({}, `${running.apis[0]!.address}#/governance`);
+    await page.getByText('No fork has been detected.').waitFor();
+    const proof = { offence: 'double-vote', epoch: 1 };
+    const offender = { id: 'n9', isMember: false, stake: 500, reputation: 0, uptime: null, weight: 0 };
+    await page.route('**/v1/cluster/governance', async (route) => {
+      const report = (await (await route.fetch()).json()) as { members: object[] };
+      const members = [...report.members, { ...offender, isQuarantined: true, evidence: [proof] }];
+      const forks = [{ member: 'n9', ...proof, status: 'resolved' }];
+      await route.fulfill({ json: { ...report, members, forks, threat: { level: 'elevated', threshold: 0.75 } } });
+    });
+    await page.getByRole('row', { name: 'n9 double-vote 1 resolved' }).waitFor();
+    expect(await page.innerText('main')).toMatch(/elevated; .* 75%[^]*n9.*500.*quarantined\s+double-vote in epoch 1/);
+    expect(faults).toEqual([]);
+    await page.unrouteAll({ behavior: 'ignoreErrors' });
+    await context.close();
+  });
 
   it('is below 100 kB and makes requests only to the node', async () => {
     const context = await browser.newContext();
