@@ -1,6 +1,6 @@
 /**
- * @file Runs a member that equivocates, until it is killed. The arguments are its configuration file, and the
- * mechanism's settings as JSON.
+ * @file Runs a member that equivocates, until it is killed. It prints a line once it runs. The arguments are its
+ * configuration file, and the mechanism's settings as JSON.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -21,10 +21,11 @@ await createNode({
   nodeId: consensus.node_id,
   bindAddress: consensus.bind_address,
   peers: consensus.peers.map((peer) => ({ id: peer.id!, address: peer.address!, publicKey: peer.public_key! })),
-  mechanism: 'pbft',
+  mechanism: 'tendermint',
   config: JSON.parse(config) as Record<string, unknown>,
   governance: {},
   dataDir: join(dirname(path), 'data'),
   signingKey: read('signing.key'),
   credentials: { ca: read('ca.crt'), certificate: read('node.crt'), key: read('node.key') },
 }).start();
+console.log('started');

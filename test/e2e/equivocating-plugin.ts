@@ -1,5 +1,5 @@
-/** @file PBFT as a faulty member runs it: two copies share one identity, so it signs conflicting messages. */
-import pbft from '../../packages/mechanisms/pbft/src/index.ts';
+/** @file Tendermint as a faulty member runs it: two copies share one identity, so it signs conflicting messages. */
+import tendermint from '../../packages/mechanisms/tendermint/src/index.ts';
 import { doubleVoting } from '../../packages/testkit/src/attackers/twins.ts';
 
-export default doubleVoting.wrap(pbft);
+export default doubleVoting.wrap(tendermint);

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -8,7 +9,7 @@ import { blocksOf, runScript } from './manual.ts';
 import { NodeHost, type Served } from './nodes.ts';
 
 const PAGE = 'packages/docs/operations/governance.md';
-const PBFT = { ids: ['n1', 'n2', 'n3', 'n4'], mechanism: 'pbft' };
+const IDS = ['n1', 'n2', 'n3', 'n4'];
 const PATIENTLY = { timeout: 90_000, interval: 500 };
 
 let host: NodeHost;
@@ -28,7 +29,7 @@ const statusOf = async (path: string): Promise<GovernanceReport> =>
   (await host.hypersync('governance', 'status', '--config', path)).json as GovernanceReport;
 
 it('runs the example of the manual, and refuses bad input without a change', async () => {
-  const paths = await host.configure('cluster', PBFT);
+  const paths = await host.configure('cluster', { ids: IDS, mechanism: 'pbft' });
   await Promise.all(paths.map(serve));
   const at = ['--config', paths[0]!];
   const codeOf = async (...args: string[]): Promise<unknown> =>
@@ -47,7 +48,12 @@ it('runs the example of the manual, and refuses bad input without a change', asy
 });
 
 it.runIf(IS_STRICT)('detects, slashes and expels an equivocating process, and goes on', async () => {
-  const [faulty, ...paths] = (await host.configure('attacked', PBFT)) as [string, string, string, string];
+  const [faulty, ...paths] = (await host.configure('attacked', { ids: IDS, mechanism: 'tendermint' })) as [
+    string,
+    string,
+    string,
+    string,
+  ];
   const settings = blocksOf(PAGE, 'Enable it in a new cluster', 'yaml')[0]!.replaceAll(/^(?=.)/gm, '  ');
   for (const path of paths) appendFileSync(path, settings);
   const honest = await Promise.all(paths.map(serve));
@@ -56,8 +62,11 @@ it.runIf(IS_STRICT)('detects, slashes and expels an equivocating process, and go
 
   const { config } = JSON.parse(await ask('/v1/cluster/mechanism')) as { config: object };
   const program = fileURLToPath(new URL('equivocating-node.ts', import.meta.url));
-  const attacker = spawn(process.execPath, [program, faulty, JSON.stringify(config)], { stdio: 'inherit' });
+  const attacker = spawn(process.execPath, [program, faulty, JSON.stringify(config)], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   onTestFinished(() => void attacker.kill('SIGKILL'));
+  await once(attacker.stdout, 'data');
   const epochAfterWrite = async (): Promise<number> => {
     await host.hypersync('propose', 'key', 'before', '--config', paths[0]);
     return (JSON.parse(await ask('/v1/cluster/governance')) as GovernanceReport).epoch;

@@ -9,7 +9,7 @@ import { Workspace } from './served-nodes.ts';
 const IDS = ['a', 'b', 'c', 'd'];
 
 it('validate warns of a member that is a quorum alone, and refuses governance where it cannot apply', async () => {
-  const space = new Workspace(hostWith('pbft'));
+  const space = new Workspace(hostWith('pbft', 'quorum', 'raft'));
   await space.certify(IDS, 'pbft');
   const path = space.on('a')['CONSENSUS_CONFIG']!;
   const original = readFileSync(path, 'utf8');
@@ -60,7 +60,7 @@ it.runIf(IS_STRICT)(
     expect((await run('history')).out).toBe('No node holds stake.\n');
     const audit = join(space.folder, 'cluster/a/data/audit');
     const entries = readdirSync(audit)
-      .filter((name) => name.endsWith('.jsonl'))
+      .filter((name) => name.endsWith('.ndjson'))
       .map((name) => readFileSync(join(audit, name), 'utf8'));
     expect(entries.join('')).toMatch(/stakes.{1,8}e.{1,4}70/);
   },
