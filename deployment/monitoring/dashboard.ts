@@ -160,7 +160,7 @@ const SECURITY: readonly Line[] = [
         [increase('fork_detector_forks_detected_total'), `${NODE} provable`],
         [increase('hypersync_misbehaviour_total'), `${NODE} reported`],
       ]),
-      series('Rejected signatures per second', [[rate('multisig_signatures_rejected_total'), NODE]], { unit: 'ops' }),
+      series('Rejected signatures per second', [[rate('hypersync_signatures_rejected_total'), NODE]], { unit: 'ops' }),
       series('Adaptive quorum threshold', [[of('adaptive_quorum_threshold'), NODE]], {
         unit: 'percentunit',
         description:

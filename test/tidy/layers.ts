@@ -78,7 +78,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     4,
     'packages/host',
-    'base interface governance manifest trust entitlement store network',
+    'base interface consensus-kit governance manifest trust entitlement store network',
     'pino @prometheus-io/client',
   ),
   rules(3, 'packages/client', 'base interface network'),
@@ -138,6 +138,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'migration',
     'lifecycle',
     'node',
+    'multisig',
     'recovery',
     'metrics',
     'service',

@@ -21,7 +21,7 @@ function exampleOf({ path, parameters = {} }: Operation): string {
 describe('the contract', () => {
   let running: Running;
   beforeAll(async () => {
-    running = await startRunning({ mechanisms: ['raft', 'paxos'] });
+    running = await startRunning({ mechanisms: ['raft', 'paxos'], personalData: true });
     await running.nodes[0]!.propose({ key: 'color', value: 'red' }, { timeoutMs: 20_000 });
   });
   afterAll(() => running[Symbol.asyncDispose]());

@@ -1,7 +1,11 @@
 import { createHash } from 'node:crypto';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Host, Node } from '@hypersync/host';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
 import type { ClientToken, Role } from '@hypersync/network';
+import { openPersonalData } from '../../cli/src/commands/personal-data/service.ts';
 import { handMadeHost, type HandMade } from '../../host/test/hand-made.ts';
 import { realMechanism } from '../../host/test/real.ts';
 import { startNodes } from '../../host/test/running-nodes.ts';
@@ -33,6 +37,7 @@ export async function startRunning(
     mechanisms?: readonly string[];
     nodes?: number;
     api?: Partial<ApiOptions>;
+    personalData?: boolean;
     node?: Parameters<typeof startNodes>[0]['each'];
   } = {},
 ): Promise<Running> {
@@ -44,15 +49,29 @@ export async function startRunning(
   const apis = await Promise.all(
     nodes.map((node) => openApi({ host, catalog, node, listen: '127.0.0.1:0', tokens: null, ...options.api })),
   );
+  const services = options.personalData === true ? await startPersonalData(nodes, apis) : null;
   return {
     host,
     nodes,
     apis,
     [Symbol.asyncDispose]: async () => {
       await Promise.all(apis.map((api) => api.close()));
+      await services?.disposeAsync();
       await cluster[Symbol.asyncDispose]();
     },
   };
+}
+
+async function startPersonalData(nodes: readonly Node[], apis: readonly Api[]): Promise<AsyncDisposableStack> {
+  const opened = new AsyncDisposableStack();
+  const { path } = opened.use(await mkdtempDisposable(join(tmpdir(), 'hypersync-keys-')));
+  const services = await Promise.all(nodes.map((node) => openPersonalData(node, { directory: join(path, node.id) })));
+  for (const [i, service] of services.entries()) {
+    opened.defer(() => service.close());
+    apis[i]!.attachPersonalData?.(service);
+    await service.maintain();
+  }
+  return opened;
 }
 
 export interface Answered {

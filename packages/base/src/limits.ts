@@ -128,6 +128,8 @@ export const LIMITS = {
   forgeNonces: 1_000_000,
   forgeHistoryEntries: 10_000,
   forgeOutboxEntries: 100_000,
+  /** A certificate with ML-DSA-87 signatures. */
+  multiSignatureBytes: 8 * MIB,
   /** A personal value, and its name or its subject's ID. */
   personalValueBytes: 512 * KIB,
   personalNameBytes: 1 * KIB,

@@ -6,6 +6,7 @@ import { addAgents } from './command-line/agents.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
 import { addFederation } from './command-line/federation.ts';
+import { addMultisig } from './command-line/multisig.ts';
 import { addPersonalData } from './command-line/personal-data.ts';
 import { addGovernance } from './command-line/governance.ts';
 import { addSnapshot } from './command-line/snapshot.ts';
@@ -65,6 +66,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   program.commandsGroup('Protect data:');
   addAccess(addGroup);
   addPersonalData(addGroup);
+  addMultisig(addGroup);
   program.commandsGroup('Test, diagnose and recover:');
   addDiagnostics(add);
   add('completion <shell>', 'print the completion script for bash, zsh or fish', async (context, _, [shell]) =>

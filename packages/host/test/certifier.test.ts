@@ -18,8 +18,6 @@ class Cluster {
   /** Pending timer callbacks. */
   readonly alarms: (() => void)[] = [];
   now = 0;
-  /** The members' average uptime, in parts per million. */
-  uptime = 1_000_000;
   lost = (_from: NodeId, _to: NodeId): boolean => false;
 
   constructor() {
@@ -34,7 +32,6 @@ class Cluster {
       send: (to, message) => {
         if (!this.lost(self, to)) this.deliver(self, to, message);
       },
-      stability: () => ({ averageUptime: this.uptime, partitionEvents: 0, latency: 0 }),
       certified: (certificate) => this.issued.push([self, certificate]),
     });
   }
@@ -46,7 +43,7 @@ class Cluster {
   begun(publicKey = 'ab'): EpochToCertify {
     const members = NODES.map((id) => ({ id, address: '', weight: 1, publicKey }));
     const what = { epoch: 2, mechanism: 'pbft', record: 'r2', beginning: 'b2' };
-    return { ...what, members, plugin: PLUGIN, keys: this.keys };
+    return { ...what, threatLevel: 'normal', members, plugin: PLUGIN, keys: this.keys };
   }
 
   enter(ids: readonly NodeId[], begun = this.begun()): void {
@@ -120,35 +117,14 @@ it('ignores signatures on another genesis, under a false name, or from non-membe
   await cluster.signersAt('a', 3);
 });
 
-it('waits for more than three quarters after proof of misbehavior, then falls back to two thirds', async () => {
+it('waits for more than three quarters at the elevated level, then falls back to two thirds', async () => {
   const cluster = new Cluster();
-  cluster.enter(NODES.slice(0, 3), cluster.begun());
-  await cluster.signersAt('a', 3);
-  for (const certifier of cluster.certifiers.values())
-    certifier.recordEvidence({ culprit: 'd', kind: 'equivocation', provable: true, proof: new Uint8Array() });
-  expect(cluster.certifiers.get('a')!.quorum!.level).toBe('elevated');
-  cluster.enter(NODES.slice(0, 3), { ...cluster.begun(), epoch: 3, beginning: 'b3' });
+  cluster.enter(NODES.slice(0, 3), { ...cluster.begun(), epoch: 3, threatLevel: 'elevated' });
   await expect.poll(() => cluster.alarms.length).toBe(3); // Three of four is not more than three quarters.
   expect(cluster.certificateOf('a')).toBeNull();
   cluster.now += 2_000_000;
   cluster.ring();
   expect(cluster.certificateOf('a')).toMatchObject({ epoch: 3, confidence: 'normal', signatures: { length: 3 } });
-});
-
-it('does not lower the quorum while the network is unstable', () => {
-  const cluster = new Cluster();
-  const certifier = cluster.certifiers.get('a')!;
-  const levelIn = (epoch: number): string => {
-    cluster.enter(['a'], { ...cluster.begun(), epoch });
-    return certifier.quorum!.level;
-  };
-  levelIn(2);
-  certifier.recordEvidence({ culprit: 'd', kind: 'equivocation', provable: true, proof: new Uint8Array() });
-  cluster.uptime = 500_000;
-  for (let epoch = 3; epoch < 60; epoch++) expect(levelIn(epoch)).toBe('elevated');
-  cluster.uptime = 1_000_000;
-  const levels = Array.from({ length: 40 }, (_, i) => levelIn(60 + i));
-  expect(levels.at(-1)).toBe('normal');
 });
 
 it('certifies without a member that has a public key but cannot sign', async () => {

@@ -56,7 +56,7 @@ describe('metrics of a node', () => {
     expect(grown('hypersync_decisions_total')).toBe(3);
     expect(grown('hypersync_storage_sync_duration_seconds_count')).toBeGreaterThan(0);
     expect(grown('hypersync_peer_sent_bytes_total{peer="n2"}')).toBeGreaterThan(0);
-    expect(grown('multisig_signatures_collected_total')).toBeGreaterThan(0);
+    expect(samples.get('multisig_signatures_collected_total')).toBe(0);
     expect(samples.get('hypersync_quorum_failure_tolerance')).toBe(1);
     expect(samples.get('hypersync_certificate_expiry_timestamp_seconds{certificate="peers"}')).toBeGreaterThan(1e9);
   });

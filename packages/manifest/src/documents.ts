@@ -56,6 +56,7 @@ export interface Documents extends InstallationDocuments, NodeDocuments {
     readonly tiers: Readonly<Record<string, Readonly<Record<string, Config>>>>;
   };
   readonly 'validation-rules': Head<'validation-rules'> & Rules;
+  readonly 'multisig-certificate': Head<'multisig-certificate'>;
   readonly 'catalog-entry': CatalogEntry;
   readonly 'registry-info': RegistryInfo;
   readonly 'access-table': AccessTable;

@@ -2,7 +2,16 @@
  * @file Parses and validates manifests and node configuration, names tiers, compares and recommends mechanisms, and
  * computes installation plans.
  */
-export { TIERS, nextTierFor, parseTier, tierCovers, tierName, tiersCoveredBy, type TierId } from './tier.ts';
+export {
+  TIERS,
+  firstTierWith,
+  nextTierFor,
+  parseTier,
+  tierCovers,
+  tierName,
+  tiersCoveredBy,
+  type TierId,
+} from './tier.ts';
 export type {
   ArtifactEntry,
   ArtifactFile,

@@ -40,6 +40,7 @@ export interface NodeConfigurationFile {
       readonly checkpoint_dir?: string;
       readonly checkpoint_interval?: string;
     };
+    readonly multi_signatures?: { readonly key_file: string; readonly members_file: string };
     readonly discovery?: string;
     readonly peers: readonly {
       readonly address?: string;
@@ -91,6 +92,8 @@ export interface NodeConfiguration {
   readonly features?: FeatureConfiguration;
   /** Present if personal data is enabled. Without `keyDir`, the keys are in the data directory. */
   readonly personalData?: { readonly keyDir: string | null };
+  /** Present if epochs and checkpoints get ML-DSA-87 certificates. */
+  readonly multiSignatures?: { readonly keyFile: string; readonly membersFile: string };
   readonly weight: number;
   /** This node's public key according to the member list. */
   readonly publicKey: string | null;
@@ -190,7 +193,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     records: consensus.record,
     joins: consensus.join,
     ...(hasFeatures && { features: featuresOf(settings) }),
-    ...(consensus.personal_data?.enabled === true && { personalData: personalDataOf(settings) }),
+    ...servicesOf(settings),
     weight: own?.weight ?? 1,
     publicKey: own?.publicKey ?? null,
     peers: members.filter(({ id }) => id !== nodeId),
@@ -212,9 +215,21 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
   };
 }
 
-function personalDataOf(settings: NodeSettings): { readonly keyDir: string | null } {
-  const path = settings.document.consensus.personal_data?.key_dir;
-  return { keyDir: path === undefined ? null : settings.absolute(['consensus', 'personal_data', 'key_dir'], path) };
+/** Returns the settings of the optional services that are enabled. */
+function servicesOf(settings: NodeSettings): Pick<NodeConfiguration, 'personalData' | 'multiSignatures'> {
+  const { personal_data: personal, multi_signatures: signatures } = settings.document.consensus;
+  const absolute = (section: string, key: string, path: string): string =>
+    settings.absolute(['consensus', section, key], path);
+  const keyDir = personal?.key_dir === undefined ? null : absolute('personal_data', 'key_dir', personal.key_dir);
+  return {
+    ...(personal?.enabled === true && { personalData: { keyDir } }),
+    ...(signatures !== undefined && {
+      multiSignatures: {
+        keyFile: absolute('multi_signatures', 'key_file', signatures.key_file),
+        membersFile: absolute('multi_signatures', 'members_file', signatures.members_file),
+      },
+    }),
+  };
 }
 
 function auditOf(settings: NodeSettings): AuditConfiguration {

@@ -30,6 +30,11 @@ export function parseTier(text: string): TierId {
   });
 }
 
+/** Returns the lowest tier that has a feature of the runtime. */
+export function firstTierWith(feature: 'multi-signatures'): TierId {
+  return mapping.features[feature] as TierId;
+}
+
 /** Checks whether a license for the tier `held` also covers the tier `wanted`. */
 export function tierCovers(held: TierId, wanted: TierId): boolean {
   return TIERS.indexOf(wanted) <= TIERS.indexOf(held);

@@ -17,6 +17,7 @@ import { ELECTION_CODES } from './federation/election.ts';
 import { FORGE_CODES } from './federation/forge.ts';
 import { GOVERNANCE_CODES } from './governance.ts';
 import { HOST_CODES } from './host.ts';
+import { MULTISIG_CODES } from './multisig.ts';
 import { NETWORK_CODES } from './network.ts';
 import { NODE_CODES } from './node.ts';
 import { OBSERVE_CODES } from './observe.ts';
@@ -40,6 +41,7 @@ export const codes = {
   ...HOST_CODES,
   ...INSTALLER_CODES,
   ...MANIFEST_CODES,
+  ...MULTISIG_CODES,
   ...NETWORK_CODES,
   ...NODE_CODES,
   ...OBSERVE_CODES,

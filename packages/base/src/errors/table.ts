@@ -18,6 +18,7 @@ import { ELECTION_ERRORS } from './federation/election.ts';
 import { FORGE_ERRORS } from './federation/forge.ts';
 import { GOVERNANCE_ERRORS } from './governance.ts';
 import { HOST_ERRORS } from './host.ts';
+import { MULTISIG_ERRORS } from './multisig.ts';
 import { NETWORK_ERRORS } from './network.ts';
 import { NODE_ERRORS } from './node.ts';
 import { OBSERVE_ERRORS } from './observe.ts';
@@ -51,6 +52,7 @@ export const ERRORS = {
   ...GOVERNANCE_ERRORS,
   ...COMPLIANCE_ERRORS,
   ...PERSONAL_DATA_ERRORS,
+  ...MULTISIG_ERRORS,
   ...AGENTS_ERRORS,
 } as const;
 

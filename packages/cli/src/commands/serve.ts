@@ -30,6 +30,7 @@ import { logQuarantines } from '../quarantine-log.ts';
 import { quotedList } from '../report.ts';
 import { initialSelection, writeSelection } from '../selection.ts';
 import { notifySystemd } from '../systemd.ts';
+import { checkOptionalServices, startOptionalServices } from './serve/optional-services.ts';
 
 /** Runs one node until SIGTERM or SIGINT. */
 export function serve(context: Context, flags: ConfigurationFlags): Promise<number> {
@@ -39,6 +40,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     checkStart(configuration);
     await checkHandshake(configuration);
     await checkCompliance(configuration);
+    await checkOptionalServices(configuration, host);
     const { nodeId, logLevel } = configuration;
     const dataDir = dataDirOf(context, configuration);
     const options = nodeOptions(host, configuration, dataDir, environment.env);
@@ -80,13 +82,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const node = await made.start();
     opened.defer(() => node.stop());
     access.attach({ node: made });
-    if (configuration.personalData !== undefined) {
-      const { openPersonalData } = await import('./personal-data/service.ts');
-      const directory = configuration.personalData.keyDir ?? `${dataDir}/personal-data`;
-      const personalData = await openPersonalData(node, { directory, audit, log });
-      opened.defer(() => personalData.close());
-      api?.attachPersonalData?.(personalData);
-    }
+    opened.use(await startOptionalServices(node, configuration, { dataDir, api, audit, log }));
     api?.attach(node);
     const clients = await listening('client_address', () => serveClients(node, configuration, access, audit, policy));
     if (clients !== null) opened.defer(() => clients.close());

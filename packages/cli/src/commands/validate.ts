@@ -7,6 +7,7 @@ import { dataDirOf } from '../data-directory.ts';
 import { withInstallation } from '../installation.ts';
 import { configuredSelection } from '../selection.ts';
 import { checkGovernable, loneQuorumWarning } from './governance/check-configuration.ts';
+import { checkOptionalServices } from './serve/optional-services.ts';
 
 /**
  * Checks for anything that would prevent `serve` from starting with a file, or with the environment alone. If the
@@ -26,6 +27,7 @@ export async function validate(context: Context, file: string | undefined): Prom
   checkGovernable(context, configuration);
   await checkHandshake(configuration);
   await checkCompliance(configuration);
+  await checkOptionalServices(configuration, null);
   const { nodeId: node, protocol, peers } = configuration;
   const members = peers.length + 1;
   const warning = loneQuorumWarning(context, configuration);

@@ -25,16 +25,6 @@ export interface MultiSignatureDriver {
  */
 export function multiSignatureDriver(privateKey: KeyObject): MultiSignatureDriver {
   if (privateKey.asymmetricKeyType !== 'ml-dsa-87') throw new RangeError('The private key must be an ML-DSA-87 key.');
-  const keys = new Map<string, KeyObject | null>();
-  const keyOf = (raw: Uint8Array): KeyObject | null => {
-    const name = Buffer.from(raw).toString('latin1');
-    const known = keys.get(name);
-    if (known !== undefined) return known;
-    const key = publicKeyFrom(raw);
-    if (keys.size >= MAX_KEYS) keys.delete(keys.keys().next().value!);
-    keys.set(name, key);
-    return key;
-  };
   const der = createPublicKey(privateKey).export({ type: 'spki', format: 'der' });
   return {
     publicKey: new Uint8Array(der.subarray(DER_PREFIX.length)),
@@ -42,14 +32,29 @@ export function multiSignatureDriver(privateKey: KeyObject): MultiSignatureDrive
       new Promise((resolve, reject) => {
         sign(null, message, privateKey, (error, signature) => (error === null ? resolve(signature) : reject(error)));
       }),
-    verify: ({ publicKey, message, signature }) => {
-      const key = keyOf(publicKey);
-      if (key === null) return false;
-      return new Promise((resolve) => {
-        verify(null, message, key, signature, (error, valid) => resolve(error === null && valid));
-      });
-    },
+    verify: verifyMlDsa,
   };
+}
+
+const keys = new Map<string, KeyObject | null>();
+
+/** Verifies an ML-DSA-87 signature with a raw public key. It yields false for a malformed key, and never rejects. */
+export const verifyMlDsa: SignatureVerifier = ({ publicKey, message, signature }) => {
+  const key = keyOf(publicKey);
+  if (key === null) return false;
+  return new Promise((resolve) => {
+    verify(null, message, key, signature, (error, valid) => resolve(error === null && valid));
+  });
+};
+
+function keyOf(raw: Uint8Array): KeyObject | null {
+  const name = Buffer.from(raw).toString('latin1');
+  const known = keys.get(name);
+  if (known !== undefined) return known;
+  const key = publicKeyFrom(raw);
+  if (keys.size >= MAX_KEYS) keys.delete(keys.keys().next().value!);
+  keys.set(name, key);
+  return key;
 }
 
 function publicKeyFrom(raw: Uint8Array): KeyObject | null {

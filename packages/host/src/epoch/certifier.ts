@@ -1,12 +1,8 @@
 import { sha512Hex, toHex, toUtf8 } from '@hypersync/base';
-import {
-  AdaptiveQuorumManager,
-  DEFAULT_ADAPTIVE_QUORUM,
-  type Stability,
-  type ThreatLevel,
-} from '@hypersync/governance';
-import type { Misbehaviour, NodeId } from '@hypersync/interface';
+import type { ThreatLevel } from '@hypersync/governance';
+import type { NodeId } from '@hypersync/interface';
 import type { KeyRing } from '../driver/key-ring.ts';
+import { confidenceOf, FALLBACK_MS, meets } from './confidence.ts';
 import type { ClusterMember } from './epoch.ts';
 import type { PeerMessage } from './peer-messages.ts';
 
@@ -38,6 +34,8 @@ export interface EpochSignature {
 /** This node's view of the epoch to certify. */
 export interface EpochToCertify extends Pick<EpochCertificate, 'epoch' | 'mechanism' | 'record' | 'beginning'> {
   readonly members: readonly ClusterMember[];
+  /** The confidence to wait for. */
+  readonly threatLevel: ThreatLevel;
   /** The plugin module that this node runs. */
   readonly plugin: Uint8Array;
   readonly keys: KeyRing;
@@ -49,8 +47,6 @@ export interface CertifierOptions {
   readonly now: () => number;
   readonly later: (callback: () => void, ms: number) => void;
   readonly send: (to: NodeId, message: PeerMessage) => void;
-  /** Current network conditions. While they are poor, the required quorum is not lowered. */
-  readonly stability: () => Stability;
   /** Called once per epoch, when enough members have signed. */
   readonly certified: (certificate: EpochCertificate) => void;
 }
@@ -82,22 +78,16 @@ export function epochStatement(
 }
 
 /**
- * Signs the current epoch's genesis and collects the other members' signatures into a certificate. After proof of
- * misbehavior it waits for a larger quorum, but falls back to two thirds after a timeout. A cluster whose members have
+ * Signs the current epoch's genesis and collects the other members' signatures into a certificate. At a raised threat
+ * level it waits for a larger quorum, but falls back to two thirds after a timeout. A cluster whose members have
  * no keys gets no certificates.
  */
 export class EpochCertifier {
   readonly #options: CertifierOptions;
-  #quorum: AdaptiveQuorumManager | null = null;
   #collection: Collection | null = null;
 
   constructor(options: CertifierOptions) {
     this.#options = options;
-  }
-
-  /** The adaptive quorum that certificates currently need; null before the first epoch. */
-  get quorum(): AdaptiveQuorumManager | null {
-    return this.#quorum;
   }
 
   /** The current epoch's certificate with all signatures so far; null until there are enough. */
@@ -107,10 +97,6 @@ export class EpochCertifier {
 
   enter(subject: EpochToCertify): void {
     const { self } = this.#options;
-    if (this.#quorum === null) this.#quorum = new AdaptiveQuorumManager(subject.members);
-    else this.#quorum.updateMembers(subject.members);
-    this.#quorum.updateStability(this.#options.stability());
-    this.#quorum.evaluateThreatLevel(subject.epoch);
     const plugin = sha512Hex(subject.plugin);
     const fresh = { signatures: new Map(), checking: new Set<NodeId>(), own: null, enoughSince: null, issued: false };
     const collection: Collection = { subject, plugin, ...fresh };
@@ -148,13 +134,6 @@ export class EpochCertifier {
     });
   }
 
-  /** Takes note of proven misbehavior, which raises the quorum that certificates wait for. */
-  recordEvidence({ culprit, kind, provable }: Misbehaviour): void {
-    const collection = this.#collection;
-    if (!provable || collection === null || this.#quorum?.reportDetection(culprit, kind) !== true) return;
-    this.#quorum.evaluateThreatLevel(collection.subject.epoch);
-  }
-
   #add(collection: Collection, signature: EpochSignature): void {
     collection.signatures.set(signature.member, signature);
     this.#issueIfReady(collection);
@@ -163,25 +142,26 @@ export class EpochCertifier {
   #issueIfReady(collection: Collection): void {
     if (collection.issued || this.#collection !== collection) return;
     const { now, later, certified } = this.#options;
-    const waited = collection.enoughSince === null ? 0 : now() - collection.enoughSince;
-    const { reached, confidence } = this.#quorum!.checkQuorum(weightOf(collection), waited);
-    if (reached) {
+    const confidence = confidenceIn(collection);
+    if (confidence === null) return;
+    const hasWaited = collection.enoughSince !== null && now() - collection.enoughSince >= 1000 * FALLBACK_MS;
+    if (hasWaited || meets(confidence, collection.subject.threatLevel)) {
       collection.issued = true;
       certified(this.#buildCertificate(collection));
-    } else if (confidence !== null && collection.enoughSince === null) {
+    } else if (collection.enoughSince === null) {
       collection.enoughSince = now();
-      later(() => this.#issueIfReady(collection), DEFAULT_ADAPTIVE_QUORUM.fallbackAfter / 1000 + 1);
+      later(() => this.#issueIfReady(collection), FALLBACK_MS + 1);
     }
   }
 
   #buildCertificate(collection: Collection): EpochCertificate {
     const { epoch, mechanism, record, beginning } = collection.subject;
-    const confidence = this.#quorum!.checkQuorum(weightOf(collection)).confidence ?? 'normal';
+    const confidence = confidenceIn(collection)!;
     const signatures = [...collection.signatures.values()].sort((a, b) => (a.member < b.member ? -1 : 1));
     return { epoch, mechanism, record, beginning, confidence, signatures };
   }
 }
 
-function weightOf({ subject, signatures }: Collection): number {
-  return subject.members.reduce((sum, { id, weight }) => sum + (signatures.has(id) ? weight : 0), 0);
+function confidenceIn({ subject, signatures }: Collection): ThreatLevel | null {
+  return confidenceOf(subject.members, [...signatures.keys()]);
 }

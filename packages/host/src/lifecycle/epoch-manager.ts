@@ -5,6 +5,7 @@ import { EpochCertifier } from '../epoch/certifier.ts';
 import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
+import { threatOf } from '../epoch/threat.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import { CatchUp, GRACE_MS, ownEpoch, validateGenesis, type OwnEpoch } from './catch-up.ts';
@@ -14,7 +15,7 @@ import { Exclusion } from './exclusion.ts';
 import { NodeState } from './node-state.ts';
 import { PreviousEpoch } from './previous-epoch.ts';
 import { PeerRouter } from './peer-router.ts';
-import { peerAddresses, removedError, sendToMembers, stabilityOf, stateLostError } from './peers.ts';
+import { peerAddresses, removedError, sendToMembers, stateLostError } from './peers.ts';
 import { preflight } from './preflight.ts';
 import { Preloader } from './preload.ts';
 import { nextEpochEntry, proposeInitialState } from './state-transfer.ts';
@@ -63,7 +64,6 @@ export class EpochManager {
       now: () => deps.time.monotonic(),
       later: (callback, ms) => void setTimeout(callback, ms).unref(),
       send: (to, message) => this.send(to, message),
-      stability: () => stabilityOf(this.peers),
       certified: (certificate) => events.emit({ type: 'certificate', node: deps.self, certificate }),
     });
     this.health = new HealthMonitor({
@@ -252,10 +252,7 @@ export class EpochManager {
     const { emit, notifier } = this.#events;
     return {
       decided: (decision, applied) => emit({ type: 'decision', node, decision, applied }),
-      evidence: (report) => {
-        this.certifier.recordEvidence(report);
-        this.#reports.evidence(report);
-      },
+      evidence: (report) => this.#reports.evidence(report),
       membership: (membership) => emit({ type: 'membership', node, membership }),
       sealed: (end) => this.#onSealed(member(), end),
       status: (status) => {
@@ -336,7 +333,8 @@ export class EpochManager {
     this.#events.emit({ type: 'epoch', node: self, epoch, mechanism, convictions: member.genesis.convictions });
     const { module } = plugin(mechanism);
     const { record, digest } = own;
-    this.certifier.enter({ epoch, mechanism, record, beginning: digest, members, plugin: module, keys: keys(members) });
+    const subject = { epoch, mechanism, record, beginning: digest, threatLevel: threatOf(member.genesis).level };
+    this.certifier.enter({ ...subject, members, plugin: module, keys: keys(members) });
     this.#events.notifier.notify();
   }
 

@@ -50,6 +50,10 @@ export class NodeState {
     this.#events = events;
   }
 
+  get checkpoints(): readonly Checkpoint[] {
+    return this.#checkpointed?.log.recent ?? [];
+  }
+
   /** Returns the state with which a member starts or resumes an epoch. No other member may be applying decisions. */
   async enter(
     genesis: Genesis,

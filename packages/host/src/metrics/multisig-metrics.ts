@@ -2,22 +2,23 @@ import type { Metric } from '@hypersync/governance';
 import type { Node } from '../node/node.ts';
 import { counter, histogram } from './family.ts';
 
-/** Returns the five `multisig_*` metrics. */
+/** Returns the five `multisig_*` metrics, which stay zero unless multi-signatures are configured. */
 export function multisigMetrics(node: Node): readonly Metric[] {
-  const { good, bad, certificates, checking, gathering } = node.record.signatures;
+  const { good, bad, certificates, checking, gathering } = node.record.multiSignatures;
   return [
-    counter('multisig_signatures_collected_total', 'Number of valid member signatures verified.', good),
-    counter('multisig_signatures_rejected_total', 'Number of invalid member signatures rejected.', bad),
-    counter(
-      'multisig_aggregations_completed_total',
-      'Number of decisions delivered with a quorum certificate.',
-      certificates,
-    ),
-    histogram('multisig_verification_duration_seconds', 'Latency of verifying one signature.', checking),
+    counter('multisig_signatures_collected_total', 'Number of valid ML-DSA-87 signatures collected.', good),
+    counter('multisig_signatures_rejected_total', 'Number of invalid ML-DSA-87 signatures rejected.', bad),
+    counter('multisig_aggregations_completed_total', 'Number of ML-DSA-87 certificates completed.', certificates),
+    histogram('multisig_verification_duration_seconds', 'Latency of verifying one ML-DSA-87 signature.', checking),
     histogram(
       'multisig_aggregation_duration_seconds',
-      'Time from the first valid signature after a certificate until the next certificate.',
+      'Time from the first signature of an ML-DSA-87 certificate until it is complete.',
       gathering,
+    ),
+    counter(
+      'hypersync_signatures_rejected_total',
+      'Number of invalid Ed25519 signatures in messages of members.',
+      node.record.signatures.bad,
     ),
   ];
 }

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import { SessionPool, type PeerState } from '@hypersync/network';
+import type { Checkpoint } from '../checkpoint/checkpoint.ts';
 import type { EpochCertificate } from '../epoch/certifier.ts';
 import type { Convicted } from '../epoch/convictions.ts';
 import type { Epoch, TransferredState } from '../epoch/epoch.ts';
@@ -167,9 +167,9 @@ export class Node {
     return this.#epochs.certifier.certificate;
   }
 
-  /** @internal The adaptive quorum for epoch certificates; null before the first epoch. */
-  get quorum(): AdaptiveQuorumManager | null {
-    return this.#epochs.certifier.quorum;
+  /** @internal The checkpoints that this node holds, oldest first. */
+  get checkpoints(): readonly Checkpoint[] {
+    return this.#epochs.state.checkpoints;
   }
 
   /** The descriptor of the current mechanism. */

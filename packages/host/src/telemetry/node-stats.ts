@@ -53,6 +53,8 @@ export class NodeStats {
   /** The time that governance took to calculate the weights of each new epoch. */
   readonly weightLatencies = new Latencies();
   readonly signatures = new Signatures();
+  /** The ML-DSA-87 signatures on epochs and checkpoints. */
+  readonly multiSignatures = new Signatures();
   readonly contradictions = new Contradictions();
   /** The history buffer that watches read from. */
   readonly journal = new WatchBuffer();

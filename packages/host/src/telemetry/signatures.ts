@@ -1,6 +1,6 @@
 import { Latencies } from './latencies.ts';
 
-/** Statistics on the signatures that a mechanism verifies and the quorum certificates that it delivers. */
+/** Statistics on verified signatures and on the certificates that are made of them. */
 export class Signatures {
   readonly checking = new Latencies();
   /** The time from the first valid signature after a certificate until the next certificate. */

@@ -3,7 +3,7 @@
 // oxfmt-ignore
 export const NODE_VALIDATORS = (() => {
 
-const schema30 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":2,"description":"the cluster feature version (default: the newest); it must match on all members, and 1 lets nodes of release 0.1.0 take part; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"audit":{"description":"retention, signed checkpoints and the full-disk policy of the audit log","type":"object","properties":{"retention_days":{"type":"integer","minimum":1,"maximum":36500,"description":"a number of days from 1 to 36500, after which audit files are removed unless a legal hold is in force; by default they are kept; takes effect at a restart"},"when_full":{"enum":["continue","refuse-writes","refuse-all"],"description":"continue (the default), refuse-writes or refuse-all: what the node does with requests while its audit log cannot be written; takes effect at a restart"},"checkpoint_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the Ed25519 key that signs checkpoints of the audit log; takes effect at a restart"},"checkpoint_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory for signed checkpoints, preferably on another host; takes effect at a restart"},"checkpoint_interval":{"type":"string","pattern":"^[1-9][0-9]{0,5}(s|m|h)$","description":"a duration such as 30s, 10m (the default) or 1h: the interval between checkpoints; takes effect at a restart"}},"additionalProperties":false},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"access_policy_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of roles and rules that decide what each client may do; without it, the role of the token or certificate decides; reloaded when it changes"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
+const schema30 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"multi_signatures":{"type":"object","required":["key_file","members_file"],"properties":{"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's ML-DSA-87 key, from hypersync multisig keygen; takes effect at a restart"},"members_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file with the ML-DSA-87 public key of every member; new lines are read without a restart, and another path takes effect at a restart"}},"additionalProperties":false,"description":"post-quantum certificates of epochs and checkpoints, on the QM tiers"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":2,"description":"the cluster feature version (default: the newest); it must match on all members, and 1 lets nodes of release 0.1.0 take part; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"audit":{"description":"retention, signed checkpoints and the full-disk policy of the audit log","type":"object","properties":{"retention_days":{"type":"integer","minimum":1,"maximum":36500,"description":"a number of days from 1 to 36500, after which audit files are removed unless a legal hold is in force; by default they are kept; takes effect at a restart"},"when_full":{"enum":["continue","refuse-writes","refuse-all"],"description":"continue (the default), refuse-writes or refuse-all: what the node does with requests while its audit log cannot be written; takes effect at a restart"},"checkpoint_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the Ed25519 key that signs checkpoints of the audit log; takes effect at a restart"},"checkpoint_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory for signed checkpoints, preferably on another host; takes effect at a restart"},"checkpoint_interval":{"type":"string","pattern":"^[1-9][0-9]{0,5}(s|m|h)$","description":"a duration such as 30s, 10m (the default) or 1h: the interval between checkpoints; takes effect at a restart"}},"additionalProperties":false},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"access_policy_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of roles and rules that decide what each client may do; without it, the role of the token or certificate decides; reloaded when it changes"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
 const func1 = Object.prototype.hasOwnProperty;
 const pattern25 = new RegExp("^[a-z0-9._-]{1,64}$", "u");
 const pattern26 = new RegExp("^[A-Za-z0-9._-]{1,64}$", "u");
@@ -417,18 +417,85 @@ else {
 var valid1 = true;
 }
 if(valid1){
-if(data0.discovery !== undefined){
-let data16 = data0.discovery;
+if(data0.multi_signatures !== undefined){
+let data16 = data0.multi_signatures;
 const _errs37 = errors;
 if(errors === _errs37){
-if(typeof data16 === "string"){
-if(!pattern33.test(data16)){
-validate82.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/pattern",keyword:"pattern",params:{pattern: "^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"},message:"must match pattern \""+"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"+"\"",schema:"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$",parentSchema:schema30.properties.consensus.properties.discovery,data:data16}];
+if(data16 && typeof data16 == "object" && !Array.isArray(data16)){
+let missing2;
+if(((data16.key_file === undefined) && (missing2 = "key_file")) || ((data16.members_file === undefined) && (missing2 = "members_file"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/required",keyword:"required",params:{missingProperty: missing2},message:"must have required property '"+missing2+"'",schema:schema30.properties.consensus.properties.multi_signatures.required,parentSchema:schema30.properties.consensus.properties.multi_signatures,data:data16}];
+return false;
+}
+else {
+const _errs39 = errors;
+for(const key4 in data16){
+if(!((key4 === "key_file") || (key4 === "members_file"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.multi_signatures,data:data16}];
+return false;
+break;
+}
+}
+if(_errs39 === errors){
+if(data16.key_file !== undefined){
+let data17 = data16.key_file;
+const _errs40 = errors;
+if(errors === _errs40){
+if(typeof data17 === "string"){
+if(data17.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.multi_signatures.properties.key_file,data:data17}];
+return false;
+}
+else {
+if(data17.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.multi_signatures.properties.key_file,data:data17}];
 return false;
 }
 }
+}
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.discovery.type,parentSchema:schema30.properties.consensus.properties.discovery,data:data16}];
+validate82.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.multi_signatures.properties.key_file.type,parentSchema:schema30.properties.consensus.properties.multi_signatures.properties.key_file,data:data17}];
+return false;
+}
+}
+var valid5 = _errs40 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data16.members_file !== undefined){
+let data18 = data16.members_file;
+const _errs42 = errors;
+if(errors === _errs42){
+if(typeof data18 === "string"){
+if(data18.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.multi_signatures.properties.members_file,data:data18}];
+return false;
+}
+else {
+if(data18.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.multi_signatures.properties.members_file,data:data18}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.multi_signatures.properties.members_file.type,parentSchema:schema30.properties.consensus.properties.multi_signatures.properties.members_file,data:data18}];
+return false;
+}
+}
+var valid5 = _errs42 === errors;
+}
+else {
+var valid5 = true;
+}
+}
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.multi_signatures.type,parentSchema:schema30.properties.consensus.properties.multi_signatures,data:data16}];
 return false;
 }
 }
@@ -438,225 +505,246 @@ else {
 var valid1 = true;
 }
 if(valid1){
-let data17 = data0.log_level;
-const _errs39 = errors;
-if(!((((data17 === "debug") || (data17 === "info")) || (data17 === "warn")) || (data17 === "error"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/log_level",schemaPath:"#/properties/consensus/properties/log_level/enum",keyword:"enum",params:{allowedValues: schema30.properties.consensus.properties.log_level.enum},message:"must be equal to one of the allowed values",schema:schema30.properties.consensus.properties.log_level.enum,parentSchema:schema30.properties.consensus.properties.log_level,data:data17}];
-return false;
-}
-var valid1 = _errs39 === errors;
-if(valid1){
-if(data0.traces_endpoint !== undefined){
-let data18 = data0.traces_endpoint;
-const _errs40 = errors;
-if(errors === _errs40){
-if(typeof data18 === "string"){
-if(!pattern34.test(data18)){
-validate82.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/pattern",keyword:"pattern",params:{pattern: "^https?://[^\\s]{1,2000}$"},message:"must match pattern \""+"^https?://[^\\s]{1,2000}$"+"\"",schema:"^https?://[^\\s]{1,2000}$",parentSchema:schema30.properties.consensus.properties.traces_endpoint,data:data18}];
+if(data0.discovery !== undefined){
+let data19 = data0.discovery;
+const _errs44 = errors;
+if(errors === _errs44){
+if(typeof data19 === "string"){
+if(!pattern33.test(data19)){
+validate82.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/pattern",keyword:"pattern",params:{pattern: "^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"},message:"must match pattern \""+"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"+"\"",schema:"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$",parentSchema:schema30.properties.consensus.properties.discovery,data:data19}];
 return false;
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.traces_endpoint.type,parentSchema:schema30.properties.consensus.properties.traces_endpoint,data:data18}];
+validate82.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.discovery.type,parentSchema:schema30.properties.consensus.properties.discovery,data:data19}];
 return false;
 }
 }
-var valid1 = _errs40 === errors;
+var valid1 = _errs44 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
-let data19 = data0.record;
-const _errs42 = errors;
-if(typeof data19 !== "boolean"){
-validate82.errors = [{instancePath:instancePath+"/consensus/record",schemaPath:"#/properties/consensus/properties/record/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.record.type,parentSchema:schema30.properties.consensus.properties.record,data:data19}];
+let data20 = data0.log_level;
+const _errs46 = errors;
+if(!((((data20 === "debug") || (data20 === "info")) || (data20 === "warn")) || (data20 === "error"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/log_level",schemaPath:"#/properties/consensus/properties/log_level/enum",keyword:"enum",params:{allowedValues: schema30.properties.consensus.properties.log_level.enum},message:"must be equal to one of the allowed values",schema:schema30.properties.consensus.properties.log_level.enum,parentSchema:schema30.properties.consensus.properties.log_level,data:data20}];
 return false;
 }
-var valid1 = _errs42 === errors;
+var valid1 = _errs46 === errors;
 if(valid1){
-let data20 = data0.join;
-const _errs44 = errors;
-if(typeof data20 !== "boolean"){
-validate82.errors = [{instancePath:instancePath+"/consensus/join",schemaPath:"#/properties/consensus/properties/join/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.join.type,parentSchema:schema30.properties.consensus.properties.join,data:data20}];
+if(data0.traces_endpoint !== undefined){
+let data21 = data0.traces_endpoint;
+const _errs47 = errors;
+if(errors === _errs47){
+if(typeof data21 === "string"){
+if(!pattern34.test(data21)){
+validate82.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/pattern",keyword:"pattern",params:{pattern: "^https?://[^\\s]{1,2000}$"},message:"must match pattern \""+"^https?://[^\\s]{1,2000}$"+"\"",schema:"^https?://[^\\s]{1,2000}$",parentSchema:schema30.properties.consensus.properties.traces_endpoint,data:data21}];
 return false;
 }
-var valid1 = _errs44 === errors;
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.traces_endpoint.type,parentSchema:schema30.properties.consensus.properties.traces_endpoint,data:data21}];
+return false;
+}
+}
+var valid1 = _errs47 === errors;
+}
+else {
+var valid1 = true;
+}
+if(valid1){
+let data22 = data0.record;
+const _errs49 = errors;
+if(typeof data22 !== "boolean"){
+validate82.errors = [{instancePath:instancePath+"/consensus/record",schemaPath:"#/properties/consensus/properties/record/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.record.type,parentSchema:schema30.properties.consensus.properties.record,data:data22}];
+return false;
+}
+var valid1 = _errs49 === errors;
+if(valid1){
+let data23 = data0.join;
+const _errs51 = errors;
+if(typeof data23 !== "boolean"){
+validate82.errors = [{instancePath:instancePath+"/consensus/join",schemaPath:"#/properties/consensus/properties/join/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.join.type,parentSchema:schema30.properties.consensus.properties.join,data:data23}];
+return false;
+}
+var valid1 = _errs51 === errors;
 if(valid1){
 if(data0.feature_version !== undefined){
-let data21 = data0.feature_version;
-const _errs46 = errors;
-if(!(((typeof data21 == "number") && (!(data21 % 1) && !isNaN(data21))) && (isFinite(data21)))){
-validate82.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.feature_version.type,parentSchema:schema30.properties.consensus.properties.feature_version,data:data21}];
+let data24 = data0.feature_version;
+const _errs53 = errors;
+if(!(((typeof data24 == "number") && (!(data24 % 1) && !isNaN(data24))) && (isFinite(data24)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.feature_version.type,parentSchema:schema30.properties.consensus.properties.feature_version,data:data24}];
 return false;
 }
-if(errors === _errs46){
-if((typeof data21 == "number") && (isFinite(data21))){
-if(data21 > 2 || isNaN(data21)){
-validate82.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/maximum",keyword:"maximum",params:{comparison: "<=", limit: 2},message:"must be <= 2",schema:2,parentSchema:schema30.properties.consensus.properties.feature_version,data:data21}];
+if(errors === _errs53){
+if((typeof data24 == "number") && (isFinite(data24))){
+if(data24 > 2 || isNaN(data24)){
+validate82.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/maximum",keyword:"maximum",params:{comparison: "<=", limit: 2},message:"must be <= 2",schema:2,parentSchema:schema30.properties.consensus.properties.feature_version,data:data24}];
 return false;
 }
 else {
-if(data21 < 1 || isNaN(data21)){
-validate82.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.feature_version,data:data21}];
+if(data24 < 1 || isNaN(data24)){
+validate82.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.feature_version,data:data24}];
 return false;
 }
 }
 }
 }
-var valid1 = _errs46 === errors;
+var valid1 = _errs53 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
 if(data0.governance !== undefined){
-let data22 = data0.governance;
-const _errs48 = errors;
-if(errors === _errs48){
-if(data22 && typeof data22 == "object" && !Array.isArray(data22)){
-const _errs50 = errors;
-for(const key4 in data22){
-if(!((((key4 === "enabled") || (key4 === "minimum_stake")) || (key4 === "slash_percent")) || (key4 === "epoch_seconds"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.governance,data:data22}];
+let data25 = data0.governance;
+const _errs55 = errors;
+if(errors === _errs55){
+if(data25 && typeof data25 == "object" && !Array.isArray(data25)){
+const _errs57 = errors;
+for(const key5 in data25){
+if(!((((key5 === "enabled") || (key5 === "minimum_stake")) || (key5 === "slash_percent")) || (key5 === "epoch_seconds"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.governance,data:data25}];
 return false;
 break;
 }
 }
-if(_errs50 === errors){
-if(data22.enabled !== undefined){
-let data23 = data22.enabled;
-const _errs51 = errors;
-if(typeof data23 !== "boolean"){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance/enabled",schemaPath:"#/properties/consensus/properties/governance/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.governance.properties.enabled.type,parentSchema:schema30.properties.consensus.properties.governance.properties.enabled,data:data23}];
+if(_errs57 === errors){
+if(data25.enabled !== undefined){
+let data26 = data25.enabled;
+const _errs58 = errors;
+if(typeof data26 !== "boolean"){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/enabled",schemaPath:"#/properties/consensus/properties/governance/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.governance.properties.enabled.type,parentSchema:schema30.properties.consensus.properties.governance.properties.enabled,data:data26}];
 return false;
 }
-var valid5 = _errs51 === errors;
+var valid6 = _errs58 === errors;
 }
 else {
-var valid5 = true;
+var valid6 = true;
 }
-if(valid5){
-if(data22.minimum_stake !== undefined){
-let data24 = data22.minimum_stake;
-const _errs53 = errors;
-if(!(((typeof data24 == "number") && (!(data24 % 1) && !isNaN(data24))) && (isFinite(data24)))){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.governance.properties.minimum_stake.type,parentSchema:schema30.properties.consensus.properties.governance.properties.minimum_stake,data:data24}];
+if(valid6){
+if(data25.minimum_stake !== undefined){
+let data27 = data25.minimum_stake;
+const _errs60 = errors;
+if(!(((typeof data27 == "number") && (!(data27 % 1) && !isNaN(data27))) && (isFinite(data27)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.governance.properties.minimum_stake.type,parentSchema:schema30.properties.consensus.properties.governance.properties.minimum_stake,data:data27}];
 return false;
 }
-if(errors === _errs53){
-if((typeof data24 == "number") && (isFinite(data24))){
-if(data24 > 1000000000 || isNaN(data24)){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/maximum",keyword:"maximum",params:{comparison: "<=", limit: 1000000000},message:"must be <= 1000000000",schema:1000000000,parentSchema:schema30.properties.consensus.properties.governance.properties.minimum_stake,data:data24}];
-return false;
-}
-else {
-if(data24 < 1 || isNaN(data24)){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.governance.properties.minimum_stake,data:data24}];
-return false;
-}
-}
-}
-}
-var valid5 = _errs53 === errors;
-}
-else {
-var valid5 = true;
-}
-if(valid5){
-if(data22.slash_percent !== undefined){
-let data25 = data22.slash_percent;
-const _errs55 = errors;
-if(!(((typeof data25 == "number") && (!(data25 % 1) && !isNaN(data25))) && (isFinite(data25)))){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.governance.properties.slash_percent.type,parentSchema:schema30.properties.consensus.properties.governance.properties.slash_percent,data:data25}];
-return false;
-}
-if(errors === _errs55){
-if((typeof data25 == "number") && (isFinite(data25))){
-if(data25 > 90 || isNaN(data25)){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/maximum",keyword:"maximum",params:{comparison: "<=", limit: 90},message:"must be <= 90",schema:90,parentSchema:schema30.properties.consensus.properties.governance.properties.slash_percent,data:data25}];
+if(errors === _errs60){
+if((typeof data27 == "number") && (isFinite(data27))){
+if(data27 > 1000000000 || isNaN(data27)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/maximum",keyword:"maximum",params:{comparison: "<=", limit: 1000000000},message:"must be <= 1000000000",schema:1000000000,parentSchema:schema30.properties.consensus.properties.governance.properties.minimum_stake,data:data27}];
 return false;
 }
 else {
-if(data25 < 1 || isNaN(data25)){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.governance.properties.slash_percent,data:data25}];
+if(data27 < 1 || isNaN(data27)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.governance.properties.minimum_stake,data:data27}];
 return false;
 }
 }
 }
 }
-var valid5 = _errs55 === errors;
+var valid6 = _errs60 === errors;
 }
 else {
-var valid5 = true;
+var valid6 = true;
 }
-if(valid5){
-if(data22.epoch_seconds !== undefined){
-let data26 = data22.epoch_seconds;
-const _errs57 = errors;
-if(!(((typeof data26 == "number") && (!(data26 % 1) && !isNaN(data26))) && (isFinite(data26)))){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.governance.properties.epoch_seconds.type,parentSchema:schema30.properties.consensus.properties.governance.properties.epoch_seconds,data:data26}];
+if(valid6){
+if(data25.slash_percent !== undefined){
+let data28 = data25.slash_percent;
+const _errs62 = errors;
+if(!(((typeof data28 == "number") && (!(data28 % 1) && !isNaN(data28))) && (isFinite(data28)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.governance.properties.slash_percent.type,parentSchema:schema30.properties.consensus.properties.governance.properties.slash_percent,data:data28}];
 return false;
 }
-if(errors === _errs57){
-if((typeof data26 == "number") && (isFinite(data26))){
-if(data26 > 604800 || isNaN(data26)){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/maximum",keyword:"maximum",params:{comparison: "<=", limit: 604800},message:"must be <= 604800",schema:604800,parentSchema:schema30.properties.consensus.properties.governance.properties.epoch_seconds,data:data26}];
+if(errors === _errs62){
+if((typeof data28 == "number") && (isFinite(data28))){
+if(data28 > 90 || isNaN(data28)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/maximum",keyword:"maximum",params:{comparison: "<=", limit: 90},message:"must be <= 90",schema:90,parentSchema:schema30.properties.consensus.properties.governance.properties.slash_percent,data:data28}];
 return false;
 }
 else {
-if(data26 < 5 || isNaN(data26)){
-validate82.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/minimum",keyword:"minimum",params:{comparison: ">=", limit: 5},message:"must be >= 5",schema:5,parentSchema:schema30.properties.consensus.properties.governance.properties.epoch_seconds,data:data26}];
+if(data28 < 1 || isNaN(data28)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.governance.properties.slash_percent,data:data28}];
 return false;
 }
 }
 }
 }
-var valid5 = _errs57 === errors;
+var valid6 = _errs62 === errors;
 }
 else {
-var valid5 = true;
+var valid6 = true;
 }
+if(valid6){
+if(data25.epoch_seconds !== undefined){
+let data29 = data25.epoch_seconds;
+const _errs64 = errors;
+if(!(((typeof data29 == "number") && (!(data29 % 1) && !isNaN(data29))) && (isFinite(data29)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.governance.properties.epoch_seconds.type,parentSchema:schema30.properties.consensus.properties.governance.properties.epoch_seconds,data:data29}];
+return false;
 }
-}
-}
-}
+if(errors === _errs64){
+if((typeof data29 == "number") && (isFinite(data29))){
+if(data29 > 604800 || isNaN(data29)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/maximum",keyword:"maximum",params:{comparison: "<=", limit: 604800},message:"must be <= 604800",schema:604800,parentSchema:schema30.properties.consensus.properties.governance.properties.epoch_seconds,data:data29}];
+return false;
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.governance.type,parentSchema:schema30.properties.consensus.properties.governance,data:data22}];
+if(data29 < 5 || isNaN(data29)){
+validate82.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/minimum",keyword:"minimum",params:{comparison: ">=", limit: 5},message:"must be >= 5",schema:5,parentSchema:schema30.properties.consensus.properties.governance.properties.epoch_seconds,data:data29}];
 return false;
 }
 }
-var valid1 = _errs48 === errors;
+}
+}
+var valid6 = _errs64 === errors;
+}
+else {
+var valid6 = true;
+}
+}
+}
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.governance.type,parentSchema:schema30.properties.consensus.properties.governance,data:data25}];
+return false;
+}
+}
+var valid1 = _errs55 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
 if(data0.state !== undefined){
-let data27 = data0.state;
-const _errs59 = errors;
-if(errors === _errs59){
-if(data27 && typeof data27 == "object" && !Array.isArray(data27)){
-const _errs61 = errors;
-for(const key5 in data27){
-if(!((key5 === "quota") || (key5 === "history"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.state,data:data27}];
+let data30 = data0.state;
+const _errs66 = errors;
+if(errors === _errs66){
+if(data30 && typeof data30 == "object" && !Array.isArray(data30)){
+const _errs68 = errors;
+for(const key6 in data30){
+if(!((key6 === "quota") || (key6 === "history"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.state,data:data30}];
 return false;
 break;
 }
 }
-if(_errs61 === errors){
-if(data27.quota !== undefined){
-let data28 = data27.quota;
-const _errs62 = errors;
-const _errs63 = errors;
-let valid7 = false;
-const _errs64 = errors;
-if(errors === _errs64){
-if(typeof data28 === "string"){
-if(data28.length > 32){
-const err0 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/maxLength",keyword:"maxLength",params:{limit: 32},message:"must NOT have more than 32 characters",schema:32,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0],data:data28};
+if(_errs68 === errors){
+if(data30.quota !== undefined){
+let data31 = data30.quota;
+const _errs69 = errors;
+const _errs70 = errors;
+let valid8 = false;
+const _errs71 = errors;
+if(errors === _errs71){
+if(typeof data31 === "string"){
+if(data31.length > 32){
+const err0 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/maxLength",keyword:"maxLength",params:{limit: 32},message:"must NOT have more than 32 characters",schema:32,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0],data:data31};
 if(vErrors === null){
 vErrors = [err0];
 }
@@ -667,7 +755,7 @@ errors++;
 }
 }
 else {
-const err1 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0].type,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0],data:data28};
+const err1 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0].type,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[0],data:data31};
 if(vErrors === null){
 vErrors = [err1];
 }
@@ -677,11 +765,11 @@ vErrors.push(err1);
 errors++;
 }
 }
-var _valid0 = _errs64 === errors;
-valid7 = valid7 || _valid0;
-const _errs66 = errors;
-if(!(((typeof data28 == "number") && (!(data28 % 1) && !isNaN(data28))) && (isFinite(data28)))){
-const err2 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/1/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf[1].type,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[1],data:data28};
+var _valid0 = _errs71 === errors;
+valid8 = valid8 || _valid0;
+const _errs73 = errors;
+if(!(((typeof data31 == "number") && (!(data31 % 1) && !isNaN(data31))) && (isFinite(data31)))){
+const err2 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/1/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf[1].type,parentSchema:schema30.properties.consensus.properties.state.properties.quota.anyOf[1],data:data31};
 if(vErrors === null){
 vErrors = [err2];
 }
@@ -690,10 +778,10 @@ vErrors.push(err2);
 }
 errors++;
 }
-var _valid0 = _errs66 === errors;
-valid7 = valid7 || _valid0;
-if(!valid7){
-const err3 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf",keyword:"anyOf",params:{},message:"must match a schema in anyOf",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf,parentSchema:schema30.properties.consensus.properties.state.properties.quota,data:data28};
+var _valid0 = _errs73 === errors;
+valid8 = valid8 || _valid0;
+if(!valid8){
+const err3 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf",keyword:"anyOf",params:{},message:"must match a schema in anyOf",schema:schema30.properties.consensus.properties.state.properties.quota.anyOf,parentSchema:schema30.properties.consensus.properties.state.properties.quota,data:data31};
 if(vErrors === null){
 vErrors = [err3];
 }
@@ -705,157 +793,157 @@ validate82.errors = vErrors;
 return false;
 }
 else {
-errors = _errs63;
+errors = _errs70;
 if(vErrors !== null){
-if(_errs63){
-vErrors.length = _errs63;
+if(_errs70){
+vErrors.length = _errs70;
 }
 else {
 vErrors = null;
 }
 }
 }
-var valid6 = _errs62 === errors;
+var valid7 = _errs69 === errors;
 }
 else {
-var valid6 = true;
+var valid7 = true;
 }
-if(valid6){
-if(data27.history !== undefined){
-let data29 = data27.history;
-const _errs68 = errors;
-if(!(((typeof data29 == "number") && (!(data29 % 1) && !isNaN(data29))) && (isFinite(data29)))){
-validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.state.properties.history.type,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data29}];
+if(valid7){
+if(data30.history !== undefined){
+let data32 = data30.history;
+const _errs75 = errors;
+if(!(((typeof data32 == "number") && (!(data32 % 1) && !isNaN(data32))) && (isFinite(data32)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.state.properties.history.type,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data32}];
 return false;
 }
-if(errors === _errs68){
-if((typeof data29 == "number") && (isFinite(data29))){
-if(data29 > 10000000 || isNaN(data29)){
-validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/maximum",keyword:"maximum",params:{comparison: "<=", limit: 10000000},message:"must be <= 10000000",schema:10000000,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data29}];
+if(errors === _errs75){
+if((typeof data32 == "number") && (isFinite(data32))){
+if(data32 > 10000000 || isNaN(data32)){
+validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/maximum",keyword:"maximum",params:{comparison: "<=", limit: 10000000},message:"must be <= 10000000",schema:10000000,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data32}];
 return false;
 }
 else {
-if(data29 < 1 || isNaN(data29)){
-validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data29}];
-return false;
-}
-}
-}
-}
-var valid6 = _errs68 === errors;
-}
-else {
-var valid6 = true;
-}
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.state.type,parentSchema:schema30.properties.consensus.properties.state,data:data27}];
+if(data32 < 1 || isNaN(data32)){
+validate82.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.state.properties.history,data:data32}];
 return false;
 }
 }
-var valid1 = _errs59 === errors;
+}
+}
+var valid7 = _errs75 === errors;
+}
+else {
+var valid7 = true;
+}
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.state.type,parentSchema:schema30.properties.consensus.properties.state,data:data30}];
+return false;
+}
+}
+var valid1 = _errs66 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
-let data30 = data0.protocol;
-const _errs70 = errors;
-if(errors === _errs70){
-if(data30 && typeof data30 == "object" && !Array.isArray(data30)){
-if(data30.timeout === undefined){
-data30.timeout = "5s";
+let data33 = data0.protocol;
+const _errs77 = errors;
+if(errors === _errs77){
+if(data33 && typeof data33 == "object" && !Array.isArray(data33)){
+if(data33.timeout === undefined){
+data33.timeout = "5s";
 }
-if(data30.retries === undefined){
-data30.retries = 3;
+if(data33.retries === undefined){
+data33.retries = 3;
 }
-if(data30.config === undefined){
-data30.config = {};
+if(data33.config === undefined){
+data33.config = {};
 }
-const _errs72 = errors;
-for(const key6 in data30){
-if(!((((key6 === "type") || (key6 === "timeout")) || (key6 === "retries")) || (key6 === "config"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.protocol,data:data30}];
+const _errs79 = errors;
+for(const key7 in data33){
+if(!((((key7 === "type") || (key7 === "timeout")) || (key7 === "retries")) || (key7 === "config"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key7},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.protocol,data:data33}];
 return false;
 break;
 }
 }
-if(_errs72 === errors){
-if(data30.type !== undefined){
-let data31 = data30.type;
-const _errs73 = errors;
-if(errors === _errs73){
-if(typeof data31 === "string"){
-if(!pattern7.test(data31)){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema30.properties.consensus.properties.protocol.properties.type,data:data31}];
+if(_errs79 === errors){
+if(data33.type !== undefined){
+let data34 = data33.type;
+const _errs80 = errors;
+if(errors === _errs80){
+if(typeof data34 === "string"){
+if(!pattern7.test(data34)){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema30.properties.consensus.properties.protocol.properties.type,data:data34}];
 return false;
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.protocol.properties.type.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.type,data:data31}];
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.protocol.properties.type.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.type,data:data34}];
 return false;
 }
 }
-var valid8 = _errs73 === errors;
+var valid9 = _errs80 === errors;
 }
 else {
-var valid8 = true;
+var valid9 = true;
 }
-if(valid8){
-let data32 = data30.timeout;
-const _errs75 = errors;
-if(errors === _errs75){
-if(typeof data32 === "string"){
-if(!pattern36.test(data32)){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.protocol.properties.timeout,data:data32}];
+if(valid9){
+let data35 = data33.timeout;
+const _errs82 = errors;
+if(errors === _errs82){
+if(typeof data35 === "string"){
+if(!pattern36.test(data35)){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.protocol.properties.timeout,data:data35}];
 return false;
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.protocol.properties.timeout.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.timeout,data:data32}];
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.protocol.properties.timeout.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.timeout,data:data35}];
 return false;
 }
 }
-var valid8 = _errs75 === errors;
-if(valid8){
-let data33 = data30.retries;
-const _errs77 = errors;
-if(!(((typeof data33 == "number") && (!(data33 % 1) && !isNaN(data33))) && (isFinite(data33)))){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.protocol.properties.retries.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data33}];
+var valid9 = _errs82 === errors;
+if(valid9){
+let data36 = data33.retries;
+const _errs84 = errors;
+if(!(((typeof data36 == "number") && (!(data36 % 1) && !isNaN(data36))) && (isFinite(data36)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.protocol.properties.retries.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data36}];
 return false;
 }
-if(errors === _errs77){
-if((typeof data33 == "number") && (isFinite(data33))){
-if(data33 > 100 || isNaN(data33)){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data33}];
-return false;
-}
-else {
-if(data33 < 0 || isNaN(data33)){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data33}];
-return false;
-}
-}
-}
-}
-var valid8 = _errs77 === errors;
-if(valid8){
-let data34 = data30.config;
-const _errs79 = errors;
-if(errors === _errs79){
-if(data34 && typeof data34 == "object" && !Array.isArray(data34)){
-if(Object.keys(data34).length > 64){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/maxProperties",keyword:"maxProperties",params:{limit: 64},message:"must NOT have more than 64 properties",schema:64,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data34}];
+if(errors === _errs84){
+if((typeof data36 == "number") && (isFinite(data36))){
+if(data36 > 100 || isNaN(data36)){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data36}];
 return false;
 }
 else {
-for(const key7 in data34){
-const _errs81 = errors;
-if(typeof key7 === "string"){
-if(!pattern37.test(key7)){
-const err4 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[a-z][A-Za-z0-9_]{0,63}$"},message:"must match pattern \""+"^[a-z][A-Za-z0-9_]{0,63}$"+"\"",schema:"^[a-z][A-Za-z0-9_]{0,63}$",parentSchema:schema30.properties.consensus.properties.protocol.properties.config.propertyNames,data:key7,propertyName:key7};
+if(data36 < 0 || isNaN(data36)){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema30.properties.consensus.properties.protocol.properties.retries,data:data36}];
+return false;
+}
+}
+}
+}
+var valid9 = _errs84 === errors;
+if(valid9){
+let data37 = data33.config;
+const _errs86 = errors;
+if(errors === _errs86){
+if(data37 && typeof data37 == "object" && !Array.isArray(data37)){
+if(Object.keys(data37).length > 64){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/maxProperties",keyword:"maxProperties",params:{limit: 64},message:"must NOT have more than 64 properties",schema:64,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data37}];
+return false;
+}
+else {
+for(const key8 in data37){
+const _errs88 = errors;
+if(typeof key8 === "string"){
+if(!pattern37.test(key8)){
+const err4 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[a-z][A-Za-z0-9_]{0,63}$"},message:"must match pattern \""+"^[a-z][A-Za-z0-9_]{0,63}$"+"\"",schema:"^[a-z][A-Za-z0-9_]{0,63}$",parentSchema:schema30.properties.consensus.properties.protocol.properties.config.propertyNames,data:key8,propertyName:key8};
 if(vErrors === null){
 vErrors = [err4];
 }
@@ -865,9 +953,9 @@ vErrors.push(err4);
 errors++;
 }
 }
-var valid9 = _errs81 === errors;
-if(!valid9){
-const err5 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames",keyword:"propertyNames",params:{propertyName: key7},message:"property name must be valid",schema:schema30.properties.consensus.properties.protocol.properties.config.propertyNames,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data34};
+var valid10 = _errs88 === errors;
+if(!valid10){
+const err5 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames",keyword:"propertyNames",params:{propertyName: key8},message:"property name must be valid",schema:schema30.properties.consensus.properties.protocol.properties.config.propertyNames,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data37};
 if(vErrors === null){
 vErrors = [err5];
 }
@@ -880,227 +968,160 @@ return false;
 break;
 }
 }
-if(valid9){
-for(const key8 in data34){
-let data35 = data34[key8];
-const _errs83 = errors;
-if(((typeof data35 !== "string") && (!((typeof data35 == "number") && (isFinite(data35))))) && (typeof data35 !== "boolean")){
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config/" + key8.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/consensus/properties/protocol/properties/config/additionalProperties/type",keyword:"type",params:{type: schema30.properties.consensus.properties.protocol.properties.config.additionalProperties.type},message:"must be string,number,boolean",schema:schema30.properties.consensus.properties.protocol.properties.config.additionalProperties.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.config.additionalProperties,data:data35}];
-return false;
-}
-var valid10 = _errs83 === errors;
-if(!valid10){
-break;
-}
-}
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.protocol.properties.config.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data34}];
-return false;
-}
-}
-var valid8 = _errs79 === errors;
-}
-}
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.protocol.type,parentSchema:schema30.properties.consensus.properties.protocol,data:data30}];
-return false;
-}
-}
-var valid1 = _errs70 === errors;
-if(valid1){
-if(data0.audit !== undefined){
-let data36 = data0.audit;
-const _errs85 = errors;
-if(errors === _errs85){
-if(data36 && typeof data36 == "object" && !Array.isArray(data36)){
-const _errs87 = errors;
-for(const key9 in data36){
-if(!(((((key9 === "retention_days") || (key9 === "when_full")) || (key9 === "checkpoint_key_file")) || (key9 === "checkpoint_dir")) || (key9 === "checkpoint_interval"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key9},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.audit,data:data36}];
-return false;
-break;
-}
-}
-if(_errs87 === errors){
-if(data36.retention_days !== undefined){
-let data37 = data36.retention_days;
-const _errs88 = errors;
-if(!(((typeof data37 == "number") && (!(data37 % 1) && !isNaN(data37))) && (isFinite(data37)))){
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.audit.properties.retention_days.type,parentSchema:schema30.properties.consensus.properties.audit.properties.retention_days,data:data37}];
-return false;
-}
-if(errors === _errs88){
-if((typeof data37 == "number") && (isFinite(data37))){
-if(data37 > 36500 || isNaN(data37)){
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/maximum",keyword:"maximum",params:{comparison: "<=", limit: 36500},message:"must be <= 36500",schema:36500,parentSchema:schema30.properties.consensus.properties.audit.properties.retention_days,data:data37}];
-return false;
-}
-else {
-if(data37 < 1 || isNaN(data37)){
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.audit.properties.retention_days,data:data37}];
-return false;
-}
-}
-}
-}
-var valid11 = _errs88 === errors;
-}
-else {
-var valid11 = true;
-}
-if(valid11){
-if(data36.when_full !== undefined){
-let data38 = data36.when_full;
+if(valid10){
+for(const key9 in data37){
+let data38 = data37[key9];
 const _errs90 = errors;
-if(!(((data38 === "continue") || (data38 === "refuse-writes")) || (data38 === "refuse-all"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/when_full",schemaPath:"#/properties/consensus/properties/audit/properties/when_full/enum",keyword:"enum",params:{allowedValues: schema30.properties.consensus.properties.audit.properties.when_full.enum},message:"must be equal to one of the allowed values",schema:schema30.properties.consensus.properties.audit.properties.when_full.enum,parentSchema:schema30.properties.consensus.properties.audit.properties.when_full,data:data38}];
+if(((typeof data38 !== "string") && (!((typeof data38 == "number") && (isFinite(data38))))) && (typeof data38 !== "boolean")){
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config/" + key9.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/consensus/properties/protocol/properties/config/additionalProperties/type",keyword:"type",params:{type: schema30.properties.consensus.properties.protocol.properties.config.additionalProperties.type},message:"must be string,number,boolean",schema:schema30.properties.consensus.properties.protocol.properties.config.additionalProperties.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.config.additionalProperties,data:data38}];
 return false;
 }
 var valid11 = _errs90 === errors;
+if(!valid11){
+break;
+}
+}
+}
+}
 }
 else {
-var valid11 = true;
-}
-if(valid11){
-if(data36.checkpoint_key_file !== undefined){
-let data39 = data36.checkpoint_key_file;
-const _errs91 = errors;
-if(errors === _errs91){
-if(typeof data39 === "string"){
-if(data39.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data39}];
-return false;
-}
-else {
-if(data39.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data39}];
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.protocol.properties.config.type,parentSchema:schema30.properties.consensus.properties.protocol.properties.config,data:data37}];
 return false;
 }
 }
+var valid9 = _errs86 === errors;
+}
+}
+}
+}
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file.type,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data39}];
+validate82.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.protocol.type,parentSchema:schema30.properties.consensus.properties.protocol,data:data33}];
 return false;
 }
 }
-var valid11 = _errs91 === errors;
-}
-else {
-var valid11 = true;
-}
-if(valid11){
-if(data36.checkpoint_dir !== undefined){
-let data40 = data36.checkpoint_dir;
-const _errs93 = errors;
-if(errors === _errs93){
-if(typeof data40 === "string"){
-if(data40.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir,data:data40}];
-return false;
-}
-else {
-if(data40.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir,data:data40}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir.type,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir,data:data40}];
-return false;
-}
-}
-var valid11 = _errs93 === errors;
-}
-else {
-var valid11 = true;
-}
-if(valid11){
-if(data36.checkpoint_interval !== undefined){
-let data41 = data36.checkpoint_interval;
-const _errs95 = errors;
-if(errors === _errs95){
-if(typeof data41 === "string"){
-if(!pattern38.test(data41)){
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/pattern",keyword:"pattern",params:{pattern: "^[1-9][0-9]{0,5}(s|m|h)$"},message:"must match pattern \""+"^[1-9][0-9]{0,5}(s|m|h)$"+"\"",schema:"^[1-9][0-9]{0,5}(s|m|h)$",parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_interval,data:data41}];
-return false;
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.audit.properties.checkpoint_interval.type,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_interval,data:data41}];
-return false;
-}
-}
-var valid11 = _errs95 === errors;
-}
-else {
-var valid11 = true;
-}
-}
-}
-}
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.audit.type,parentSchema:schema30.properties.consensus.properties.audit,data:data36}];
-return false;
-}
-}
-var valid1 = _errs85 === errors;
-}
-else {
-var valid1 = true;
-}
+var valid1 = _errs77 === errors;
 if(valid1){
-let data42 = data0.security;
-const _errs97 = errors;
-if(errors === _errs97){
-if(data42 && typeof data42 == "object" && !Array.isArray(data42)){
-if(data42.tls_enabled === undefined){
-data42.tls_enabled = true;
-}
-const _errs99 = errors;
-for(const key10 in data42){
-if(!(((((((key10 === "tls_enabled") || (key10 === "cert_file")) || (key10 === "key_file")) || (key10 === "ca_file")) || (key10 === "api_tokens_file")) || (key10 === "access_policy_file")) || (key10 === "signing_key_file"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.security,data:data42}];
+if(data0.audit !== undefined){
+let data39 = data0.audit;
+const _errs92 = errors;
+if(errors === _errs92){
+if(data39 && typeof data39 == "object" && !Array.isArray(data39)){
+const _errs94 = errors;
+for(const key10 in data39){
+if(!(((((key10 === "retention_days") || (key10 === "when_full")) || (key10 === "checkpoint_key_file")) || (key10 === "checkpoint_dir")) || (key10 === "checkpoint_interval"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.audit,data:data39}];
 return false;
 break;
 }
 }
-if(_errs99 === errors){
-let data43 = data42.tls_enabled;
-const _errs100 = errors;
-if(typeof data43 !== "boolean"){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema30.properties.consensus.properties.security.properties.tls_enabled,data:data43}];
+if(_errs94 === errors){
+if(data39.retention_days !== undefined){
+let data40 = data39.retention_days;
+const _errs95 = errors;
+if(!(((typeof data40 == "number") && (!(data40 % 1) && !isNaN(data40))) && (isFinite(data40)))){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema30.properties.consensus.properties.audit.properties.retention_days.type,parentSchema:schema30.properties.consensus.properties.audit.properties.retention_days,data:data40}];
 return false;
 }
-var valid12 = _errs100 === errors;
+if(errors === _errs95){
+if((typeof data40 == "number") && (isFinite(data40))){
+if(data40 > 36500 || isNaN(data40)){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/maximum",keyword:"maximum",params:{comparison: "<=", limit: 36500},message:"must be <= 36500",schema:36500,parentSchema:schema30.properties.consensus.properties.audit.properties.retention_days,data:data40}];
+return false;
+}
+else {
+if(data40 < 1 || isNaN(data40)){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema30.properties.consensus.properties.audit.properties.retention_days,data:data40}];
+return false;
+}
+}
+}
+}
+var valid12 = _errs95 === errors;
+}
+else {
+var valid12 = true;
+}
 if(valid12){
-if(data42.cert_file !== undefined){
-let data44 = data42.cert_file;
+if(data39.when_full !== undefined){
+let data41 = data39.when_full;
+const _errs97 = errors;
+if(!(((data41 === "continue") || (data41 === "refuse-writes")) || (data41 === "refuse-all"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/when_full",schemaPath:"#/properties/consensus/properties/audit/properties/when_full/enum",keyword:"enum",params:{allowedValues: schema30.properties.consensus.properties.audit.properties.when_full.enum},message:"must be equal to one of the allowed values",schema:schema30.properties.consensus.properties.audit.properties.when_full.enum,parentSchema:schema30.properties.consensus.properties.audit.properties.when_full,data:data41}];
+return false;
+}
+var valid12 = _errs97 === errors;
+}
+else {
+var valid12 = true;
+}
+if(valid12){
+if(data39.checkpoint_key_file !== undefined){
+let data42 = data39.checkpoint_key_file;
+const _errs98 = errors;
+if(errors === _errs98){
+if(typeof data42 === "string"){
+if(data42.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data42}];
+return false;
+}
+else {
+if(data42.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data42}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file.type,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data42}];
+return false;
+}
+}
+var valid12 = _errs98 === errors;
+}
+else {
+var valid12 = true;
+}
+if(valid12){
+if(data39.checkpoint_dir !== undefined){
+let data43 = data39.checkpoint_dir;
+const _errs100 = errors;
+if(errors === _errs100){
+if(typeof data43 === "string"){
+if(data43.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir,data:data43}];
+return false;
+}
+else {
+if(data43.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir,data:data43}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir.type,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_dir,data:data43}];
+return false;
+}
+}
+var valid12 = _errs100 === errors;
+}
+else {
+var valid12 = true;
+}
+if(valid12){
+if(data39.checkpoint_interval !== undefined){
+let data44 = data39.checkpoint_interval;
 const _errs102 = errors;
 if(errors === _errs102){
 if(typeof data44 === "string"){
-if(data44.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data44}];
-return false;
-}
-else {
-if(data44.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data44}];
+if(!pattern38.test(data44)){
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/pattern",keyword:"pattern",params:{pattern: "^[1-9][0-9]{0,5}(s|m|h)$"},message:"must match pattern \""+"^[1-9][0-9]{0,5}(s|m|h)$"+"\"",schema:"^[1-9][0-9]{0,5}(s|m|h)$",parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_interval,data:data44}];
 return false;
 }
 }
-}
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data44}];
+validate82.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.audit.properties.checkpoint_interval.type,parentSchema:schema30.properties.consensus.properties.audit.properties.checkpoint_interval,data:data44}];
 return false;
 }
 }
@@ -1109,253 +1130,321 @@ var valid12 = _errs102 === errors;
 else {
 var valid12 = true;
 }
-if(valid12){
-if(data42.key_file !== undefined){
-let data45 = data42.key_file;
+}
+}
+}
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.audit.type,parentSchema:schema30.properties.consensus.properties.audit,data:data39}];
+return false;
+}
+}
+var valid1 = _errs92 === errors;
+}
+else {
+var valid1 = true;
+}
+if(valid1){
+let data45 = data0.security;
 const _errs104 = errors;
 if(errors === _errs104){
-if(typeof data45 === "string"){
-if(data45.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data45}];
-return false;
+if(data45 && typeof data45 == "object" && !Array.isArray(data45)){
+if(data45.tls_enabled === undefined){
+data45.tls_enabled = true;
 }
-else {
-if(data45.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data45}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data45}];
-return false;
-}
-}
-var valid12 = _errs104 === errors;
-}
-else {
-var valid12 = true;
-}
-if(valid12){
-if(data42.ca_file !== undefined){
-let data46 = data42.ca_file;
 const _errs106 = errors;
-if(errors === _errs106){
-if(typeof data46 === "string"){
-if(data46.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data46}];
-return false;
-}
-else {
-if(data46.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data46}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data46}];
-return false;
-}
-}
-var valid12 = _errs106 === errors;
-}
-else {
-var valid12 = true;
-}
-if(valid12){
-if(data42.api_tokens_file !== undefined){
-let data47 = data42.api_tokens_file;
-const _errs108 = errors;
-if(errors === _errs108){
-if(typeof data47 === "string"){
-if(data47.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data47}];
-return false;
-}
-else {
-if(data47.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data47}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data47}];
-return false;
-}
-}
-var valid12 = _errs108 === errors;
-}
-else {
-var valid12 = true;
-}
-if(valid12){
-if(data42.access_policy_file !== undefined){
-let data48 = data42.access_policy_file;
-const _errs110 = errors;
-if(errors === _errs110){
-if(typeof data48 === "string"){
-if(data48.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.access_policy_file,data:data48}];
-return false;
-}
-else {
-if(data48.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.access_policy_file,data:data48}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.access_policy_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.access_policy_file,data:data48}];
-return false;
-}
-}
-var valid12 = _errs110 === errors;
-}
-else {
-var valid12 = true;
-}
-if(valid12){
-if(data42.signing_key_file !== undefined){
-let data49 = data42.signing_key_file;
-const _errs112 = errors;
-if(errors === _errs112){
-if(typeof data49 === "string"){
-if(data49.length > 4096){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data49}];
-return false;
-}
-else {
-if(data49.length < 1){
-validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data49}];
-return false;
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data49}];
-return false;
-}
-}
-var valid12 = _errs112 === errors;
-}
-else {
-var valid12 = true;
-}
-}
-}
-}
-}
-}
-}
-}
-}
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.security.type,parentSchema:schema30.properties.consensus.properties.security,data:data42}];
-return false;
-}
-}
-var valid1 = _errs97 === errors;
-if(valid1){
-let data50 = data0.fault_tolerance;
-const _errs114 = errors;
-if(errors === _errs114){
-if(data50 && typeof data50 == "object" && !Array.isArray(data50)){
-if(data50.failure_detector === undefined){
-data50.failure_detector = "phi_accrual";
-}
-if(data50.suspect_threshold === undefined){
-data50.suspect_threshold = 8;
-}
-if(data50.heartbeat_interval === undefined){
-data50.heartbeat_interval = "1s";
-}
-if(data50.max_clock_error === undefined){
-data50.max_clock_error = "100ms";
-}
-const _errs116 = errors;
-for(const key11 in data50){
-if(!((((key11 === "failure_detector") || (key11 === "suspect_threshold")) || (key11 === "heartbeat_interval")) || (key11 === "max_clock_error"))){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key11},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data50}];
+for(const key11 in data45){
+if(!(((((((key11 === "tls_enabled") || (key11 === "cert_file")) || (key11 === "key_file")) || (key11 === "ca_file")) || (key11 === "api_tokens_file")) || (key11 === "access_policy_file")) || (key11 === "signing_key_file"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key11},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.security,data:data45}];
 return false;
 break;
 }
 }
-if(_errs116 === errors){
-let data51 = data50.failure_detector;
-const _errs117 = errors;
-if("phi_accrual" !== data51){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data51}];
+if(_errs106 === errors){
+let data46 = data45.tls_enabled;
+const _errs107 = errors;
+if(typeof data46 !== "boolean"){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema30.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema30.properties.consensus.properties.security.properties.tls_enabled,data:data46}];
 return false;
+}
+var valid13 = _errs107 === errors;
+if(valid13){
+if(data45.cert_file !== undefined){
+let data47 = data45.cert_file;
+const _errs109 = errors;
+if(errors === _errs109){
+if(typeof data47 === "string"){
+if(data47.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data47}];
+return false;
+}
+else {
+if(data47.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data47}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.cert_file,data:data47}];
+return false;
+}
+}
+var valid13 = _errs109 === errors;
+}
+else {
+var valid13 = true;
+}
+if(valid13){
+if(data45.key_file !== undefined){
+let data48 = data45.key_file;
+const _errs111 = errors;
+if(errors === _errs111){
+if(typeof data48 === "string"){
+if(data48.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data48}];
+return false;
+}
+else {
+if(data48.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data48}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.key_file,data:data48}];
+return false;
+}
+}
+var valid13 = _errs111 === errors;
+}
+else {
+var valid13 = true;
+}
+if(valid13){
+if(data45.ca_file !== undefined){
+let data49 = data45.ca_file;
+const _errs113 = errors;
+if(errors === _errs113){
+if(typeof data49 === "string"){
+if(data49.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data49}];
+return false;
+}
+else {
+if(data49.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data49}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.ca_file,data:data49}];
+return false;
+}
+}
+var valid13 = _errs113 === errors;
+}
+else {
+var valid13 = true;
+}
+if(valid13){
+if(data45.api_tokens_file !== undefined){
+let data50 = data45.api_tokens_file;
+const _errs115 = errors;
+if(errors === _errs115){
+if(typeof data50 === "string"){
+if(data50.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data50}];
+return false;
+}
+else {
+if(data50.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data50}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.api_tokens_file,data:data50}];
+return false;
+}
+}
+var valid13 = _errs115 === errors;
+}
+else {
+var valid13 = true;
+}
+if(valid13){
+if(data45.access_policy_file !== undefined){
+let data51 = data45.access_policy_file;
+const _errs117 = errors;
+if(errors === _errs117){
+if(typeof data51 === "string"){
+if(data51.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.access_policy_file,data:data51}];
+return false;
+}
+else {
+if(data51.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.access_policy_file,data:data51}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.access_policy_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.access_policy_file,data:data51}];
+return false;
+}
 }
 var valid13 = _errs117 === errors;
+}
+else {
+var valid13 = true;
+}
 if(valid13){
-let data52 = data50.suspect_threshold;
-const _errs118 = errors;
-if(errors === _errs118){
-if((typeof data52 == "number") && (isFinite(data52))){
-if(data52 > 100 || isNaN(data52)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data52}];
+if(data45.signing_key_file !== undefined){
+let data52 = data45.signing_key_file;
+const _errs119 = errors;
+if(errors === _errs119){
+if(typeof data52 === "string"){
+if(data52.length > 4096){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data52}];
 return false;
 }
 else {
-if(data52 < 0.5 || isNaN(data52)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data52}];
+if(data52.length < 1){
+validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data52}];
 return false;
 }
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data52}];
+validate82.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema30.properties.consensus.properties.security.properties.signing_key_file,data:data52}];
 return false;
 }
 }
-var valid13 = _errs118 === errors;
-if(valid13){
-let data53 = data50.heartbeat_interval;
-const _errs120 = errors;
-if(errors === _errs120){
-if(typeof data53 === "string"){
-if(!pattern36.test(data53)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data53}];
-return false;
-}
+var valid13 = _errs119 === errors;
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data53}];
-return false;
+var valid13 = true;
 }
 }
-var valid13 = _errs120 === errors;
-if(valid13){
-let data54 = data50.max_clock_error;
-const _errs122 = errors;
-if(errors === _errs122){
-if(typeof data54 === "string"){
-if(!pattern36.test(data54)){
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data54}];
-return false;
 }
 }
-else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data54}];
-return false;
-}
-}
-var valid13 = _errs122 === errors;
 }
 }
 }
 }
 }
 else {
-validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.fault_tolerance.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data50}];
+validate82.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.security.type,parentSchema:schema30.properties.consensus.properties.security,data:data45}];
 return false;
 }
 }
-var valid1 = _errs114 === errors;
+var valid1 = _errs104 === errors;
+if(valid1){
+let data53 = data0.fault_tolerance;
+const _errs121 = errors;
+if(errors === _errs121){
+if(data53 && typeof data53 == "object" && !Array.isArray(data53)){
+if(data53.failure_detector === undefined){
+data53.failure_detector = "phi_accrual";
+}
+if(data53.suspect_threshold === undefined){
+data53.suspect_threshold = 8;
+}
+if(data53.heartbeat_interval === undefined){
+data53.heartbeat_interval = "1s";
+}
+if(data53.max_clock_error === undefined){
+data53.max_clock_error = "100ms";
+}
+const _errs123 = errors;
+for(const key12 in data53){
+if(!((((key12 === "failure_detector") || (key12 === "suspect_threshold")) || (key12 === "heartbeat_interval")) || (key12 === "max_clock_error"))){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key12},message:"must NOT have additional properties",schema:false,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data53}];
+return false;
+break;
+}
+}
+if(_errs123 === errors){
+let data54 = data53.failure_detector;
+const _errs124 = errors;
+if("phi_accrual" !== data54){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data54}];
+return false;
+}
+var valid14 = _errs124 === errors;
+if(valid14){
+let data55 = data53.suspect_threshold;
+const _errs125 = errors;
+if(errors === _errs125){
+if((typeof data55 == "number") && (isFinite(data55))){
+if(data55 > 100 || isNaN(data55)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data55}];
+return false;
+}
+else {
+if(data55 < 0.5 || isNaN(data55)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data55}];
+return false;
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data55}];
+return false;
+}
+}
+var valid14 = _errs125 === errors;
+if(valid14){
+let data56 = data53.heartbeat_interval;
+const _errs127 = errors;
+if(errors === _errs127){
+if(typeof data56 === "string"){
+if(!pattern36.test(data56)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data56}];
+return false;
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data56}];
+return false;
+}
+}
+var valid14 = _errs127 === errors;
+if(valid14){
+let data57 = data53.max_clock_error;
+const _errs129 = errors;
+if(errors === _errs129){
+if(typeof data57 === "string"){
+if(!pattern36.test(data57)){
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data57}];
+return false;
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data57}];
+return false;
+}
+}
+var valid14 = _errs129 === errors;
+}
+}
+}
+}
+}
+else {
+validate82.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema30.properties.consensus.properties.fault_tolerance.type,parentSchema:schema30.properties.consensus.properties.fault_tolerance,data:data53}];
+return false;
+}
+}
+var valid1 = _errs121 === errors;
+}
 }
 }
 }

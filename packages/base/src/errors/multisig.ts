@@ -1,0 +1,33 @@
+import type { ErrorTable } from './entry.ts';
+
+/** HS-268x: ML-DSA-87 certificates of epochs and checkpoints. */
+export const MULTISIG_ERRORS = {
+  'HS-2680': {
+    title: 'Unusable key for multi-signatures',
+    cause: 'A key file or the members file is malformed, lacks a member, or differs between the members.',
+    hint: 'Create each key with hypersync multisig keygen, give all members the same members file, and restart those whose key or file was wrong.',
+    exit: 78,
+    http: 500,
+  },
+  'HS-2681': {
+    title: 'Invalid multi-signature',
+    cause: 'The certificate was changed, comes from another cluster, or has too few signatures of the trusted keys.',
+    hint: 'Pass the members file of the epoch that the certificate names. If that is the one, do not trust the certificate.',
+    exit: 80,
+    http: 400,
+  },
+  'HS-2682': {
+    title: 'Feature is not in this tier',
+    cause: 'The configuration enables a feature that only higher tiers have.',
+    hint: 'Remove the setting, or install the tier that the message names with hyper-install --tier.',
+    exit: 77,
+    http: 403,
+  },
+} as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const MULTISIG_CODES = {
+  invalidMemberKeys: 'HS-2680',
+  invalidMultiSignature: 'HS-2681',
+  featureNotInTier: 'HS-2682',
+} as const satisfies Record<string, keyof typeof MULTISIG_ERRORS>;
