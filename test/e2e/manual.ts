@@ -15,7 +15,9 @@ export function blocksOf(page: string, heading: string, language = 'sh'): string
   return blocks.map((block) => block.slice(opening.length, -'```'.length));
 }
 
-/** Runs a shell script in the host's folder, with its `hypersync` and Node on the path. It stops at the first failure. */
+/**
+ * Runs a shell script in the host's folder, with its `hypersync` and Node on the path. It stops at the first failure.
+ */
 export function runScript(host: NodeHost, script: string, env: Record<string, string> = {}): Promise<Run> {
   const prologue = 'set -eo pipefail; cd "$1"; hypersync() { node "$HYPERSYNC_PROGRAM" "$@"; }';
   return run('bash', ['-c', `${prologue}\n${script}`, 'bash', host.folder], {

@@ -77,7 +77,7 @@ describe('personal values', () => {
 
   it('are listed in pages, across purposes and only for their subject', async () => {
     const { at } = await cluster();
-    const wanted = ['billing', 'support'].flatMap((purpose) => [...'vwxyz'].map((name) => ({ purpose, name })));
+    const wanted = ['billing', 'support'].flatMap((purpose) => 'vwxyz'.split('').map((name) => ({ purpose, name })));
     for (const address of wanted) await at('a').put({ subject: 'alice', ...address, value });
     await at('a').put({ ...ALICE, subject: 'bob', value });
     const found: string[] = [];
@@ -91,7 +91,7 @@ describe('personal values', () => {
 
   it('survive concurrent first writes, whose keys are all erased', async () => {
     const { at, services, maintain } = await cluster();
-    await Promise.all([...'abc'].map((id) => at(id).put({ ...ALICE, name: id, value })));
+    await Promise.all('abc'.split('').map((id) => at(id).put({ ...ALICE, name: id, value })));
     expect(services['a']!.status.liveKeys).toBeGreaterThan(1);
     for (const name of 'abc') {
       expect(await at('a').get({ ...ALICE, name })).toMatchObject({ value });
@@ -149,13 +149,13 @@ describe('erasure', () => {
     const backup = new Map(store.all);
     cut.add('c');
     expect(await at('a').erase({ subject: 'alice' })).toMatchObject({ unconfirmed: ['c'] });
-    expect([...'abc'].map((id) => readFileSync(file(id)).includes(secret))).toEqual([false, false, true]);
+    expect('abc'.split('').map((id) => readFileSync(file(id)).includes(secret))).toEqual([false, false, true]);
     store.all = backup;
     await expect(at('c').get(ALICE)).rejects.toMatchObject({ code: codes.dataKeysUnavailable });
     cut.clear();
     expect(await at('c').get(ALICE)).toBeUndefined();
     await maintain();
-    expect([...'abc'].map((id) => readFileSync(file(id)).includes(secret))).toEqual([false, false, false]);
+    expect('abc'.split('').map((id) => readFileSync(file(id)).includes(secret))).toEqual([false, false, false]);
     expect(store.all.size).toBe(0);
   });
 

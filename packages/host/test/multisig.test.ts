@@ -7,7 +7,7 @@ import { digestOf, managerFor, verifyCertificate, type Certified } from '../src/
 import { Collector } from '../src/multisig/collector.ts';
 import { Signatures } from '../src/telemetry/signatures.ts';
 
-const IDS = [...'abcdefg'];
+const IDS = 'abcdefg'.split('');
 const drivers = new Map(IDS.map((id) => [id, multiSignatureDriver(generateKeyPairSync('ml-dsa-87').privateKey)]));
 const keys = new Map([...drivers].map(([id, { publicKey }]) => [id, publicKey]));
 const statement = { type: 'checkpoint', epoch: 2, index: 9, head: 'ab'.repeat(32) } as const;
@@ -38,7 +38,7 @@ describe('collecting', () => {
     expect(await attempt()).toBeNull();
     world.up += late;
     const issued = await attempt();
-    expect(await verifyCertificate(issued!.certificate, keys)).toEqual({ signers: [...world.up], confidence });
+    expect(await verifyCertificate(issued!.certificate, keys)).toEqual({ signers: world.up.split(''), confidence });
     expect([world.stats.good, world.stats.certificates]).toEqual([world.up.length, 1]);
   });
 

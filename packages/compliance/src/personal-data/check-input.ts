@@ -1,4 +1,7 @@
-/** @file Validates requests for personal data. No message repeats a subject, a name or a value, because it may be logged. */
+/**
+ * @file Validates requests for personal data. No message repeats a subject, a name or a value, because it may be
+ * logged.
+ */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 
 const PURPOSE_PATTERN = /^[a-z0-9][a-z0-9._-]{0,39}$/;

@@ -1,7 +1,8 @@
 /**
- * @file How a personal value appears in the replicated store. Its key is `hypersync/personal/<key ID>/<name tag>`, where
- * the tag is an HMAC of its name. Its value is a version byte, a nonce, and the AES-256-GCM ciphertext of the time of
- * writing, the name and the value. The store's key is authenticated too, so a value cannot be moved to another one.
+ * @file How a personal value appears in the replicated store. Its key is `hypersync/personal/<key ID>/<name tag>`,
+ * where the tag is an HMAC of its name. Its value is a version byte, a nonce, and the AES-256-GCM ciphertext of the
+ * time of writing, the name and the value. The store's key is authenticated too, so a value cannot be moved to another
+ * one.
  */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
