@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { createAjv, readSchemas } from '../src/compile-validators.ts';
+import { ACCESS_VALIDATORS } from '../src/generated/access-validators.mjs';
 import { FEDERATION_VALIDATORS } from '../src/generated/federation-validators.mjs';
 import { parseYaml, SCHEMA_IDS, TIERS, validateDocument, type SchemaId } from '../src/index.ts';
 
@@ -130,7 +131,9 @@ describe('schemas', () => {
   const ajv = createAjv(schemas);
 
   test('each has a name in the code', () => {
-    expect([...SCHEMA_IDS, ...Object.keys(FEDERATION_VALIDATORS)].sort()).toEqual([...schemas.keys()]);
+    expect([...SCHEMA_IDS, ...Object.keys({ ...FEDERATION_VALIDATORS, ...ACCESS_VALIDATORS })].sort()).toEqual([
+      ...schemas.keys(),
+    ]);
   });
 
   test.each([...schemas])('%s is valid 2020-12, described, and closed', (name, schema) => {
