@@ -21,6 +21,7 @@ release=
 namespace=
 values=
 project=
+cloud=
 revision=
 allow_loss=false
 given=
@@ -51,7 +52,7 @@ refuse_argument() {
 # Accepts the common options and those in $accepted. Any other option is a usage error.
 parse_options() {
   while [ "$#" -gt 0 ]; do
-    case " $accepted --help --dry-run --root --installer --config-dir --helm --namespace --compose " in
+    case " $accepted --help --dry-run --root --installer --config-dir --helm --namespace --compose --cloud " in
       *" $1 "*) ;;
       *) refuse_argument "$1" ;;
     esac
@@ -75,6 +76,7 @@ parse_options() {
       --namespace) namespace=$2 ;;
       --values) values=$2 ;;
       --compose) project=$2 ;;
+      --cloud) cloud=$2 ;;
       --revision) revision=$2 ;;
     esac
     shift 2
@@ -90,8 +92,8 @@ only_options() {
 
 need_program() { command -v "$1" >/dev/null 2>&1 || die 78 "$1 is not on the PATH." "install $1"; }
 
-# With --helm or --compose, runs the named function from helm.sh or compose.sh and exits. Otherwise returns.
-dispatch_to_containers() {
+# With --helm, --compose or --cloud, runs the named function from that target's script and exits. Otherwise returns.
+dispatch_to_cluster() {
   if [ -n "$release" ]; then
     only_options 'with --helm' '--helm --namespace --values --tier --revision --to'
     # shellcheck source=deployment/helm.sh
@@ -100,6 +102,10 @@ dispatch_to_containers() {
     only_options 'with --compose' '--compose --tier --revision'
     # shellcheck source=deployment/compose.sh
     . "$here/compose.sh"
+  elif [ -n "$cloud" ]; then
+    only_options 'with --cloud' '--cloud --tier --revision'
+    # shellcheck source=deployment/cloud.sh
+    . "$here/cloud.sh"
   else
     only_options 'on a host' '--root --installer --config-dir --tier --license --registry --offline --to'
     return 0

@@ -24,9 +24,9 @@ setting() {
 
 settings() { printf 'HYPERSYNC_TIER="%s"\nHYPERSYNC_REVISION=%s\n' "$1" "$2"; }
 
-deploy_containers() { switch_to "$tier" "${revision:-$(setting .env REVISION 1)}"; }
+deploy_cluster() { switch_to "$tier" "${revision:-$(setting .env REVISION 1)}"; }
 
-rollback_containers() {
+rollback_cluster() {
   [ -r .env.previous ] || die 78 "$project has no previous revision to roll back to." "deploy.sh --compose $project --tier T --revision N deploys a specific revision"
   switch_to "$(setting .env.previous TIER CORE)" "$(setting .env.previous REVISION 1)"
 }
@@ -59,7 +59,7 @@ remember() {
   mv .env.partial .env
 }
 
-validate_containers() {
+validate_cluster() {
   check_installation compose run --rm -T install
   [ "$dry_run" = no ] || return 0
   for node in $nodes; do

@@ -9,7 +9,8 @@ usage() {
   cat <<'TEXT'
 deploy.sh --tier T [--license FILE] [--registry URL | --offline BUNDLE] [--root DIR] [--installer PATH] [--config-dir DIR]
           [--yes] [--dry-run]
-deploy.sh --tier T (--helm RELEASE [--namespace NAME] [--values FILE] | --compose DIR) [--revision N] [--yes] [--dry-run]
+deploy.sh --tier T (--helm RELEASE [--namespace NAME] [--values FILE] | --compose DIR | --cloud DIR)
+          [--revision N] [--yes] [--dry-run]
 
 Installs the tier, or upgrades to its newest release, in one atomic step, and validates the result. If the new
 generation fails its self-test, hyper-install restores the previous one before this script exits.
@@ -24,8 +25,9 @@ generation fails its self-test, hyper-install restores the previous one before t
   --helm RELEASE    target a Helm release instead of this host
   --namespace NAME  namespace of the Helm release (default: that of the current context)
   --compose DIR     target the containers of DIR/compose.yaml instead of this host
+  --cloud DIR       target the cluster of the OpenTofu module in DIR, such as deployment/cloud/aws
   --values FILE     Helm values file; later runs reuse its values
-  --revision N      containers only: a new number installs the newest release, and an earlier number restores
+  --revision N      not on a host: a new number installs the newest release, and an earlier number restores
                     that revision's generation (default: unchanged)
   --dry-run         show the plan and exit
 
@@ -41,7 +43,7 @@ TEXT
 parse_options "$@"
 [ -n "$tier" ] || die 64 "--tier is required." "$program --tier PRO ..."
 case $revision in 0* | *[!0-9]*) die 64 "--revision must be a positive integer, not '$revision'." "$program --help" ;; esac
-dispatch_to_containers deploy_containers
+dispatch_to_cluster deploy_cluster
 if [ -n "$license" ] && [ ! -r "$license" ]; then
   case $license in *eyJ*) die 64 "--license needs a file, not the license itself." "set HYPERSYNC_LICENSE to pass it by value" ;; esac
   die 78 "cannot read the license $license." "check the path and its permissions"

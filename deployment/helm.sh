@@ -12,7 +12,7 @@ in_namespace() {
 }
 
 # Reuses the release's values, except allowLoss: consent to removing plugins applies to one run only.
-deploy_containers() {
+deploy_cluster() {
   set -- upgrade "$release" "$here/helm" --install --reset-then-reuse-values --set-string "tier=$tier" --set "allowLoss=$allow_loss"
   [ -z "$revision" ] || set -- "$@" --set "revision=$revision"
   [ -z "$values" ] || set -- "$@" --values "$values"
@@ -20,7 +20,7 @@ deploy_containers() {
 }
 
 # Helm also records upgrades that changed nothing, so roll back to the latest revision whose manifest differs.
-rollback_containers() {
+rollback_cluster() {
   if [ -z "$to" ]; then
     to=$(in_namespace helm get all "$release" --template '{{ .Release.Version }}') || die 78 "cannot read the release $release." "helm list"
     present=$(in_namespace helm get manifest "$release")
@@ -112,7 +112,7 @@ evict() {
     kubectl create --raw "/api/v1/namespaces/$2/pods/$1/eviction" --filename - 2>&1 >/dev/null) || progress="retrying: $refusal"
 }
 
-validate_containers() {
+validate_cluster() {
   need_program kubectl
   pods=$(in_namespace kubectl get pods --output name --selector "$selector") ||
     die 69 "cannot list the pods of $release." "kubectl cluster-info"

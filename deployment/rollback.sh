@@ -8,7 +8,7 @@ here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 usage() {
   cat <<'TEXT'
 rollback.sh [--to N] [--root DIR] [--installer PATH] [--config-dir DIR] [--dry-run]
-rollback.sh (--helm RELEASE [--namespace NAME] [--to N] | --compose DIR) [--dry-run]
+rollback.sh (--helm RELEASE [--namespace NAME] [--to N] | --compose DIR | --cloud DIR) [--dry-run]
 
 Verifies the previous generation (or generation N), activates it atomically and validates it. The configuration is
 backed up to config-backups in the installation root and is not changed. If the older plugins need an older
@@ -21,6 +21,7 @@ configuration, restore it with: tar -xzf BACKUP -C CONFIG-DIR
   --helm RELEASE    target a Helm release instead of this host
   --namespace NAME  namespace of the Helm release (default: that of the current context)
   --compose DIR     target the containers of DIR/compose.yaml instead of this host
+  --cloud DIR       target the cluster of the OpenTofu module in DIR, such as deployment/cloud/aws
   --dry-run         list the generations and exit
 
 Exit codes are those of hyper-install: 0 done, 64 usage, 75 locked, 78 no such generation, 80 trust failure, 81 yanked.
@@ -31,7 +32,7 @@ TEXT
 . "$here/common.sh"
 parse_options "$@"
 case $to in *[!0-9]*) die 64 "--to needs a generation number, not '$to'." "hyper-install generations --root $root" ;; esac
-dispatch_to_containers rollback_containers
+dispatch_to_cluster rollback_cluster
 check_programs
 
 if [ "$dry_run" = yes ]; then

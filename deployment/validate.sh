@@ -9,7 +9,7 @@ here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 usage() {
   cat <<'TEXT'
 validate.sh [--root DIR] [--installer PATH] [--dry-run]
-validate.sh (--helm RELEASE [--namespace NAME] | --compose DIR) [--dry-run]
+validate.sh (--helm RELEASE [--namespace NAME] | --compose DIR | --cloud DIR) [--dry-run]
 
 Verifies the signatures and digests of the installed generation, runs its self-test, and checks that every node
 that systemd runs on this host is ready.
@@ -19,6 +19,7 @@ that systemd runs on this host is ready.
   --helm RELEASE    target a Helm release instead of this host
   --namespace NAME  namespace of the Helm release (default: that of the current context)
   --compose DIR     target the containers of DIR/compose.yaml instead of this host
+  --cloud DIR       target the cluster of the OpenTofu module in DIR, such as deployment/cloud/aws
   --dry-run         only verify signatures and digests
 
 Exit codes are those of hyper-install: 0 valid, 69 a node is not ready, 78 nothing installed,
@@ -29,7 +30,7 @@ TEXT
 # shellcheck source=deployment/common.sh
 . "$here/common.sh"
 parse_options "$@"
-dispatch_to_containers validate_containers
+dispatch_to_cluster validate_cluster
 check_programs
 if [ "$dry_run" = yes ]; then
   hyper_install verify --root "$root"

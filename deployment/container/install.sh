@@ -6,7 +6,11 @@ set -eu
 known=$HYPERSYNC_ROOT/container-revisions
 wanted="$HYPERSYNC_TIER, revision $HYPERSYNC_REVISION"
 
-hyper_install() { node /opt/hyper-install/hyper-install.mjs "$@" --root "$HYPERSYNC_ROOT"; }
+# Cloud instances run this script too, with the single-executable installer.
+hyper_install() {
+  set -- "$@" --root "$HYPERSYNC_ROOT"
+  if [ -n "${HYPERSYNC_INSTALLER_PROGRAM:-}" ]; then "$HYPERSYNC_INSTALLER_PROGRAM" "$@"; else node /opt/hyper-install/hyper-install.mjs "$@"; fi
+}
 current() { basename "$(readlink "$HYPERSYNC_ROOT/current")"; }
 
 had=

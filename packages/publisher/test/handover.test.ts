@@ -45,6 +45,9 @@ describe('the deployment files for customers', () => {
       expect.arrayContaining([
         'systemd/hypersync-federation@.service',
         'systemd/hypersync@.service',
+        'cloud/aws/members.tf',
+        'cloud/azure/members.tf',
+        'cloud/cluster/boot/boot.sh',
         'container/Containerfile',
         'container/.gitignore',
         'monitoring/alerts.yaml',

@@ -10,6 +10,9 @@ import { writeFiles } from '../build/write-files.ts';
 export const DEPLOYMENT_FILES = [
   'README.md',
   '*.sh',
+  'cloud/{README.md,.gitignore}',
+  'cloud/{aws,azure}/{main,variables,network,stores,members}.tf',
+  'cloud/cluster/{*.tf,boot/*}',
   'container/{Containerfile,compose.yaml,*.sh,.gitignore}',
   'helm/{Chart.yaml,values.yaml,values.schema.json,files/*,templates/*}',
   'kustomize/kustomization.yaml',

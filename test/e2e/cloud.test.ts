@@ -1,0 +1,230 @@
+import { createHash } from 'node:crypto';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { IS_STRICT } from '../strict.ts';
+import { Sandbox, type Background } from './cloud/sandbox.ts';
+import { copyInstallation } from './installation.ts';
+import { blocksOf } from './manual.ts';
+import { Vendor } from './vendor.ts';
+
+const PAGE = 'deployment/cloud/README.md';
+const [AWS, AZURE] = ['deployment/cloud/aws', 'deployment/cloud/azure'];
+const [MOTO, SERVICES] = ['http://127.0.0.1:5000', 'http://127.0.0.1:5001'];
+const INSTALLER = 'hyper-install-linux-x64';
+const BOOTED = 'The instance has booted.';
+const SSH_KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl';
+const beside = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
+
+let sandbox: Sandbox;
+let vendor: Vendor;
+const read = (...path: string[]): string => readFileSync(sandbox.path(...path), 'utf8');
+
+/** Runs a script that must succeed, and returns its output. */
+async function succeed(folder: string, script: string): Promise<string> {
+  const { code, stdout, stderr } = await sandbox.run(folder, script);
+  expect(code, `${stdout.slice(-600)}${stderr}`).toBe(0);
+  return stdout;
+}
+
+/** The attributes of each instance of a resource type in the AWS state. */
+// oxlint-disable-next-line typescript/no-explicit-any
+function resources(type: string): any[] {
+  if (!existsSync(sandbox.path(AWS, 'terraform.tfstate'))) return [];
+  const state = JSON.parse(read(AWS, 'terraform.tfstate') || '{"resources":[]}') as {
+    resources: { type: string; instances: { attributes: unknown }[] }[];
+  };
+  return state.resources.flatMap((one) => (one.type === type ? one.instances.map(({ attributes }) => attributes) : []));
+}
+
+function boot(name: string, userData: string): Background {
+  mkdirSync(sandbox.path(name));
+  writeFileSync(sandbox.path(name, 'user-data'), userData);
+  const namespaces = ['--mount', '--pid', '--fork', '--kill-child'];
+  return sandbox.start('unshare', ...namespaces, 'sh', beside('cloud/instance.sh'), sandbox.path(name), SERVICES);
+}
+
+/** Evaluates the module that both clouds share, which needs no provider. `changes` overrides the manual's settings. */
+function evaluateShared(changes: string, blob = 'genuine'): ReturnType<Sandbox['run']> {
+  const urls = `secret_url = "${SERVICES}/secrets/node", installer_url = "${SERVICES}/installer/${blob}"`;
+  const module = `variable "cluster" {}
+    module "cluster" {
+      source = "../cluster"
+      cloud = "azure"
+      machine = []
+      cluster = merge(var.cluster, { ${changes} })
+      release = { tier = "Basic", revision = 1, allow_loss = false }
+      boot_settings = { for id in ["n1", "n2", "n3"] : id => { disk = "/dev/disk/lun0", client_id = "c", ${urls} } }
+    }
+    output "user_data" { value = module.cluster.user_data["n3"] }\n`;
+  writeFileSync(sandbox.path('deployment/cloud/shared/main.tf'), module);
+  const script = 'tofu init >&2; tofu apply -auto-approve >&2; tofu output -raw user_data';
+  return sandbox.run('deployment/cloud/shared', script);
+}
+
+/** Follows the manual up to the deployment, with the files that a customer receives. */
+async function prepare(): Promise<void> {
+  await vendor.publish('installer', '--platform', 'linux-x64', '--out', vendor.folder);
+  cpSync(vendor.path('deployment'), sandbox.path('deployment'), { recursive: true });
+  await copyInstallation(sandbox.path('root'));
+  const hypersync = `hypersync() { node '${sandbox.path('root/current/runtime/runtime.mjs')}' "$@"; }`;
+  await succeed(AWS, `${hypersync}\n${blocksOf(PAGE, 'Create the identities')[0]}`);
+  cpSync(await vendor.license('Basic'), sandbox.path(AWS, 'license.jwt'));
+  cpSync(vendor.path(INSTALLER), sandbox.path(AWS, INSTALLER));
+  await succeed(
+    AWS,
+    `mkdir ../shared; for to in azure shared; do cp -al identities license.jwt ${INSTALLER} ../$to; done`,
+  );
+
+  const digest = createHash('sha256')
+    .update(readFileSync(vendor.path(INSTALLER)))
+    .digest('hex');
+  const [cluster, aws, azure] = blocksOf(PAGE, 'Describe the cluster', 'hcl');
+  const write = (folder: string, more = ''): void =>
+    writeFileSync(sandbox.path(folder, 'terraform.tfvars'), cluster!.replace('DIGEST FROM YOUR VENDOR', digest) + more);
+  const endpoints = ['ec2', 'iam', 'kms', 's3', 'secretsmanager', 'sts'].map((name) => `${name} = "${MOTO}"`);
+  write(AWS, `${aws}endpoints = { ${endpoints.join()} }\n`);
+  write(AZURE, azure!.replace('YOUR PUBLIC KEY', SSH_KEY));
+  write('deployment/cloud/shared');
+}
+
+async function startServices(): Promise<void> {
+  const files = readdirSync(sandbox.path(AWS, 'identities/n3')).map((name) => `identities/n3/${name}`);
+  const secret = [...files, 'identities/api.tokens', 'license.jwt'].map((path) => [
+    path.split('/').pop(),
+    read(AWS, path),
+  ]);
+  writeFileSync(sandbox.path('secret.json'), JSON.stringify(Object.fromEntries(secret)));
+  await succeed('.', 'for zone in 0 1 2; do ip address add "10.20.$zone.10/32" dev lo; done');
+  const services = [beside('cloud/services.ts'), '5001', sandbox.path('secret.json'), vendor.path(INSTALLER)];
+  const registry = ['serve', '--tree', vendor.path('vendor/tree'), '--port', new URL(vendor.address).port];
+  // The disk image that moto starts an instance from must exist.
+  const image = { ami_id: 'ami-0123456789abcdef0', name: 'linux', description: '', owner_id: '123456789012' };
+  const kind = { public: true, state: 'available', architecture: 'x86_64', virtualization_type: 'hvm' };
+  const disk = { image_type: 'machine', platform: null, root_device_type: 'ebs', root_device_name: '/dev/sda1' };
+  writeFileSync(sandbox.path('amis.json'), JSON.stringify([{ ...image, ...kind, ...disk, sriov: 'simple' }]));
+  const moto = [`MOTO_AMIS_PATH=${sandbox.path('amis.json')}`, 'moto_server', '-H', '127.0.0.1', '-p', '5000'];
+  await Promise.all([
+    sandbox.start('node', ...services).until('listening'),
+    sandbox.start('node', beside('../../registry/src/main.ts'), ...registry).until(vendor.address),
+    sandbox.start('env', ...moto).until('Running on'),
+  ]);
+}
+
+describe.runIf(IS_STRICT)('the government cloud modules (needs HYPERSYNC_STRICT=1)', { timeout: 600_000 }, () => {
+  beforeAll(async () => {
+    [sandbox, vendor] = await Promise.all([Sandbox.create(), Vendor.create()]);
+    await prepare();
+    await startServices();
+  }, 600_000);
+  afterAll(() => Promise.all([sandbox.close(), vendor.close()]));
+
+  it.each([
+    ['registry = "https://r.s3.us-east-1.amazonaws.com"', 'outside the government partition'],
+    ['registry = "https://r.blob.core.windows.net/a"', 'outside the government partition'],
+    ['installer_sha256 = "00"', 'digest is not installer_sha256'],
+    ['members = { n1 = "10.20.0.10", n2 = "10.20.0.11", n3 = "10.20.2.10" }', 'spread evenly'],
+    ['members = { n1 = "10.20.0.11", n2 = "10.20.1.10", n3 = "10.20.2.10" }', 'node.yaml must have its address'],
+    ['client_cidrs = ["0.0.0.0/0"]', 'none wider than /8'],
+    ['license_file = null', 'needs license_file'],
+  ])('refuse %s', async (changes, message) => {
+    const { code, stderr } = await evaluateShared(changes);
+    expect([code, stderr.replaceAll(/\s+/g, ' ')]).toEqual([1, expect.stringContaining(message)]);
+  });
+
+  it('refuse an AWS region, ARN or endpoint of another partition, and change nothing', async () => {
+    const settings = [
+      'region=us-east-1',
+      'kms_key_arn=arn:aws:kms:us-east-1:123456789012:key/a',
+      'permissions_boundary_arn=arn:aws:iam::123456789012:policy/a',
+      'endpoints={kms="https://kms.us-west-2.amazonaws.com"}',
+    ];
+    const env = { TF_CLI_ARGS_plan: settings.map((one) => `'-var=${one}'`).join(' ') };
+    const { code, stderr } = await sandbox.run(AWS, '../../deploy.sh --cloud . --tier Basic', env);
+    expect(code).toBe(78);
+    for (const message of [
+      'region is outside AWS GovCloud',
+      'permissions_boundary_arn must be',
+      'kms_key_arn must be',
+      'endpoints must map',
+    ])
+      expect(stderr).toContain(message);
+    expect(readdirSync(sandbox.path(AWS)).filter((name) => /tfstate|release/.test(name))).toEqual([]);
+  });
+
+  it('do not run an installer that has another digest', async () => {
+    const instance = boot('altered', (await evaluateShared('', 'altered')).stdout);
+    await expect(instance.until(BOOTED)).rejects.toThrow('so it was not run');
+    expect(existsSync(sandbox.path('altered/altered-installer-ran'))).toBe(false);
+  });
+
+  it('deploy to AWS, boot members that form a cluster, and then plan no change', async () => {
+    const deployed = succeed(
+      AWS,
+      `export HYPERSYNC_READY_TIMEOUT=240 TMPDIR=${sandbox.folder}\n${blocksOf(PAGE, 'Deploy')[0]}`,
+    );
+    const booted = async (): Promise<void> => {
+      // The third member boots with the script for Azure.
+      await boot('n3', (await evaluateShared('')).stdout).until(BOOTED);
+      await expect.poll(() => resources('aws_instance').length, { timeout: 400_000, interval: 500 }).toBe(3);
+      // Keep the plan that deploy.sh applied, for the search below.
+      await succeed('.', 'cp tmp.*/plan plan');
+      const instances = resources('aws_instance').slice(0, 2);
+      await Promise.all(instances.map((one, index) => boot(`n${index + 1}`, one.user_data).until(BOOTED)));
+    };
+    const [output] = await Promise.all([deployed, booted()]);
+    expect(output).toContain('No changes.');
+
+    const api = '--api https://10.20.0.10:8443 --ca identities/ca.crt --token-file identities/admin.token';
+    const status = await succeed(
+      AWS,
+      `node '${sandbox.path('root/current/runtime/runtime.mjs')}' status ${api} --output json`,
+    );
+    expect(status).toContain('raft');
+    expect(statSync(sandbox.path('n1/etc/hypersync/n1/node.key')).mode & 0o777).toBe(0o640);
+    expect(readdirSync(sandbox.path('n1/volume/hypersync-nodes/n1'))).not.toEqual([]);
+  });
+
+  it('give each AWS member a zone, encrypted disks, IMDSv2 and access to only its own secret', () => {
+    const [key] = resources('aws_kms_key');
+    expect(resources('aws_ebs_volume')).toMatchObject(
+      ['a', 'b', 'c'].map((zone) => ({
+        availability_zone: `us-gov-west-1${zone}`,
+        encrypted: true,
+        kms_key_id: key.arn,
+      })),
+    );
+    const secrets = resources('aws_secretsmanager_secret');
+    expect(resources('aws_instance')).toHaveLength(3);
+    for (const [index, instance] of resources('aws_instance').entries()) {
+      expect(instance).toMatchObject({
+        private_ip: `10.20.${index}.10`,
+        metadata_options: [{ http_tokens: 'required' }],
+      });
+      expect(instance.user_data.length).toBeLessThan(16_384);
+      const { policy } = resources('aws_iam_role_policy')[index];
+      expect(secrets.filter(({ arn }) => policy.includes(arn))).toEqual([secrets[index]]);
+      expect(policy).not.toMatch(/\*|arn:aws:/);
+    }
+  });
+
+  it('keep keys and the license out of the state, a plan and user data, and destroy everything', async () => {
+    const state = read(AWS, 'terraform.tfstate');
+    const unpack =
+      'import sys, zipfile; z = zipfile.ZipFile("plan"); [sys.stdout.buffer.write(z.read(n)) for n in z.namelist()]';
+    const plan = await succeed('.', `python3 -c '${unpack}'`);
+    expect(plan).toContain('hypersync-boot.service');
+    const keys = ['ca.key', 'n1/node.key', 'n1/signing.key'].map(
+      (name) => read(AWS, 'identities', name).split('\n')[1]!,
+    );
+    const secrets = ['PRIVATE KEY', ...keys, read(AWS, 'license.jwt').trim()];
+    expect(secrets.filter((secret) => state.includes(secret) || plan.includes(secret))).toEqual([]);
+    expect(await succeed(AWS, 'tofu destroy -auto-approve -refresh=false')).toMatch(/Resources: \d\d destroyed/);
+    expect(JSON.parse(read(AWS, 'terraform.tfstate')).resources).toEqual([]);
+  });
+
+  it('pass the Azure tests with a mock provider', async () => {
+    cpSync(beside('cloud/azure.tftest.hcl'), sandbox.path(AZURE, 'azure.tftest.hcl'));
+    expect(await succeed(AZURE, 'tofu init; tofu test')).toContain('3 passed, 0 failed');
+  });
+});

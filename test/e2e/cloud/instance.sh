@@ -1,0 +1,42 @@
+# shellcheck shell=sh
+# Usage: instance.sh ROOT METADATA-URL
+# Boots ROOT/user-data in a temporary root. Run it in new mount and PID namespaces. ROOT/volume stands for the file
+# system of the data disk, so that no loop device is needed.
+set -eu
+root=$1
+cd "$root"
+mkdir -p usr etc proc dev run tmp root volume stubs var/lib
+chmod 1777 tmp
+mount --bind -o ro /usr usr
+mount -t proc proc proc
+for name in bin sbin lib lib64; do ln -sfn "usr/$name" "$name"; done
+for name in null urandom; do touch "dev/$name" && mount --bind "/dev/$name" "dev/$name"; done
+cp -a /etc/alternatives /etc/ld.so.cache etc/
+disk=$(sed -n "s/^disk='\(.*\)'$/\1/p" user-data)
+mkdir -p ".${disk%/*}"
+truncate -s 8M ".$disk"
+
+cat >stubs/mount <<TEXT
+#!/bin/sh
+[ "\$3" != '$disk' ] || set -- --bind /volume "\$4"
+exec /usr/bin/mount "\$@"
+TEXT
+# Runs a unit's ExecStart with its environment and user.
+cat >stubs/systemctl <<'TEXT'
+#!/bin/sh
+cd /etc/systemd/system
+case $* in
+  start*hypersync-boot.service) exec $(sed -n 's/^ExecStart=//p' hypersync-boot.service) ;;
+  start*)
+    node=${2#*@} && node=${node%.service}
+    install -d -o hypersync "/var/lib/hypersync-nodes/$node"
+    eval "$(sed -n 's/^ExecStartPre=-+//p' hypersync@.service)"
+    env $(sed -n 's/^Environment=//p' hypersync@.service.d/*) setpriv --reuid hypersync --regid hypersync --clear-groups \
+      $(sed -n "s/%i/$node/g; s/^ExecStart=//p" hypersync@.service) &
+    ;;
+esac
+TEXT
+chmod +x stubs/*
+env -i PATH=/stubs:/usr/sbin:/usr/bin HYPERSYNC_METADATA_URL="$2" chroot "$root" sh /user-data
+echo 'The instance has booted.'
+exec sleep infinity

@@ -1,0 +1,92 @@
+/** @file A network namespace with only loopback, in which OpenTofu, the emulators and the instances run. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, dirname, join } from 'node:path';
+import { removeTree } from '../shared.ts';
+import { run, type Run } from '../vendor.ts';
+
+export interface Background {
+  /** Both output streams so far. */
+  output(): string;
+  /** Resolves when the output contains the text, and rejects if the process ends first. */
+  until(text: string): Promise<void>;
+}
+
+/** The folder in which conda's provider packages are installed, beside OpenTofu's `bin`. */
+function providerMirror(): string {
+  const folder = (process.env['PATH'] ?? '').split(delimiter).find((one) => existsSync(join(one, 'tofu')));
+  if (folder === undefined) throw new Error('tofu is not on the PATH. .ci/run lists the conda packages to install.');
+  return join(dirname(realpathSync(join(folder, 'tofu'))), '../plugins');
+}
+
+export class Sandbox {
+  readonly folder = mkdtempSync(join(tmpdir(), 'hypersync-cloud-'));
+  readonly #children: ChildProcess[] = [];
+  readonly #environment = {
+    PATH: `${dirname(process.execPath)}:${process.env['PATH']}:/usr/sbin`,
+    HOME: this.folder,
+    TF_CLI_CONFIG_FILE: join(this.folder, 'tofurc'),
+    TF_CLI_ARGS: '-no-color',
+    CHECKPOINT_DISABLE: '1',
+    // The providers spend a third of their time collecting garbage while they build their schemas.
+    GOGC: '400',
+    AWS_ACCESS_KEY_ID: 'testing',
+    AWS_SECRET_ACCESS_KEY: 'testing',
+    AWS_EC2_METADATA_DISABLED: 'true',
+    ARM_USE_CLI: 'false',
+    ARM_USE_MSI: 'false',
+    ARM_USE_OIDC: 'false',
+    ARM_PROVIDER_ENHANCED_VALIDATION: 'false',
+  };
+  #enter: readonly string[] = [];
+
+  static async create(): Promise<Sandbox> {
+    const sandbox = new Sandbox();
+    const mirror = `provider_installation {\n  filesystem_mirror { path = "${providerMirror()}" }\n}\n`;
+    writeFileSync(sandbox.path('tofurc'), mirror);
+    // The AWS provider puts the account number before the host name of S3 Control.
+    writeFileSync(sandbox.path('hosts'), '127.0.0.1 localhost 123456789012.localhost\n');
+    const setup = 'ip link set lo up && mount --bind "$0" /etc/hosts && echo isolated && exec sleep infinity';
+    await sandbox.#spawn('unshare', ['--net', '--mount', 'sh', '-c', setup, sandbox.path('hosts')]).until('isolated');
+    sandbox.#enter = ['--target', String(sandbox.#children[0]!.pid), '--net', '--mount'];
+    return sandbox;
+  }
+
+  path(...parts: string[]): string {
+    return join(this.folder, ...parts);
+  }
+
+  /** Runs a shell script in a folder of the sandbox. It stops at the first failure. */
+  run(folder: string, script: string, env: Record<string, string> = {}): Promise<Run> {
+    const args = [...this.#enter, 'bash', '-ec', `cd "$0"\n${script}`, this.path(folder)];
+    return run('nsenter', args, { ...this.#environment, ...env });
+  }
+
+  /** Starts a program that runs until the sandbox is closed. */
+  start(...command: string[]): Background {
+    return this.#spawn('nsenter', [...this.#enter, ...command]);
+  }
+
+  async close(): Promise<void> {
+    const running = this.#children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
+    await Promise.all(running.map((child) => (child.kill('SIGKILL'), once(child, 'close'))));
+    removeTree(this.folder);
+  }
+
+  #spawn(command: string, args: readonly string[]): Background {
+    const child = spawn(command, args, { env: this.#environment, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#children.push(child);
+    let output = '';
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += String(chunk)));
+    const until = (text: string): Promise<void> =>
+      new Promise((resolve, reject) => {
+        const check = (): void => void (output.includes(text) && resolve());
+        for (const stream of [child.stdout, child.stderr]) stream.on('data', check);
+        child.on('close', () => reject(new Error(`The process ended before it printed "${text}":\n${output}`)));
+        check();
+      });
+    return { output: () => output, until };
+  }
+}
