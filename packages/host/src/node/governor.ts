@@ -1,5 +1,6 @@
 import { WHOLE } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
+import type { PeerState } from '@hypersync/network';
 import { encodeEpoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
@@ -7,7 +8,7 @@ import { unchangedEpoch } from '../governance/requests.ts';
 import { Alarm, type Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
 import { Store } from '../store/store.ts';
-import type { Node } from './node.ts';
+import type { StoreHost } from './store-host.ts';
 
 const TICK_MS = 1000;
 const REPORTS_PER_EPOCH = 10;
@@ -15,6 +16,13 @@ const REPORTS_PER_EPOCH = 10;
 const MIN_SAMPLES = 3;
 /** How often a request to end the epoch is repeated, because a failed migration may have replaced it. */
 const REPEAT_MS = 10_000;
+
+/** The parts of a node that its governor uses. */
+interface GovernedNode extends Pick<StoreHost, 'id' | 'member' | 'propose' | 'read'> {
+  readonly ended: Error | null;
+  readonly peers: readonly PeerState[];
+  readonly migration: { readonly isCoordinating: boolean };
+}
 
 /** This node's progress in one epoch. Times are in ms on the monotonic clock. */
 interface Round {
@@ -36,12 +44,12 @@ interface Round {
  * has asked. It has a timer only while governance is active.
  */
 export class Governor {
-  readonly #node: Node;
+  readonly #node: GovernedNode;
   readonly #time: Time;
   readonly #alarm: Alarm;
   #round: Round | null = null;
 
-  constructor(node: Node, time: Time) {
+  constructor(node: GovernedNode, time: Time) {
     this.#node = node;
     this.#time = time;
     this.#alarm = new Alarm(time, () => this.#tick());
