@@ -320,7 +320,7 @@ describe('the schema', () => {
   it('documents when a change to each key takes effect', () => {
     const silent = keys(schema, '').filter(
       ([, { description }]) =>
-        !/reloaded on SIGHUP|takes effect at a restart|never changes|hypersync (migrate|members|quota|feature-version)$/.test(
+        !/reloaded on SIGHUP|takes effect at a restart|never changes|hypersync (migrate|members|quota|feature-version|governance enable)$/.test(
           description ?? '',
         ),
     );
