@@ -4,15 +4,16 @@
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { parse } from 'yaml';
 import { createNode } from '../../packages/host/src/index.ts';
 import { bundle } from '../../packages/host/test/bundle.ts';
 import { handMadeHost } from '../../packages/host/test/hand-made.ts';
 import type { NodeConfigurationFile } from '../../packages/manifest/src/node-configuration.ts';
+import { parseYaml } from '../../packages/manifest/src/parse-yaml.ts';
 import plugin from './equivocating-plugin.ts';
 
 const [path, config] = process.argv.slice(2) as [string, string];
-const { consensus } = parse(readFileSync(path, 'utf8')) as NodeConfigurationFile;
+const limits = { maxBytes: 65_536, maxDepth: 8, source: path };
+const { consensus } = parseYaml(readFileSync(path), limits) as unknown as NodeConfigurationFile;
 const read = (name: string): string => readFileSync(join(dirname(path), name), 'utf8');
 const source = await bundle('test/e2e/equivocating-plugin.ts');
 

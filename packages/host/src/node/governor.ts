@@ -18,8 +18,7 @@ const MIN_SAMPLES = 3;
 const REPEAT_MS = 10_000;
 
 /** The parts of a node that its governor uses. */
-interface GovernedNode extends Pick<StoreHost, 'id' | 'member' | 'propose' | 'read'> {
-  readonly ended: Error | null;
+interface GovernedNode extends Pick<StoreHost, 'id' | 'member' | 'ended' | 'propose' | 'read'> {
   readonly peers: readonly PeerState[];
   readonly migration: { readonly isCoordinating: boolean };
 }
