@@ -27,7 +27,7 @@ it('validate warns of a member that is a quorum alone, and refuses governance wh
     err: expect.stringContaining('Node "b" alone is a quorum, with weight 7 of 10.'),
   });
   expect((await validate(4, {}, 'quorum')).err).toContain('alone is a quorum');
-  const enabled = { CONSENSUS_GOVERNANCE_ENABLED: 'true' };
+  const enabled = { CONSENSUS_GOVERNANCE: 'true' };
   expect(await validate(6)).toMatchObject({ code: 0, err: '' });
   expect(await validate(7, enabled)).toMatchObject({ code: 0, err: '' });
   expect((await validate(1, enabled, 'raft')).err).toMatch(/HS-2601[^]*"raft" is not/);
