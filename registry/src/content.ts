@@ -38,3 +38,5 @@ export function tarballContent(body: Tarball): Content {
   const etag = `sha512-${body.sha512.slice(0, 64)}`;
   return { type: 'application/octet-stream', caching: 'private-for-ever', etag, body, negotiated: false };
 }
+
+export const sizeOf = ({ body }: Content): number => ('bytes' in body ? body.bytes.length : body.size);

@@ -4,6 +4,7 @@ import { Command, CommanderError, Option } from 'commander';
 import { stat } from 'node:fs/promises';
 import about from '../package.json' with { type: 'json' };
 import { describeExpiry } from './expiry.ts';
+import { parseRateLimits } from './http/rate-limits.ts';
 
 /** The external dependencies of the program. `main.ts` supplies the real ones. */
 export interface ProgramEnvironment {
@@ -73,6 +74,12 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
     .option('--tls-cert <file>', 'TLS certificate chain (PEM)')
     .option('--tls-key <file>', 'TLS private key (PEM)')
     .option('--behind-proxy', 'allow plain HTTP on a non-loopback address, behind a proxy that terminates TLS')
+    .option(
+      '--rate-limit <rate>',
+      'requests per second for each customer, or CUSTOMER=RATE for one; repeatable (default: no limit)',
+      (value: string, before: readonly string[] = []) => [...before, value],
+    )
+    .option('--usage-metrics <host:port>', 'serve the download metrics of each customer at this private address')
     .addOption(
       new Option('--log-level <level>', 'minimum level of the log on stderr')
         .choices(['silent', 'error', 'warn', 'info'])
@@ -118,6 +125,8 @@ interface ServeOptions {
   readonly tlsCert?: string;
   readonly tlsKey?: string;
   readonly behindProxy?: boolean;
+  readonly rateLimit?: readonly string[];
+  readonly usageMetrics?: string;
   readonly logLevel: 'silent' | 'error' | 'warn' | 'info';
   readonly output: Form;
 }
@@ -127,6 +136,8 @@ async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, option
   if (!/^\d{1,5}$/.test(options.port) || port > 65_535)
     throw new HyperSyncError(codes.invalidUsage, `--port ${options.port} is not a valid port.`);
   const tls = readTls(options);
+  const rateLimits = parseRateLimits(options.rateLimit ?? []);
+  const usageAddress = options.usageMetrics === undefined ? null : usageAddressOf(options.usageMetrics);
   const local = ['127.0.0.1', '::1', 'localhost'].includes(options.host);
   if (!local && tls === null && options.behindProxy !== true) {
     throw new HyperSyncError(codes.plainHttpRejected, `--host ${options.host} would serve remote clients without TLS.`);
@@ -144,9 +155,12 @@ async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, option
     tree: options.tree,
     clock,
     logger,
+    rateLimits,
     ...(options.origin === undefined ? {} : { origin: originOf(options.origin) }),
     ...(tls === null ? {} : { tls }),
   });
+  await using _running = { [Symbol.asyncDispose]: () => server.close() };
+  if (usageAddress !== null) await server.listenForUsage?.(usageAddress);
   const address = await server.listen({ host: options.host, port });
   const { release, origin } = server.state();
   const value = { schemaVersion: 1, kind: 'serving', tree: options.tree, address, origin, release };
@@ -156,7 +170,12 @@ async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, option
       : `Serving ${options.tree} (release ${release}) at ${address}\n`,
   );
   await stop();
-  await server.close();
+}
+
+function usageAddressOf(text: string): { readonly host: string; readonly port: number } {
+  const [, host, port] = /^\[?([^[\]]+)\]?:(\d{1,5})$/.exec(text) ?? [];
+  if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) };
+  throw new HyperSyncError(codes.invalidUsage, '--usage-metrics must be an address such as 127.0.0.1:9873.');
 }
 
 function originOf(text: string): string {

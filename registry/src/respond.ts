@@ -1,7 +1,7 @@
 import { codes, ERRORS, errorFrom, HyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import type { Content, Caching } from './content.ts';
+import { sizeOf, type Content, type Caching } from './content.ts';
 
 /** An HTTP response. */
 export interface Reply {
@@ -70,7 +70,7 @@ export function uncachedReply(type: string, body: Uint8Array): Reply {
 
 function rangeReply(content: Content, conditions: Conditions, headers: Record<string, string>): Reply {
   const { body } = content;
-  const size = 'bytes' in body ? body.bytes.length : body.size;
+  const size = sizeOf(content);
   const part = (start: number, end: number): Uint8Array | Readable =>
     'bytes' in body ? body.bytes.subarray(start, end + 1) : body.stream(start, end);
   if (content.type !== 'application/octet-stream')
@@ -137,6 +137,7 @@ export function problemReply(thrown: unknown): Reply {
       'cache-control': 'no-store',
       vary: 'Authorization',
       ...(http === 401 ? { 'www-authenticate': 'Bearer realm="hypersync", Basic realm="hypersync"' } : {}),
+      ...(http === 429 ? { 'retry-after': String(error.details['retryAfter']) } : {}),
       ...(http === 405 ? { allow: 'GET, HEAD', connection: 'close' } : {}),
     },
     body: bytes,

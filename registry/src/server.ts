@@ -1,6 +1,9 @@
 import { codes, HyperSyncError, isHyperSyncError, systemClock, type Clock } from '@hypersync/base';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { AddressInfo } from 'node:net';
+import { sizeOf } from './content.ts';
+import { RateLimits, type RateLimitOptions } from './http/rate-limits.ts';
+import { UsageMetrics } from './http/usage-metrics.ts';
 import { createLiveTree, type LiveTree } from './live-tree.ts';
 import { createMonitoring, type Monitoring } from './monitoring.ts';
 import { parseAddress } from './resource.ts';
@@ -28,6 +31,8 @@ export interface RegistryServerOptions {
    * @default 1000
    */
   readonly recheckMs?: number;
+  /** The default is no limit. */
+  readonly rateLimits?: RateLimitOptions;
 }
 
 export interface RegistryServer {
@@ -36,6 +41,11 @@ export interface RegistryServer {
    * @throws HS-1811 if it cannot listen.
    */
   listen(options?: { readonly host?: string; readonly port?: number }): Promise<string>;
+  /**
+   * Serves the metrics that name customers at `/metrics` of a second, unauthenticated listener, and resolves to its port.
+   * @throws HS-1811 if it cannot listen.
+   */
+  listenForUsage?(options: { readonly host: string; readonly port: number }): Promise<number>;
   /** Stops accepting connections and waits up to 10 seconds for in-flight requests. */
   close(): Promise<void>;
   /** Returns the release number and public URL being served. */
@@ -83,34 +93,39 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
   } as object);
   app.server.maxConnections = 2048;
   const monitoring = createMonitoring(live, clock);
+  const [limits, usage] = [new RateLimits(options.rateLimits ?? { perCustomer: 0 }), new UsageMetrics()];
+  const listeners = new AsyncDisposableStack();
   // Without requests, nothing else would notice a renewal or an approaching expiry.
   const idleCheck = setInterval(() => void live.current(), IDLE_CHECK_MS).unref();
   // Respond in the first hook, so that no request body is ever parsed.
   app.addHook('onRequest', async (request, reply) => {
-    await handle(request, reply, { live, monitoring, logger });
+    await handle(request, reply, { live, monitoring, limits, usage, logger });
     return reply;
   });
   return {
-    async listen({ host = '127.0.0.1', port = 0 } = {}) {
-      try {
-        await app.listen({ host, port });
-      } catch (cause) {
-        const code = (cause as NodeJS.ErrnoException).code ?? 'unknown';
-        throw new HyperSyncError(codes.registryListenFailed, `Cannot listen on ${host} port ${port}: ${code}.`, {
-          cause,
-          details: { host, port, code },
-        });
-      }
-      const bound = app.server.address() as AddressInfo;
-      const name = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address;
-      return `${tls === undefined ? 'http' : 'https'}://${name}:${bound.port}`;
-    },
-    close() {
+    listen: (address) => listen(app, tls === undefined ? 'http' : 'https', address),
+    listenForUsage: async ({ host, port }) => listeners.use(await usage.listen(host, port)).port,
+    async close() {
       clearInterval(idleCheck);
-      return closeGracefully(app);
+      await Promise.all([closeGracefully(app), listeners.disposeAsync()]);
     },
     state: () => live.served(),
   };
+}
+
+async function listen(app: FastifyInstance, scheme: string, { host = '127.0.0.1', port = 0 } = {}): Promise<string> {
+  try {
+    await app.listen({ host, port });
+  } catch (cause) {
+    const code = (cause as NodeJS.ErrnoException).code ?? 'unknown';
+    throw new HyperSyncError(codes.registryListenFailed, `Cannot listen on ${host} port ${port}: ${code}.`, {
+      cause,
+      details: { host, port, code },
+    });
+  }
+  const bound = app.server.address() as AddressInfo;
+  const name = bound.family === 'IPv6' ? `[${bound.address}]` : bound.address;
+  return `${scheme}://${name}:${bound.port}`;
 }
 
 /** The time that in-flight downloads get to finish during shutdown. */
@@ -128,11 +143,16 @@ async function closeGracefully(app: FastifyInstance): Promise<void> {
   }
 }
 
-async function handle(
-  request: FastifyRequest,
-  reply: FastifyReply,
-  { live, monitoring, logger }: { live: LiveTree; monitoring: Monitoring; logger: RegistryLogger },
-): Promise<void> {
+interface HandlerDeps {
+  readonly live: LiveTree;
+  readonly monitoring: Monitoring;
+  readonly limits: RateLimits;
+  readonly usage: UsageMetrics;
+  readonly logger: RegistryLogger;
+}
+
+async function handle(request: FastifyRequest, reply: FastifyReply, deps: HandlerDeps): Promise<void> {
+  const { live, monitoring, limits, usage, logger } = deps;
   const began = performance.now();
   const { headers, method } = request;
   // Only the path is logged, because the query and headers may contain secrets.
@@ -149,12 +169,17 @@ async function handle(
     if (probe === undefined) {
       const identity = await state.authenticator.authenticate(headers.authorization);
       if (identity.kind === 'licensed') customer = identity.customer;
+      if (customer !== null) limits.take(customer);
       const abbreviated = (headers.accept ?? '').includes('application/vnd.npm.install-v1+json');
-      response = replyTo(await state.resolver.resolve({ address, identity, abbreviated }), conditionsOf(request));
+      const content = await state.resolver.resolve({ address, identity, abbreviated });
+      response = replyTo(content, conditionsOf(request));
+      if (address.resource.kind === 'tarball' && method === 'GET' && isDownload(response))
+        usage.downloaded(customer, address.resource.name, sizeOf(content));
     } else response = await monitoring[probe]();
   } catch (thrown) {
     response = problemReply(thrown);
     code = isHyperSyncError(thrown) ? thrown.code : codes.unexpected;
+    if (code === codes.customerRateLimited) usage.limited(customer!);
     if (response.status >= 500) logger.error({ code, error: (thrown as Error).message }, 'request failed');
   }
   const [{ status }, ms] = [response, performance.now() - began];
@@ -166,6 +191,9 @@ async function handle(
   if (method === 'HEAD' && response.body !== null && !(response.body instanceof Uint8Array)) response.body.destroy();
   await reply.send(method === 'HEAD' ? undefined : (response.body ?? undefined));
 }
+
+/** A range request resumes a download, and a revalidation transfers nothing. */
+const isDownload = ({ status }: Reply): boolean => status === 200 || status === 307;
 
 function conditionsOf({ headers }: FastifyRequest): Conditions {
   return {

@@ -95,6 +95,13 @@ export const REGISTRY_ERRORS = {
     exit: 69,
     http: 416,
   },
+  'HS-1830': {
+    title: 'Customer rate limit exceeded',
+    cause: 'The hosts and mirrors of one customer together made more requests than the vendor allows.',
+    hint: 'Wait for the time in Retry-After, as hyper-install does. Spread a rollout over more time, or use a mirror.',
+    exit: 75,
+    http: 429,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -112,4 +119,5 @@ export const REGISTRY_CODES = {
   registryListenFailed: 'HS-1811',
   plainHttpRejected: 'HS-1812',
   rangeNotSatisfiable: 'HS-1813',
+  customerRateLimited: 'HS-1830',
 } as const satisfies Record<string, keyof typeof REGISTRY_ERRORS>;
