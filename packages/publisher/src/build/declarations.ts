@@ -173,7 +173,7 @@ export async function compileTypes(
       outDir: join(stage, 'out'),
       typeRoots: [join(checkout, 'node_modules/@types')],
       // Otherwise tsc treats these as installed packages and emits nothing for them.
-      paths: entryPointsIn(checkout),
+      paths: { '@hypersync/*': [join(checkout, 'packages/*/src/index.ts')], ...entryPointsIn(checkout) },
     };
     const project = join(stage, 'tsconfig.json');
     writeFileSync(
