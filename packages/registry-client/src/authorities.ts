@@ -41,12 +41,31 @@ export function trustedContext(ca: string | undefined, environment: Environment)
   const own = [...certificatesNamedIn(environment), ...(ca === undefined ? [] : [ca])];
   const added = own.join('\n');
   if (latest?.added !== added) {
-    const all = [...tls().getCACertificates('default'), ...tls().getCACertificates('system'), ...own];
-    const distinct = new Map(all.map((pem) => [pem.replaceAll(/\s/g, ''), pem]));
-    const context = tls().createSecureContext({ ca: [...distinct.values()], allowPartialTrustChain: true });
+    const context = tls().createSecureContext({ ca: withSystemCertificates(own), allowPartialTrustChain: true });
     latest = { added, context };
   }
   return latest.context;
+}
+
+/** Runs `work` with the same certificates as the process's default, for libraries that take no TLS options. */
+export async function withTrustedCertificates<T>(
+  ca: string | undefined,
+  environment: Environment,
+  work: () => Promise<T>,
+): Promise<T> {
+  const before = tls().getCACertificates('default');
+  const own = [...certificatesNamedIn(environment), ...(ca?.match(PEM_CERTIFICATE) ?? [])];
+  tls().setDefaultCACertificates(withSystemCertificates(own));
+  try {
+    return await work();
+  } finally {
+    tls().setDefaultCACertificates(before);
+  }
+}
+
+function withSystemCertificates(own: readonly string[]): string[] {
+  const all = [...tls().getCACertificates('default'), ...tls().getCACertificates('system'), ...own];
+  return [...new Map(all.map((pem) => [pem.replaceAll(/\s/g, ''), pem])).values()];
 }
 
 /** Reads the files and directories in the variables of OpenSSL and curl. Like OpenSSL, it skips unreadable ones. */

@@ -10,7 +10,8 @@ export { parseSecret, readSecretFile, secretOf, type Secret } from './secret.ts'
 export { readCredentialFile } from './credentials.ts';
 export { publishPackage, type PublishRequest } from './publish-package.ts';
 export { parseAddress } from './address.ts';
-export { parseCertificates } from './authorities.ts';
+export { createAgents } from './agents.ts';
+export { parseCertificates, withTrustedCertificates } from './authorities.ts';
 export { isUnknownPath } from './refusals.ts';
 export type { TransferTimeouts } from './transfer-watch.ts';
 export type { Wait } from './retry.ts';

@@ -25,3 +25,12 @@ export { packageUrl, PREDICATE_TYPE, STATEMENT_TYPE } from './statement.ts';
 export { bundleBytes } from './envelope.ts';
 export { checkOfflineSize, OFFLINE_PATHS, offlineFiles, type OfflineContents } from './offline-layout.ts';
 export { MAX_PERMIT_DAYS, OFFLINE_PERMIT, signablePermit, type OfflinePermit } from './offline-permit.ts';
+export { parseSigstoreRoot, type SigstoreRoot } from './sigstore/trusted-root.ts';
+export {
+  IN_TOTO_PAYLOAD_TYPE,
+  verifySigstoreBundle,
+  type BundlePolicy,
+  type BundleRequest,
+  type ExpectedSigner,
+  type VerifiedBundle,
+} from './sigstore/verify-bundle.ts';

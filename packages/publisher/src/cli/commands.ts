@@ -6,6 +6,7 @@ import { addCatalogCommands } from './catalog-commands.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLicenseCommands } from './license-commands.ts';
 import type { AddCommand } from './program.ts';
+import { addSigstoreCommands } from '../sigstore/commands.ts';
 import { addStatusCommand } from './status-command.ts';
 
 /** Adds all commands of `hyper-publish`. */
@@ -15,6 +16,7 @@ export function addCommands(program: Command, add: AddCommand): void {
   addBundleCommand(program, add);
   addLicenseCommands(program, add);
   addKeyCommands(program, add);
+  addSigstoreCommands(program, add);
   addStatusCommand(program, add);
   add(
     program,

@@ -149,6 +149,28 @@ export const PUBLISHER_ERRORS = {
     exit: 65,
     http: 404,
   },
+  'HS-1760': {
+    title: 'Invalid Sigstore settings',
+    cause: "The workspace's Sigstore settings are incomplete or damaged, or the trusted root does not cover a service.",
+    hint: 'Run hyper-publish sigstore configure with all settings; --help lists them.',
+    exit: 78,
+    http: 400,
+  },
+  'HS-1761': {
+    title: 'Sigstore service failed',
+    cause:
+      'The timestamp authority, Rekor or Fulcio was unreachable, refused, or returned evidence that does not verify.',
+    hint: 'Nothing was published. Check the service, the proxy and the settings that hyper-publish sigstore show prints, then run the command again.',
+    exit: 69,
+    http: 502,
+  },
+  'HS-1762': {
+    title: 'No usable identity token',
+    cause: 'Keyless signing needs an OIDC token from the configured issuer.',
+    hint: 'Nothing was published. Set SIGSTORE_ID_TOKEN, configure --token-file, or allow the CI job to request a token (id-token: write in GitHub Actions).',
+    exit: 78,
+    http: 401,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -173,4 +195,7 @@ export const PUBLISHER_CODES = {
   publicationCheckFailed: 'HS-1718',
   outputExists: 'HS-1730',
   keyNotFound: 'HS-1731',
+  invalidSigstoreSettings: 'HS-1760',
+  sigstoreServiceFailed: 'HS-1761',
+  identityTokenUnusable: 'HS-1762',
 } as const satisfies Record<string, keyof typeof PUBLISHER_ERRORS>;
