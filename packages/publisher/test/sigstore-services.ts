@@ -3,11 +3,11 @@ import { createHash, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
+import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { fulcioHandler, initializeCA, initializeCTLog, initializeTLog, rekorHandler } from '@sigstore/mock';
 
 export const ISSUER = 'https://ci.acme.example';
 export const IDENTITY = 'https://ci.acme.example/hypersync/release.yml@main';
@@ -43,8 +43,31 @@ type Route = (body: Buffer) => Promise<{ statusCode: number; response: string | 
 const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const sha256 = (data: string | Uint8Array): Buffer => createHash('sha256').update(data).digest();
 
+/**
+ * Loads `@sigstore/mock` with the WebCrypto of Node.js. Its polyfill cannot import keys when npm installs several copies
+ * of `@peculiar/asn1-schema`, because each copy has its own schema registry.
+ */
+function loadMock(): Promise<typeof import('@sigstore/mock')> {
+  const native = crypto.subtle;
+  // The mock also asks to sign with a public key, which only the polyfill tolerates.
+  const importKey = (...[format, key, algorithm, , usages]: Parameters<typeof native.importKey>) =>
+    native.importKey(format, key, algorithm, true, format === 'spki' ? ['verify'] : usages);
+  const subtle = {
+    importKey,
+    exportKey: native.exportKey.bind(native),
+    digest: native.digest.bind(native),
+    sign: native.sign.bind(native),
+  };
+  const requireFromMock = createRequire(createRequire(import.meta.url).resolve('@sigstore/mock'));
+  (requireFromMock('@peculiar/webcrypto') as { Crypto: unknown }).Crypto = function () {
+    return { subtle, getRandomValues: crypto.getRandomValues.bind(crypto) };
+  };
+  return import('@sigstore/mock');
+}
+
 /** Starts the services. It needs `openssl` on the PATH. */
 export async function startSigstoreServices(): Promise<SigstoreServices> {
+  const { fulcioHandler, initializeCA, initializeCTLog, initializeTLog, rekorHandler } = await loadMock();
   const directory = mkdtempSync(join(tmpdir(), 'sigstore-'));
   const routes = new Map<string, Route>();
   const requests: string[] = [];

@@ -1,0 +1,194 @@
+import { spawnSync } from 'node:child_process';
+import { createPublicKey } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fromUtf8, toUtf8, type HyperSyncError } from '@hypersync/base';
+import { parseSigstoreRoot, PREDICATE_TYPE, verifySigstoreBundle, type BundlePolicy } from '@hypersync/trust';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { isInstalled } from '../../../deployment/test/programs.ts';
+import { provenanceStatement } from '../src/evidence.ts';
+import { makePrivateKey, signerOf } from '../src/signer.ts';
+import { signWitnessed } from '../src/sigstore/sign-witnessed.ts';
+import { IDENTITY, ISSUER, startSigstoreServices, type SigstoreServices } from './sigstore-services.ts';
+
+type Mode = 'public-key' | 'keyless';
+type Material = Record<string, unknown> & {
+  tlogEntries: { inclusionProof?: { hashes?: string[] }; logIndex: string }[];
+  timestampVerificationData: { rfc3161Timestamps: { signedTimestamp: string }[] };
+};
+type Edit = (material: Material, other: Material) => unknown;
+
+const artifact = toUtf8('tarball');
+const vendor = { vendor: 'Acme', registry: 'https://acme.example', builder: 'builder', source: 'source' };
+const statement = toUtf8(
+  JSON.stringify(provenanceStatement({ name: '@a/b', version: '1.0.0', tarball: artifact }, vendor)),
+);
+const privateKey = makePrivateKey('ecdsa-p256-sha256');
+const SIGNERS = {
+  'public-key': { mode: 'public-key', key: createPublicKey(privateKey) },
+  keyless: { mode: 'keyless', issuer: ISSUER, identity: IDENTITY },
+} as const;
+const MODES = ['public-key', 'keyless'] as const;
+
+const directory = mkdtempSync(join(tmpdir(), 'sigstore-bundles-'));
+let services: SigstoreServices;
+let bundles: Record<Mode, Uint8Array>;
+
+beforeAll(async () => {
+  services = await startSigstoreServices();
+  const { url, timestampUrl, tokenFile } = services;
+  const trustedRoot = readFileSync(services.trustedRootFile);
+  const sign = (isKeyless: boolean): Promise<Uint8Array> => {
+    const keyless = isKeyless ? { fulcioUrl: url, issuer: ISSUER, identity: IDENTITY, tokenFile } : null;
+    const settings = { timestampUrl, rekorUrl: url, keyless, caFile: null };
+    const key = () => signerOf('plugins-1', 'ecdsa-p256-sha256', privateKey);
+    return signWitnessed(statement, { settings, trustedRoot, root: parseSigstoreRoot(trustedRoot) }, key);
+  };
+  bundles = { 'public-key': await sign(false), keyless: await sign(true) };
+});
+afterAll(async () => {
+  await services.close();
+  rmSync(directory, { recursive: true });
+});
+
+function verify(mode: Mode, bundle: Uint8Array, policy: Partial<BundlePolicy> = {}, file = artifact) {
+  const root = parseSigstoreRoot(readFileSync(services.trustedRootFile));
+  const all = { signer: SIGNERS[mode], timestamp: true, log: true, ...policy };
+  return verifySigstoreBundle({ bundle, root, policy: all, artifact: file });
+}
+
+function outcome(...args: Parameters<typeof verify>): string {
+  try {
+    verify(...args);
+    return 'accepted';
+  } catch (thrown) {
+    return (thrown as HyperSyncError).code;
+  }
+}
+
+function edited(mode: Mode, edit: Edit): Uint8Array {
+  const parse = (bytes: Uint8Array) => JSON.parse(fromUtf8(bytes)) as { verificationMaterial: Material };
+  const bundle = parse(bundles[mode]);
+  edit(bundle.verificationMaterial, parse(bundles[mode === 'keyless' ? 'public-key' : 'keyless']).verificationMaterial);
+  return toUtf8(JSON.stringify(bundle));
+}
+
+const EDITS: readonly (readonly [string, string, Edit])[] = [
+  ['no change', 'accepted', () => {}],
+  ['no timestamp', 'HS-1213', (own) => own.timestampVerificationData.rfc3161Timestamps.pop()],
+  ['no log entry', 'HS-1213', (own) => own.tlogEntries.pop()],
+  ['a promise without a proof', 'HS-1213', (own) => delete own.tlogEntries[0]?.inclusionProof],
+  [
+    'a malformed timestamp',
+    'HS-1213',
+    (own) => (own.timestampVerificationData.rfc3161Timestamps = [{ signedTimestamp: 'MIIF' }]),
+  ],
+  [
+    'the timestamp of another signature',
+    'HS-1215',
+    (own, other) => (own.timestampVerificationData = other.timestampVerificationData),
+  ],
+  ['the log entry of another signature', 'HS-1215', (own, other) => (own.tlogEntries = other.tlogEntries)],
+  [
+    'the proof of another entry',
+    'HS-1215',
+    (own, other) => Object.assign(own.tlogEntries[0] ?? {}, { inclusionProof: other.tlogEntries[0]?.inclusionProof }),
+  ],
+];
+
+describe.each(MODES)('a %s bundle', (mode) => {
+  it('reports its timestamp and log entry', () => {
+    const verified = verify(mode, bundles[mode]);
+    expect(fromUtf8(verified.statement ?? new Uint8Array())).toBe(fromUtf8(statement));
+    expect(verified).toMatchObject({ timestamps: [{ time: expect.any(String) }], logEntries: [{ log: services.url }] });
+  });
+
+  it.each(EDITS)('with %s is %s', (_name, expected, edit) => {
+    expect(outcome(mode, edited(mode, edit))).toBe(expected);
+  });
+
+  it('does not choose its own mode', () => {
+    expect(outcome(mode === 'keyless' ? 'public-key' : 'keyless', bundles[mode])).toBe('HS-1213');
+  });
+
+  it('is refused for another artifact', () => {
+    expect(outcome(mode, bundles[mode], {}, toUtf8('other'))).toBe('HS-1216');
+  });
+});
+
+it.each([
+  { identity: IDENTITY.slice(0, -1) },
+  { identity: IDENTITY.slice(1) },
+  { identity: IDENTITY.replace('main', 'ma.n') },
+  { identity: '' },
+  { issuer: `${ISSUER}/` },
+])('compares the keyless signer exactly: %o', (change) => {
+  expect(outcome('keyless', bundles.keyless, { signer: { ...SIGNERS.keyless, ...change } })).toBe('HS-1214');
+});
+
+it('refuses a bundle in the first format that has only a promise', () => {
+  const promised = fromUtf8(edited('public-key', (own) => delete own.tlogEntries[0]?.inclusionProof));
+  const bundle = toUtf8(promised.replace('bundle.v0.3+json', 'bundle+json;version=0.1'));
+  expect(() => verify('public-key', bundle)).toThrow('without an inclusion proof');
+});
+
+it('refuses a trusted root whose keys have no start of validity', () => {
+  const text = readFileSync(services.trustedRootFile, 'utf8').replace('"start"', '"end"');
+  expect(() => parseSigstoreRoot(toUtf8(text))).toThrow('validFor.start');
+});
+
+const CLOSED = 'http://127.0.0.1:1';
+const CAN_ISOLATE = spawnSync('unshare', ['-rn', 'true']).status === 0;
+
+/** Runs cosign without a network where the system allows that, and always with a proxy that is not listening. */
+function cosign(...args: readonly string[]) {
+  const proxies = { TUF_MIRROR: CLOSED, HTTPS_PROXY: CLOSED, HTTP_PROXY: CLOSED };
+  const env = { PATH: process.env['PATH'], HOME: directory, COSIGN_PASSWORD: '', ...proxies };
+  const [program = '', ...rest] = [...(CAN_ISOLATE ? ['unshare', '-rn'] : []), 'cosign', ...args];
+  return spawnSync(program, rest, { cwd: directory, env, encoding: 'utf8' });
+}
+
+function file(name: string, content: string | Uint8Array): string {
+  writeFileSync(join(directory, name), content);
+  return name;
+}
+
+describe.skipIf(!isInstalled('cosign'))('cosign (needs the conda-forge package cosign)', () => {
+  it.each(MODES)('reaches the same verdicts on %s bundles', { timeout: 120_000 }, (mode) => {
+    const signer =
+      mode === 'keyless'
+        ? ['--certificate-identity', IDENTITY, '--certificate-oidc-issuer', ISSUER]
+        : ['--key', file('key.pub', SIGNERS[mode].key.export({ format: 'pem', type: 'spki' }))];
+    const policy = [...signer, '--trusted-root', services.trustedRootFile, '--use-signed-timestamps'];
+    for (const [name, expected, edit] of EDITS) {
+      const claim = ['--bundle', file('bundle.json', edited(mode, edit)), '--type', PREDICATE_TYPE];
+      const { status, stderr } = cosign('verify-blob-attestation', ...policy, ...claim, file('artifact', artifact));
+      expect(status, `${name}: ${stderr}`).toBe(expected === 'accepted' ? 0 : 1);
+    }
+  });
+
+  it.each([
+    ['attest-blob', '--predicate', file('predicate.json', '{}'), '--type', 'https://acme.example/predicate'],
+    ['sign-blob'],
+  ])('makes a bundle with %s that verifies here', { timeout: 120_000 }, (...command) => {
+    const prefix = command[0] ?? '';
+    expect(cosign('generate-key-pair', '--output-key-prefix', prefix).status).toBe(0);
+    const noServices = { mediaType: 'application/vnd.dev.sigstore.signingconfig.v0.2+json' };
+    const offline = [
+      '--trusted-root',
+      services.trustedRootFile,
+      '--signing-config',
+      file('config', JSON.stringify(noServices)),
+    ];
+    const output = ['--key', `${prefix}.key`, '--bundle', 'made.json', '--yes'];
+    const { status, stderr } = cosign(...command, ...offline, ...output, file('artifact', artifact));
+    expect(status, stderr).toBe(0);
+    const bundle = readFileSync(join(directory, 'made.json'));
+    const key = createPublicKey(readFileSync(join(directory, `${prefix}.pub`)));
+    const policy = { signer: { mode: 'public-key', key }, timestamp: false, log: false } as const;
+    expect(outcome('public-key', bundle, policy)).toBe('accepted');
+    expect(outcome('public-key', bundle, policy, toUtf8('other'))).toMatch(/HS-121[56]/);
+    expect(outcome('public-key', bundle, { ...policy, signer: SIGNERS['public-key'] })).toBe('HS-1215');
+  });
+});
