@@ -10,12 +10,14 @@ import { NOT_COVERED } from './not-covered.ts';
 import { REGISTRY_ROWS } from './registry-rows.ts';
 import { REPLAY_ROWS } from './replay-rows.ts';
 import { SIGNING_ROWS } from './signing-rows.ts';
+import { SIGSTORE_ROWS } from './sigstore-rows.ts';
 import { TUF_ROWS } from './tuf-rows.ts';
 
 const ROWS: readonly AttackRow[] = [
   ...SIGNING_ROWS,
   ...REPLAY_ROWS,
   ...TUF_ROWS,
+  ...SIGSTORE_ROWS,
   ...ARTIFACT_ROWS,
   ...REGISTRY_ROWS,
   ...NETWORK_ROWS,
@@ -25,7 +27,7 @@ const ROWS: readonly AttackRow[] = [
 ];
 
 /** The attack catalog: the number of attacks for each prefix. */
-const LIST = { T: 33, N: 33, X: 19, L: 10, C: 8 };
+const LIST = { T: 33, N: 33, X: 19, L: 10, C: 8, S: 4 };
 
 let carriedOut = 0;
 

@@ -4,116 +4,55 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fromUtf8, toUtf8, type HyperSyncError } from '@hypersync/base';
-import { parseSigstoreRoot, PREDICATE_TYPE, verifySigstoreBundle, type BundlePolicy } from '@hypersync/trust';
+import { parseSigstoreRoot, PREDICATE_TYPE } from '@hypersync/trust';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { isInstalled } from '../../../deployment/test/programs.ts';
-import { provenanceStatement } from '../src/evidence.ts';
-import { makePrivateKey, signerOf } from '../src/signer.ts';
-import { signWitnessed } from '../src/sigstore/sign-witnessed.ts';
 import { IDENTITY, ISSUER, startSigstoreServices, type SigstoreServices } from './sigstore-services.ts';
-
-type Mode = 'public-key' | 'keyless';
-type Material = Record<string, unknown> & {
-  tlogEntries: { inclusionProof?: { hashes?: string[] }; logIndex: string }[];
-  timestampVerificationData: { rfc3161Timestamps: { signedTimestamp: string }[] };
-};
-type Edit = (material: Material, other: Material) => unknown;
-
-const artifact = toUtf8('tarball');
-const vendor = { vendor: 'Acme', registry: 'https://acme.example', builder: 'builder', source: 'source' };
-const statement = toUtf8(
-  JSON.stringify(provenanceStatement({ name: '@a/b', version: '1.0.0', tarball: artifact }, vendor)),
-);
-const privateKey = makePrivateKey('ecdsa-p256-sha256');
-const SIGNERS = {
-  'public-key': { mode: 'public-key', key: createPublicKey(privateKey) },
-  keyless: { mode: 'keyless', issuer: ISSUER, identity: IDENTITY },
-} as const;
-const MODES = ['public-key', 'keyless'] as const;
+import {
+  artifact,
+  EDITS,
+  MODES,
+  SIGNERS,
+  statement,
+  witnessedSamples,
+  type WitnessedSamples,
+} from './witnessed-samples.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'sigstore-bundles-'));
 let services: SigstoreServices;
-let bundles: Record<Mode, Uint8Array>;
+let samples: WitnessedSamples;
 
 beforeAll(async () => {
   services = await startSigstoreServices();
-  const { url, timestampUrl, tokenFile } = services;
-  const trustedRoot = readFileSync(services.trustedRootFile);
-  const sign = (isKeyless: boolean): Promise<Uint8Array> => {
-    const keyless = isKeyless ? { fulcioUrl: url, issuer: ISSUER, identity: IDENTITY, tokenFile } : null;
-    const settings = { timestampUrl, rekorUrl: url, keyless, caFile: null };
-    const key = () => signerOf('plugins-1', 'ecdsa-p256-sha256', privateKey);
-    return signWitnessed(statement, { settings, trustedRoot, root: parseSigstoreRoot(trustedRoot) }, key);
-  };
-  bundles = { 'public-key': await sign(false), keyless: await sign(true) };
+  samples = await witnessedSamples(services);
 });
 afterAll(async () => {
   await services.close();
   rmSync(directory, { recursive: true });
 });
 
-function verify(mode: Mode, bundle: Uint8Array, policy: Partial<BundlePolicy> = {}, file = artifact) {
-  const root = parseSigstoreRoot(readFileSync(services.trustedRootFile));
-  const all = { signer: SIGNERS[mode], timestamp: true, log: true, ...policy };
-  return verifySigstoreBundle({ bundle, root, policy: all, artifact: file });
-}
-
-function outcome(...args: Parameters<typeof verify>): string {
+function outcome(...args: Parameters<WitnessedSamples['verify']>): string {
   try {
-    verify(...args);
+    samples.verify(...args);
     return 'accepted';
   } catch (thrown) {
     return (thrown as HyperSyncError).code;
   }
 }
 
-function edited(mode: Mode, edit: Edit): Uint8Array {
-  const parse = (bytes: Uint8Array) => JSON.parse(fromUtf8(bytes)) as { verificationMaterial: Material };
-  const bundle = parse(bundles[mode]);
-  edit(bundle.verificationMaterial, parse(bundles[mode === 'keyless' ? 'public-key' : 'keyless']).verificationMaterial);
-  return toUtf8(JSON.stringify(bundle));
-}
-
-const EDITS: readonly (readonly [string, string, Edit])[] = [
-  ['no change', 'accepted', () => {}],
-  ['no timestamp', 'HS-1213', (own) => own.timestampVerificationData.rfc3161Timestamps.pop()],
-  ['no log entry', 'HS-1213', (own) => own.tlogEntries.pop()],
-  ['a promise without a proof', 'HS-1213', (own) => delete own.tlogEntries[0]?.inclusionProof],
-  [
-    'a malformed timestamp',
-    'HS-1213',
-    (own) => (own.timestampVerificationData.rfc3161Timestamps = [{ signedTimestamp: 'MIIF' }]),
-  ],
-  [
-    'the timestamp of another signature',
-    'HS-1215',
-    (own, other) => (own.timestampVerificationData = other.timestampVerificationData),
-  ],
-  ['the log entry of another signature', 'HS-1215', (own, other) => (own.tlogEntries = other.tlogEntries)],
-  [
-    'the proof of another entry',
-    'HS-1215',
-    (own, other) => Object.assign(own.tlogEntries[0] ?? {}, { inclusionProof: other.tlogEntries[0]?.inclusionProof }),
-  ],
-];
-
 describe.each(MODES)('a %s bundle', (mode) => {
   it('reports its timestamp and log entry', () => {
-    const verified = verify(mode, bundles[mode]);
+    const verified = samples.verify(mode, samples.bundles[mode]);
     expect(fromUtf8(verified.statement ?? new Uint8Array())).toBe(fromUtf8(statement));
     expect(verified).toMatchObject({ timestamps: [{ time: expect.any(String) }], logEntries: [{ log: services.url }] });
   });
 
-  it.each(EDITS)('with %s is %s', (_name, expected, edit) => {
-    expect(outcome(mode, edited(mode, edit))).toBe(expected);
-  });
-
   it('does not choose its own mode', () => {
-    expect(outcome(mode === 'keyless' ? 'public-key' : 'keyless', bundles[mode])).toBe('HS-1213');
+    expect(outcome(mode === 'keyless' ? 'public-key' : 'keyless', samples.bundles[mode])).toBe('HS-1213');
   });
 
   it('is refused for another artifact', () => {
-    expect(outcome(mode, bundles[mode], {}, toUtf8('other'))).toBe('HS-1216');
+    expect(outcome(mode, samples.bundles[mode], {}, toUtf8('other'))).toBe('HS-1216');
   });
 });
 
@@ -124,13 +63,13 @@ it.each([
   { identity: '' },
   { issuer: `${ISSUER}/` },
 ])('compares the keyless signer exactly: %o', (change) => {
-  expect(outcome('keyless', bundles.keyless, { signer: { ...SIGNERS.keyless, ...change } })).toBe('HS-1214');
+  expect(outcome('keyless', samples.bundles.keyless, { signer: { ...SIGNERS.keyless, ...change } })).toBe('HS-1214');
 });
 
 it('refuses a bundle in the first format that has only a promise', () => {
-  const promised = fromUtf8(edited('public-key', (own) => delete own.tlogEntries[0]?.inclusionProof));
+  const promised = fromUtf8(samples.edited('public-key', (own) => delete own.tlogEntries[0]?.inclusionProof));
   const bundle = toUtf8(promised.replace('bundle.v0.3+json', 'bundle+json;version=0.1'));
-  expect(() => verify('public-key', bundle)).toThrow('without an inclusion proof');
+  expect(() => samples.verify('public-key', bundle)).toThrow('without an inclusion proof');
 });
 
 it('refuses a trusted root whose keys have no start of validity', () => {
@@ -162,7 +101,7 @@ describe.skipIf(!isInstalled('cosign'))('cosign (needs the conda-forge package c
         : ['--key', file('key.pub', SIGNERS[mode].key.export({ format: 'pem', type: 'spki' }))];
     const policy = [...signer, '--trusted-root', services.trustedRootFile, '--use-signed-timestamps'];
     for (const [name, expected, edit] of EDITS) {
-      const claim = ['--bundle', file('bundle.json', edited(mode, edit)), '--type', PREDICATE_TYPE];
+      const claim = ['--bundle', file('bundle.json', samples.edited(mode, edit)), '--type', PREDICATE_TYPE];
       const { status, stderr } = cosign('verify-blob-attestation', ...policy, ...claim, file('artifact', artifact));
       expect(status, `${name}: ${stderr}`).toBe(expected === 'accepted' ? 0 : 1);
     }

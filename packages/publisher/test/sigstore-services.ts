@@ -91,6 +91,10 @@ export async function startSigstoreServices(): Promise<SigstoreServices> {
   const log = await initializeTLog(url, newKeys());
   const [fulcio, rekor] = [fulcioHandler(ca), rekorHandler(log)];
   routes.set('/timestamp', async (query) => ({ statusCode: 200, response: authority.reply(query) }));
+  routes.set('/token?audience=sigstore', async () => ({
+    statusCode: 200,
+    response: JSON.stringify({ value: identityToken() }),
+  }));
   routes.set(fulcio.path, (body) => fulcio.fn(body.toString()));
   routes.set(rekor.path, (body) => rekor.fn(storedEntry(body.toString())));
 

@@ -2,6 +2,7 @@ import { codes, LIMITS, parseJson } from '@hypersync/base';
 import { TrustedRoot } from '@sigstore/protobuf-specs';
 import { toTrustMaterial, type TrustMaterial } from '@sigstore/verify';
 import { withTrustError } from '../trust-error.ts';
+import { memoizeCertificate } from './memoize-certificate.ts';
 
 /** The authorities and logs of a Sigstore trusted root. Parse it once and use it for any number of bundles. */
 export type SigstoreRoot = Omit<TrustMaterial, 'publicKey'>;
@@ -23,6 +24,9 @@ export function parseSigstoreRoot(bytes: Uint8Array, source = 'trusted_root.json
     if (entries.some((entry) => entry?.validFor?.start === undefined)) {
       throw new Error('a key or authority has no validFor.start');
     }
-    return toTrustMaterial(root);
+    const material = toTrustMaterial(root);
+    const authorities = [...material.certificateAuthorities, ...material.timestampAuthorities];
+    for (const { certChain } of authorities) certChain.forEach(memoizeCertificate);
+    return material;
   });
 }

@@ -4,6 +4,7 @@ import { bundleFromJSON, type Bundle } from '@sigstore/bundle';
 import { HashAlgorithm } from '@sigstore/protobuf-specs';
 import { PolicyError, toSignedEntity, Verifier, type SignedEntity } from '@sigstore/verify';
 import { trustError, withTrustError } from '../trust-error.ts';
+import { memoizeCertificate } from './memoize-certificate.ts';
 import type { SigstoreRoot } from './trusted-root.ts';
 
 export const IN_TOTO_PAYLOAD_TYPE = 'application/vnd.in-toto+json';
@@ -118,6 +119,7 @@ function verifyEntity(entity: SignedEntity, root: SigstoreRoot, { signer, timest
     signer.mode === 'keyless'
       ? { subjectAlternativeName: exactPattern(signer.identity), extensions: { issuer: signer.issuer } }
       : undefined;
+  if (entity.key.$case === 'certificate') memoizeCertificate(entity.key.certificate);
   new Verifier({ ...root, publicKey }, thresholds).verify(entity, identity);
 }
 
