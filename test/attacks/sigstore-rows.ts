@@ -10,7 +10,11 @@ import { asRun, type AttackCase, type AttackRow } from './fixture.ts';
 
 async function fromNewServices(): Promise<WitnessedSamples> {
   const services = await startSigstoreServices();
-  return witnessedSamples(services).finally(() => services.close());
+  try {
+    return await witnessedSamples(services);
+  } finally {
+    await services.close();
+  }
 }
 
 let genuine: Promise<WitnessedSamples> | undefined;

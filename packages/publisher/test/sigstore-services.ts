@@ -44,8 +44,8 @@ const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const sha256 = (data: string | Uint8Array): Buffer => createHash('sha256').update(data).digest();
 
 /**
- * Loads `@sigstore/mock` with the WebCrypto of Node.js. Its polyfill cannot import keys when npm installs several copies
- * of `@peculiar/asn1-schema`, because each copy has its own schema registry.
+ * Loads `@sigstore/mock` with the WebCrypto of Node.js. Its polyfill cannot import keys when npm installs several
+ * copies of `@peculiar/asn1-schema`, because each copy has its own schema registry.
  */
 function loadMock(): Promise<typeof import('@sigstore/mock')> {
   const native = crypto.subtle;

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { createAgents } from '@hypersync/registry-client';
 
 /** The time limit for one request to a Sigstore service, in ms. */
@@ -39,11 +39,13 @@ export async function requestTimestamp(url: URL, signature: Uint8Array, ca: stri
     // An error after the response has begun also ends the response, where it is thrown.
     request.on('error', () => {}).end(timestampQuery(signature));
     const [response] = (await once(request, 'response')) as [IncomingMessage];
-    if (response.statusCode !== 200 && response.statusCode !== 201) throw new Error(`status ${response.statusCode}`);
+    if (response.statusCode !== 200 && response.statusCode !== 201)
+      throw new HyperSyncError(codes.sigstoreServiceFailed, `status ${response.statusCode}`);
     let reply = Buffer.alloc(0);
     for await (const chunk of response) {
       reply = Buffer.concat([reply, chunk as Buffer]);
-      if (reply.length > LIMITS.bundleBytes) throw new Error(`the reply exceeds ${LIMITS.bundleBytes} bytes`);
+      if (reply.length > LIMITS.bundleBytes)
+        throw new HyperSyncError(codes.sigstoreServiceFailed, `the reply exceeds ${LIMITS.bundleBytes} bytes`);
     }
     return reply;
   } finally {

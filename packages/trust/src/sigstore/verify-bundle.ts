@@ -71,7 +71,7 @@ export function verifySigstoreBundle(request: BundleRequest): VerifiedBundle {
     throw trustError(thrown instanceof PolicyError ? codes.signerNotAllowed : codes.invalidSignature, what, thrown);
   }
   if (artifact !== undefined) {
-    withTrustError(codes.statementSubjectMismatch, what, () => checkArtifact(bundle, artifact));
+    withTrustError(codes.statementSubjectMismatch, what, () => checkArtifact(bundle, artifact, what));
   }
   return withTrustError(codes.invalidSignatureBundle, what, () => provenFacts(bundle, entity, root));
 }
@@ -105,7 +105,7 @@ function findPolicyViolation(bundle: Bundle, { policy, artifact }: BundleRequest
 
 function verifyEntity(entity: SignedEntity, root: SigstoreRoot, { signer, timestamp, log }: BundlePolicy): void {
   const publicKey = () => {
-    if (signer.mode === 'keyless') throw new Error('the policy names no key');
+    if (signer.mode === 'keyless') throw new HyperSyncError(codes.signerNotAllowed, 'The policy names no key.');
     return { publicKey: signer.key, validFor: () => true };
   };
   const thresholds = {
@@ -135,12 +135,13 @@ const MESSAGE_DIGESTS: Partial<Record<HashAlgorithm, string>> = {
 };
 
 /** The library compares the artifact neither with a statement's subjects nor with the digest that was logged. */
-function checkArtifact({ content }: Bundle, artifact: Uint8Array): void {
+function checkArtifact({ content }: Bundle, artifact: Uint8Array, what: string): void {
+  const refuse = (problem: string) => new HyperSyncError(codes.statementSubjectMismatch, `${what} ${problem}.`);
   const digestOf = (algorithm: string): string => createHash(algorithm).update(artifact).digest('hex');
   if (content.$case === 'messageSignature') {
     const { algorithm, digest } = content.messageSignature.messageDigest;
     if (digest.toString('hex') === digestOf(MESSAGE_DIGESTS[algorithm] ?? 'sha256')) return;
-    throw new Error('its message digest is not that of the artifact');
+    throw refuse('has the message digest of another artifact');
   }
   const { subject = [] } = JSON.parse(fromUtf8(content.dsseEnvelope.payload)) as {
     subject?: readonly { digest?: Record<string, unknown> }[];
@@ -149,7 +150,7 @@ function checkArtifact({ content }: Bundle, artifact: Uint8Array): void {
     const expected = digestOf(algorithm);
     return subject.some(({ digest }) => digest?.[algorithm] === expected);
   });
-  if (!isListed) throw new Error('no subject of its statement has the digest of the artifact');
+  if (!isListed) throw refuse('has no subject with the digest of the artifact');
 }
 
 function provenFacts({ content }: Bundle, entity: SignedEntity, root: SigstoreRoot): VerifiedBundle {
