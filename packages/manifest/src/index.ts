@@ -72,3 +72,11 @@ export { explainProblem } from './explain-problem.ts';
 export type { Documents, SchemaId } from './documents.ts';
 export { readDocument } from './read-document.ts';
 export * from './deprecated.ts';
+export {
+  bundleExtension,
+  demandedBundles,
+  type AdditionalDemand,
+  type BundleKind,
+  type EvidencePolicy,
+  type KeylessIdentity,
+} from './evidence/policy.ts';
