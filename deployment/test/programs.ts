@@ -23,3 +23,12 @@ function findCompose(): readonly string[] | null {
   if (isInstalled('docker-compose')) return ['docker-compose'];
   return spawnSync('docker', ['compose', 'version']).status === 0 ? ['docker', 'compose'] : null;
 }
+
+export const REGISTRY_CHART = join(PACKAGE_DIR, 'registry/helm');
+/** Values with which the registry's chart renders all of its objects. */
+export const REGISTRY_VALUES = {
+  tree: 's3://acme-registry/tree',
+  storeSecret: 'registry-store',
+  image: { repository: 'images.example/hyper-registry' },
+  ingress: { host: 'registry.example', tlsSecret: 'registry-tls' },
+};

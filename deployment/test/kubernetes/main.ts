@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { discover } from '../../../packages/network/src/discovery/discovery.ts';
 import type { DiscoveredPeer } from '../../../packages/network/src/discovery/source.ts';
 import { kubernetesSource } from '../../../packages/network/src/discovery/kubernetes.ts';
-import { CHART, isInstalled, PACKAGE_DIR } from '../programs.ts';
+import { CHART, isInstalled, PACKAGE_DIR, REGISTRY_CHART, REGISTRY_VALUES } from '../programs.ts';
 import { ControlPlane, eventually } from './control-plane.ts';
 import { checkRollouts } from './rollout.ts';
 
@@ -110,7 +110,10 @@ for (const options of [[], ['--values', values]]) {
   const objects = await plane.run(['helm', 'template', 'hs', CHART, '--namespace=ours', ...options]);
   await kubectl('create --dry-run=server --validate=strict --warnings-as-errors --filename=-', objects);
 }
-passed('strict validation, without a warning');
+const registry = ['helm', 'template', 'acme', REGISTRY_CHART, '--values=-'];
+const registryObjects = await plane.run(registry, JSON.stringify(REGISTRY_VALUES));
+await kubectl('create --dry-run=server --validate=strict --warnings-as-errors --filename=-', registryObjects);
+passed('strict validation of both charts, without a warning');
 
 const overlay = join(folder, 'overlay');
 cpSync(join(PACKAGE_DIR, 'kustomize'), overlay, { recursive: true });

@@ -1,0 +1,3 @@
+{{- define "registry.labels" -}}
+{ app.kubernetes.io/name: hyper-registry, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
+{{- end -}}

@@ -1,0 +1,41 @@
+import { spawnSync } from 'node:child_process';
+import { describe, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { isInstalled, REGISTRY_CHART, REGISTRY_VALUES } from './programs.ts';
+
+const render = (values: object) =>
+  spawnSync('helm', ['template', 'acme', REGISTRY_CHART, '--values=-'], {
+    input: JSON.stringify({ ...REGISTRY_VALUES, ...values }),
+    encoding: 'utf8',
+  });
+
+describe.skipIf(!isInstalled('helm'))("the registry's chart (needs the conda-forge package kubernetes-helm)", () => {
+  it('passes its values as arguments that Kubernetes does not expand', () => {
+    const { stdout } = render({ rateLimits: [20, 'A "B" $(AWS_SECRET_ACCESS_KEY)=5'] });
+    const objects = parseAllDocuments(stdout).map((document) => document.toJS());
+    expect(objects.map(({ kind }) => kind as string).sort()).toEqual([
+      'Deployment',
+      'Ingress',
+      'PodDisruptionBudget',
+      'Service',
+    ]);
+    const [container] = objects.find(({ kind }) => kind === 'Deployment').spec.template.spec.containers;
+    expect(container.args.slice(0, 3)).toEqual(['serve', '--tree', REGISTRY_VALUES.tree]);
+    expect(container.args.slice(-4)).toEqual([
+      '--rate-limit',
+      '20',
+      '--rate-limit',
+      'A "B" $$(AWS_SECRET_ACCESS_KEY)=5',
+    ]);
+  });
+
+  it.each([
+    [{ tree: '/srv/tree' }, 'tree'],
+    [{ storeSecret: '' }, 'storeSecret'],
+    [{ rateLimits: ['fast'] }, 'rateLimits'],
+    [{ replica: 3 }, 'replica'],
+    [{ ingress: { host: 'registry.example' } }, 'ingress.tlsSecret'],
+  ])('refuses %j', (values, name) => {
+    expect(render(values)).toMatchObject({ status: 1, stderr: expect.stringContaining(name) });
+  });
+});
