@@ -34,3 +34,4 @@ export {
   type ExpectedSigner,
   type VerifiedBundle,
 } from './sigstore/verify-bundle.ts';
+export type { AdditionalBundles, AdditionalEvidence, AdditionalRules, Witnesses } from './additional-bundles.ts';

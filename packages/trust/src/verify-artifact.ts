@@ -8,6 +8,12 @@ import {
   type RevocationList,
   type SignerPolicy,
 } from '@hypersync/manifest';
+import {
+  verifyAdditionalBundles,
+  type AdditionalBundles,
+  type AdditionalEvidence,
+  type AdditionalRules,
+} from './additional-bundles.ts';
 import { openEnvelope } from './envelope.ts';
 import { checkStatement } from './statement.ts';
 
@@ -18,6 +24,7 @@ export interface ArtifactClaim {
   readonly entry: ArtifactEntry;
   readonly tarball: Uint8Array;
   readonly bundle: Uint8Array;
+  readonly additionalBundles?: AdditionalBundles;
 }
 
 /** The evidence that verified an artifact. It is recorded in the lock file and printed by `hyper-install verify`. */
@@ -33,6 +40,8 @@ export interface VerifiedArtifact {
   readonly tarball: Uint8Array;
   readonly bundle: Uint8Array;
   readonly evidence: AdmittedEvidence;
+  /** Present if the rules had an additional demand. It is not part of `evidence`, whose format the lock file fixes. */
+  readonly additionalEvidence?: AdditionalEvidence;
 }
 
 /** The rules to verify an artifact against: allowed signers, required evidence and yanked versions. */
@@ -40,6 +49,7 @@ export interface ArtifactRules {
   readonly policy: SignerPolicy;
   readonly evidence: EvidenceDemand;
   readonly revocations: RevocationList;
+  readonly additional?: AdditionalRules;
 }
 
 /**
@@ -49,8 +59,8 @@ export interface ArtifactRules {
 export function verifyArtifact(claim: ArtifactClaim, rules: ArtifactRules): VerifiedArtifact {
   const { entry, tarball, bundle } = claim;
   checkBytes(entry, 'tarball', tarball, entry.tarball, LIMITS.tarballBytes);
-  const evidence = verifyEvidence(entry, bundle, rules);
-  return Object.freeze({ entry, tarball, bundle, evidence }) as VerifiedArtifact;
+  const proven = verifyBundles(entry, bundle, rules, claim.additionalBundles ?? {});
+  return Object.freeze({ entry, tarball, bundle, ...proven }) as VerifiedArtifact;
 }
 
 /**
@@ -58,13 +68,30 @@ export function verifyArtifact(claim: ArtifactClaim, rules: ArtifactRules): Veri
  * one, is signed by an allowed key, and attests to the listed tarball digest and any required provenance. The host does
  * this on every load, and checks the unpacked files against `entry.files` separately.
  */
-export function verifyEvidence(entry: ArtifactEntry, bundle: Uint8Array, rules: ArtifactRules): AdmittedEvidence {
+export function verifyEvidence(
+  entry: ArtifactEntry,
+  bundle: Uint8Array,
+  rules: ArtifactRules,
+  additionalBundles: AdditionalBundles = {},
+): AdmittedEvidence {
+  return verifyBundles(entry, bundle, rules, additionalBundles).evidence;
+}
+
+function verifyBundles(
+  entry: ArtifactEntry,
+  bundle: Uint8Array,
+  rules: ArtifactRules,
+  additionalBundles: AdditionalBundles,
+): Pick<VerifiedArtifact, 'evidence' | 'additionalEvidence'> {
   checkQuarantine(entry, rules.revocations);
   checkBytes(entry, 'bundle', bundle, entry.bundle, LIMITS.bundleBytes);
   const rule = ruleFor(entry, rules.policy);
   const { keyId, payload } = openEnvelope(entry.name, bundle, rule, rules.policy);
   const provenance = checkStatement(entry, payload, rules.evidence.provenance ? rule : null);
-  return { keys: [keyId], mode: rule.mode, provenance };
+  const evidence = { keys: [keyId], mode: rule.mode, provenance };
+  if (rules.additional === undefined) return { evidence };
+  const main = { keyId, payload, rule, signers: rules.policy };
+  return { evidence, additionalEvidence: verifyAdditionalBundles(main, additionalBundles, rules.additional) };
 }
 
 function checkBytes(
