@@ -45,7 +45,7 @@ export interface AdditionalEvidence extends Witnesses {
 export type AdditionalBundles = Readonly<Partial<Record<BundleKind, Uint8Array>>>;
 
 /**
- * Verifies that every demanded bundle is present, is signed by an allowed signer, and signs the main bundle's statement.
+ * Verifies that every demanded bundle is present, has an allowed signer, and signs the main bundle's statement.
  * @throws HS-1213 for a missing or mismatched bundle, HS-1214 for a disallowed signer, or HS-1215 for a bad signature.
  */
 export function verifyAdditionalBundles(
