@@ -19,6 +19,11 @@ export const LIMITS = {
   bundleBytes: 128 * KIB,
   packumentBytes: 4 * MIB,
   tarballBytes: 32 * MIB,
+  /** An object store: a tree's head, one of its files or its index, any other response, and the pages of a listing. */
+  storedHeadBytes: 4 * KIB,
+  storedFileBytes: 256 * MIB,
+  storeResponseBytes: 4 * MIB,
+  storeListingPages: 1000,
   unpackedBytes: 128 * MIB,
   unpackRatio: 200,
   archiveEntries: 4096,

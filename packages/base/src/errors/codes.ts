@@ -6,6 +6,7 @@ import { CONSENSUS_CODES } from './consensus.ts';
 import { ENTITLEMENT_CODES } from './delivery/entitlement.ts';
 import { INSTALLER_CODES } from './delivery/installer.ts';
 import { MANIFEST_CODES } from './delivery/manifest.ts';
+import { OBJECT_STORE_CODES } from './delivery/object-store.ts';
 import { PUBLISHER_CODES } from './delivery/publisher.ts';
 import { REGISTRY_CLIENT_CODES } from './delivery/registry-client.ts';
 import { REGISTRY_CODES } from './delivery/registry.ts';
@@ -44,6 +45,7 @@ export const codes = {
   ...MULTISIG_CODES,
   ...NETWORK_CODES,
   ...NODE_CODES,
+  ...OBJECT_STORE_CODES,
   ...OBSERVE_CODES,
   ...PUBLISHER_CODES,
   ...REGISTRY_CLIENT_CODES,

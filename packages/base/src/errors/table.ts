@@ -6,6 +6,7 @@ import { CONSENSUS_ERRORS } from './consensus.ts';
 import { ENTITLEMENT_ERRORS } from './delivery/entitlement.ts';
 import { INSTALLER_ERRORS } from './delivery/installer.ts';
 import { MANIFEST_ERRORS } from './delivery/manifest.ts';
+import { OBJECT_STORE_ERRORS } from './delivery/object-store.ts';
 import { PUBLISHER_ERRORS } from './delivery/publisher.ts';
 import { REGISTRY_CLIENT_ERRORS } from './delivery/registry-client.ts';
 import { REGISTRY_ERRORS } from './delivery/registry.ts';
@@ -38,6 +39,7 @@ export const ERRORS = {
   ...INSTALLER_ERRORS,
   ...PUBLISHER_ERRORS,
   ...REGISTRY_ERRORS,
+  ...OBJECT_STORE_ERRORS,
   ...HOST_ERRORS,
   ...NODE_ERRORS,
   ...OBSERVE_ERRORS,

@@ -1,0 +1,98 @@
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { ServiceError } from './responses.ts';
+import { storeSettings, type StoreOptions, type StoreSettings } from './settings.ts';
+import type { ListedObject, ObjectStore } from './store.ts';
+
+/** A transfer may take one more millisecond for this many bytes. */
+const BYTES_PER_MS = 64;
+const FIRST_BACKOFF_MS = 200;
+
+/**
+ * Opens an object store, loading only its own client library. It sends no request.
+ * @throws HS-1820 if the settings or credentials are missing or malformed.
+ */
+export async function openStore(options: StoreOptions): Promise<ObjectStore> {
+  const settings = storeSettings(options);
+  const { location, prefix } = settings;
+  const driver =
+    settings.service === 's3'
+      ? (await import('./s3.ts')).createS3Driver(settings, options.env)
+      : (await import('./azure.ts')).createAzureDriver(settings, options.env);
+  const { attempts = 4, timeoutMs = 15_000 } = options;
+  const retrying = async <T>(what: string, size: number, request: (signal: AbortSignal) => Promise<T>): Promise<T> => {
+    for (let attempt = 1; ; attempt++) {
+      const signal = AbortSignal.timeout(timeoutMs + Math.floor(size / BYTES_PER_MS));
+      try {
+        return await request(signal);
+      } catch (thrown) {
+        if (isHyperSyncError(thrown)) throw thrown;
+        if (thrown instanceof ServiceError && !thrown.isTransient)
+          throw failure(codes.storeRefused, settings, what, thrown.message);
+        if (attempt >= attempts)
+          throw failure(codes.storeUnreachable, settings, what, signal.aborted ? 'timed out' : reasonOf(thrown));
+      }
+      await delay(FIRST_BACKOFF_MS * 2 ** (attempt - 1) * (0.5 + Math.random() / 2));
+    }
+  };
+  return {
+    location,
+    get: (key, maxBytes) => retrying(`read ${key}`, maxBytes, (signal) => driver.get(prefix + key, maxBytes, signal)),
+    put: (key, bytes, condition) =>
+      retrying(`write ${key}`, bytes.length, (signal) => driver.put(prefix + key, bytes, condition, signal)),
+    delete: (key) => retrying(`delete ${key}`, 0, (signal) => driver.delete(prefix + key, signal)),
+    async list(start) {
+      const found: ListedObject[] = [];
+      let cursor: string | null = null;
+      for (let pages = 0; pages < LIMITS.storeListingPages; pages++) {
+        const page = await retrying(`list ${start}`, 0, (signal) => driver.list(prefix + start, cursor, signal));
+        found.push(...page.objects.map(({ key, size }) => ({ key: key.slice(prefix.length), size })));
+        cursor = page.next;
+        if (cursor === null) return found;
+      }
+      throw new HyperSyncError(codes.limitExceeded, `${location} lists more than ${LIMITS.storeListingPages} pages.`);
+    },
+    signedUrl: (key, seconds) => driver.signedUrl(prefix + key, seconds),
+  };
+}
+
+/**
+ * Checks that a store enforces conditional writes. Some S3-compatible servers accept the headers and ignore them.
+ * @throws HS-1822 if it does not.
+ */
+export async function requireConditionalWrites(store: ObjectStore): Promise<void> {
+  const key = `probes/${randomUUID()}`;
+  await store.put(key, toUtf8('first'));
+  try {
+    const { etag = '' } = (await store.get(key, 16)) ?? {};
+    const isEnforced =
+      !(await store.put(key, toUtf8('second'), { absent: true })) &&
+      (await store.put(key, toUtf8('third'), { etag })) &&
+      !(await store.put(key, toUtf8('fourth'), { etag }));
+    if (isEnforced) return;
+  } finally {
+    await store.delete(key);
+  }
+  throw new HyperSyncError(codes.storeRefused, `${store.location} does not enforce conditional writes.`, {
+    hint: 'Use a store that supports If-Match and If-None-Match on PUT. Without them, publications could be lost.',
+  });
+}
+
+/** The library's error is not kept as the cause, because it holds the signed request. */
+function failure(
+  code: typeof codes.storeRefused | typeof codes.storeUnreachable,
+  { location, endpoint }: StoreSettings,
+  what: string,
+  reason: string,
+): HyperSyncError {
+  return new HyperSyncError(code, `Cannot ${what} in ${location} at ${endpoint}: ${reason}.`, {
+    details: { location, endpoint },
+  });
+}
+
+function reasonOf(thrown: unknown): string {
+  if (thrown instanceof ServiceError) return thrown.message;
+  const { code, cause } = thrown as { code?: unknown; cause?: { code?: unknown } };
+  return [cause?.code, code].find((value) => typeof value === 'string') ?? 'the connection failed';
+}
