@@ -28,7 +28,13 @@ import type { Workspace } from './workspace.ts';
  * A signing role. In addition to the TUF roles, `plugins` signs packages, `npm` creates npm registry signatures and
  * `licenses` signs licenses.
  */
-export type KeyRole = 'root' | 'targets' | 'snapshot' | 'timestamp' | `tier-${TierId}` | 'plugins' | 'npm' | 'licenses';
+export type KeyRole = TufRole | 'plugins' | 'npm' | 'licenses' | MlDsaRole;
+
+type TufRole = 'root' | 'targets' | 'snapshot' | 'timestamp' | `tier-${TierId}`;
+
+/** The post-quantum roles: `plugins-ml-dsa` signs packages, and `root-ml-dsa` endorses the keys of that role. */
+export const ML_DSA_ROLES = ['root-ml-dsa', 'plugins-ml-dsa'] as const;
+type MlDsaRole = (typeof ML_DSA_ROLES)[number];
 
 /**
  * The state of a key.
@@ -69,6 +75,7 @@ export const KEY_ROLES: readonly KeyRole[] = [
   'plugins',
   'npm',
   'licenses',
+  ...ML_DSA_ROLES,
 ];
 
 export function shapeOf(role: KeyRole): { keys: number; threshold: number } {
@@ -79,8 +86,8 @@ export function shapeOf(role: KeyRole): { keys: number; threshold: number } {
  * Checks whether a role's keys are listed in TUF metadata. Rotating such a key re-signs the role's metadata
  * immediately.
  */
-export function isTufRole(role: KeyRole): role is Exclude<KeyRole, 'plugins' | 'npm' | 'licenses'> {
-  return role !== 'plugins' && role !== 'npm' && role !== 'licenses';
+export function isTufRole(role: KeyRole): role is TufRole {
+  return role !== 'plugins' && role !== 'npm' && role !== 'licenses' && algorithmOf(role) !== 'ml-dsa-87';
 }
 
 const INDEX = 'keys.json';
@@ -149,13 +156,17 @@ function isKeyRecord(value: unknown): value is KeyRecord {
     /^[a-z0-9-]{1,64}$/.test(key.id) &&
     typeof key.spki === 'string' &&
     KEY_ROLES.includes(key.role as KeyRole) &&
-    (key.algorithm === 'ed25519' || key.algorithm === 'ecdsa-p256-sha256') &&
+    key.algorithm === algorithmOf(key.role as KeyRole) &&
     (key.state === 'active' || key.state === 'accepted' || key.state === 'revoked')
   );
 }
 
-/** Returns a role's algorithm: Ed25519 for TUF and licenses, and ECDSA P-256 for npm clients and Sigstore bundles. */
+/**
+ * Returns a role's algorithm: Ed25519 for TUF and licenses, ECDSA P-256 for npm clients and Sigstore bundles, and
+ * ML-DSA-87 for the post-quantum roles.
+ */
 export function algorithmOf(role: KeyRole): SignatureAlgorithm {
+  if (ML_DSA_ROLES.includes(role as MlDsaRole)) return 'ml-dsa-87';
   return role === 'plugins' || role === 'npm' ? 'ecdsa-p256-sha256' : 'ed25519';
 }
 

@@ -41,7 +41,8 @@ export async function rotateKeys(
   const result = await changeCatalog(workspace, passphrase, options, async (state, context) => {
     const planned = planRotation(workspace, passphrase, request, context, options.dryRun === true);
     outcome = planned;
-    if (planned.changed.length === 0) return { state, artifacts: [], renewal: true, keyring: context.keyring };
+    if (planned.changed.length === 0 && planned.made.length === 0)
+      return { state, artifacts: [], renewal: true, keyring: context.keyring };
     const keyring = openKeyring(workspace, passphrase, planned.records);
     const change: CatalogChange = { state, artifacts: [], keyring };
     if (isTufRole(request.role)) return { ...change, ...tufChange(request, planned.changed, context) };
@@ -91,7 +92,9 @@ function planRotation(
   });
   if (dryRun) return { records: keyring.records, made: [], changed };
   const made: KeyRecord[] = [];
-  while (made.length < leaving.length) made.push(makeKey(workspace, role, [...records, ...made], { passphrase, now }));
+  // A workspace of release 0.1.0 has no ML-DSA keys, so the first rotation of such a role creates one.
+  const needed = active.length === 0 ? 1 : leaving.length;
+  while (made.length < needed) made.push(makeKey(workspace, role, [...records, ...made], { passphrase, now }));
   return { records: [...records, ...made], made, changed };
 }
 

@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, sign, type KeyObject } from 'node:crypto';
 import type { Secret } from '@hypersync/registry-client';
 
-export type SignatureAlgorithm = 'ecdsa-p256-sha256' | 'ed25519';
+export type SignatureAlgorithm = 'ecdsa-p256-sha256' | 'ed25519' | 'ml-dsa-87';
 
 /**
  * A signing key. The interface is asynchronous and hides the private key, so that an HSM or remote service can
@@ -12,12 +12,12 @@ export interface Signer {
   readonly algorithm: SignatureAlgorithm;
   /** The DER-encoded SubjectPublicKeyInfo. */
   readonly publicKey: Uint8Array;
-  /** Returns a DER signature over SHA-256 for ECDSA, or a 64-byte signature for Ed25519. */
+  /** Returns a DER signature over SHA-256 for ECDSA, or the plain signature for Ed25519 and ML-DSA. */
   sign(message: Uint8Array): Promise<Uint8Array>;
 }
 
 export function signerOf(id: string, algorithm: SignatureAlgorithm, privateKey: KeyObject): Signer {
-  const digest = algorithm === 'ed25519' ? null : 'sha256';
+  const digest = algorithm === 'ecdsa-p256-sha256' ? 'sha256' : null;
   return {
     id,
     algorithm,
@@ -28,6 +28,7 @@ export function signerOf(id: string, algorithm: SignatureAlgorithm, privateKey: 
 
 export function makePrivateKey(algorithm: SignatureAlgorithm): KeyObject {
   if (algorithm === 'ed25519') return generateKeyPairSync('ed25519').privateKey;
+  if (algorithm === 'ml-dsa-87') return generateKeyPairSync('ml-dsa-87').privateKey;
   return generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey;
 }
 

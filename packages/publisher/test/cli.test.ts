@@ -66,7 +66,7 @@ describe('hyper-publish', () => {
       kind: 'licenses',
       licenses: [{ customer: 'Globex', revoked: false }],
     });
-    expect((await run(['keys', 'list', '--output', 'json'])).json()['keys']).toHaveLength(17);
+    expect((await run(['keys', 'list', '--output', 'json'])).json()['keys']).toHaveLength(19);
   });
 
   it('rotates, stages, promotes and yanks', async () => {
@@ -160,7 +160,7 @@ describe('hyper-publish', () => {
       '--passphrase-file',
       pass(),
     );
-    expect(made).toMatchObject({ status: 0, stdout: expect.stringContaining('17 keys') });
+    expect(made).toMatchObject({ status: 0, stdout: expect.stringContaining('19 keys') });
     expect(
       start(
         'init',

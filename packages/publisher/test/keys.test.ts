@@ -34,7 +34,7 @@ describe('key files', () => {
     const fresh = await makeVendorBox();
     const folder = fresh.workspace.paths.keys;
     const files = readdirSync(folder).filter((name) => name.endsWith('.pem'));
-    expect(files).toHaveLength(17);
+    expect(files).toHaveLength(19);
     expect(statSync(folder).mode & 0o777).toBe(0o700);
     for (const name of files) {
       const path = join(folder, name);
