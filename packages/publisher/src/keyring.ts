@@ -14,6 +14,7 @@ import {
 import { TIERS, type TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { readBounded, syncDirectory, writeDurably } from './durable-files.ts';
+import { generateInToken, tokenSigner, type TokenKey } from './keys/token-keys.ts';
 import {
   makePrivateKey,
   encryptPrivateKey,
@@ -57,6 +58,8 @@ export interface KeyRecord {
   readonly state: KeyState;
   /** The time at which it stopped being used for signing, or null. */
   readonly retired: string | null;
+  /** Present if the private key is in a PKCS#11 token instead of a file. */
+  readonly token?: TokenKey;
 }
 
 /** The key count and signature threshold of roles that have more than one key. */
@@ -178,18 +181,25 @@ export function makeKey(
   workspace: Pick<Workspace, 'paths'>,
   role: KeyRole,
   taken: readonly KeyRecord[],
-  options: { passphrase: Secret; now: number },
+  options: { passphrase: Secret; now: number; token?: string | undefined },
 ): KeyRecord {
   const used = new Set(taken.map((key) => key.id));
   const isTaken = (id: string): boolean => used.has(id) || existsSync(keyPath(workspace, id));
   let number = 1;
   while (isTaken(`${role}-${number}`)) number++;
   const id = `${role}-${number}`;
+  const created = new Date(options.now).toISOString();
+  const record = { id, role, algorithm: algorithmOf(role), created, state: 'active', retired: null } as const;
+  if (options.token !== undefined) return { ...record, ...generateInToken(options.token, id, record.algorithm) };
   const privateKey = makePrivateKey(algorithmOf(role));
   const spki = Buffer.from(signerOf(id, algorithmOf(role), privateKey).publicKey).toString('base64');
   writeDurably(keyPath(workspace, id), toUtf8(encryptPrivateKey(privateKey, options.passphrase)), 0o600);
-  const created = new Date(options.now).toISOString();
-  return { id, role, algorithm: algorithmOf(role), spki, created, state: 'active', retired: null };
+  return { ...record, spki };
+}
+
+/** Checks whether a key was generated in a PKCS#11 token, which reported it as never extractable. */
+export function isInToken(key: KeyRecord): boolean {
+  return key.token !== undefined;
 }
 
 /** Provides signers, decrypting each key file on first use. */
@@ -212,6 +222,7 @@ export function openKeyring(
     records.filter((key) => key.role === role && key.state === 'active');
   const missingOf = (role: KeyRole): readonly string[] =>
     activeOf(role)
+      .filter((key) => !isInToken(key))
       .map((key) => key.id)
       .filter((id) => !existsSync(keyPath(workspace, id)));
   const signer = (id: string): Signer => {
@@ -219,6 +230,7 @@ export function openKeyring(
     if (known === undefined) {
       const record = records.find((key) => key.id === id);
       if (record === undefined) throw new HyperSyncError(codes.keyFileUnreadable, `The workspace lists no key ${id}.`);
+      if (record.token !== undefined) return tokenSigner(record, record.token);
       if (passphrase === null)
         throw new HyperSyncError(codes.passphraseRequired, `Signing with ${id} needs its passphrase.`);
       if (!existsSync(keyPath(workspace, id)))

@@ -16,6 +16,8 @@ export interface RotateRequest {
   readonly role: KeyRole;
   /** The IDs of keys to revoke and replace. By default, the oldest active key is retired. */
   readonly revoke?: readonly string[];
+  /** The URI of the PKCS#11 token for the new keys. Defaults to the place of the key that is replaced. */
+  readonly token?: string | undefined;
 }
 
 export interface RotateResult extends ChangeResult {
@@ -94,7 +96,14 @@ function planRotation(
   const made: KeyRecord[] = [];
   // A workspace of release 0.1.0 has no ML-DSA keys, so the first rotation of such a role creates one.
   const needed = active.length === 0 ? 1 : leaving.length;
-  while (made.length < needed) made.push(makeKey(workspace, role, [...records, ...made], { passphrase, now }));
+  while (made.length < needed)
+    made.push(
+      makeKey(workspace, role, [...records, ...made], {
+        passphrase,
+        now,
+        token: request.token ?? leaving[made.length]?.token?.uri,
+      }),
+    );
   return { records: [...records, ...made], made, changed };
 }
 

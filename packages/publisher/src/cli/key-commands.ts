@@ -25,7 +25,7 @@ export function addKeyCommands(program: Command, add: AddCommand): void {
       context.console.result({ kind: 'public-key', id: key.id, role: key.role, state: key.state, pem }, pem.trimEnd());
     },
   );
-  add<{ role: KeyRole; revoke?: string[]; dryRun?: boolean }>(
+  add<{ role: KeyRole; revoke?: string[]; token?: string; dryRun?: boolean }>(
     keys,
     'rotate',
     'replace a role’s key; existing signatures are renewed or remain accepted',
@@ -37,7 +37,7 @@ export function addKeyCommands(program: Command, add: AddCommand): void {
     ],
     async (context, flags) => {
       const { rotateKeys } = await import('../rotate-keys.ts');
-      const request = { role: flags.role, revoke: flags.revoke ?? [] };
+      const request = { role: flags.role, revoke: flags.revoke ?? [], token: flags.token };
       const onPlan = (plan: Parameters<typeof formatPlan>[0]): void => context.console.note(formatPlan(plan));
       const options = { dryRun: flags.dryRun ?? false, onPlan };
       const result = await rotateKeys(await context.workspace(), await context.neededPassphrase(), request, options);
@@ -52,5 +52,6 @@ export function addKeyCommands(program: Command, add: AddCommand): void {
       '--revoke <id...>',
       'revoke and replace these keys instead of the oldest; their signatures become invalid, and packages are re-signed',
     )
+    .option('--token <uri>', 'generate the new key in this token: pkcs11:token=LABEL?module-path=PATH')
     .option('--dry-run', 'show what each tier would contain, without writing anything');
 }

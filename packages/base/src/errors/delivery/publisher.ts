@@ -149,6 +149,13 @@ export const PUBLISHER_ERRORS = {
     exit: 65,
     http: 404,
   },
+  'HS-1740': {
+    title: 'PKCS#11 token cannot be used',
+    cause: 'The token URI, the module, the PIN or the key is missing or was refused.',
+    hint: 'Check the token URI and the PIN, and that the token is connected.',
+    exit: 78,
+    http: 500,
+  },
   'HS-1760': {
     title: 'Invalid Sigstore settings',
     cause: "The workspace's Sigstore settings are incomplete or damaged, or the trusted root does not cover a service.",
@@ -195,6 +202,7 @@ export const PUBLISHER_CODES = {
   publicationCheckFailed: 'HS-1718',
   outputExists: 'HS-1730',
   keyNotFound: 'HS-1731',
+  tokenUnusable: 'HS-1740',
   invalidSigstoreSettings: 'HS-1760',
   sigstoreServiceFailed: 'HS-1761',
   identityTokenUnusable: 'HS-1762',
