@@ -73,6 +73,7 @@ export type { Documents, SchemaId } from './documents.ts';
 export { readDocument } from './read-document.ts';
 export * from './deprecated.ts';
 export {
+  BUNDLE_KINDS,
   bundleExtension,
   demandedBundles,
   type AdditionalDemand,
@@ -80,3 +81,11 @@ export {
   type EvidencePolicy,
   type KeylessIdentity,
 } from './evidence/policy.ts';
+export {
+  anchorStatement,
+  EVIDENCE_TARGET,
+  policyStatement,
+  SIGSTORE_ROOT_TARGET,
+  type EvidenceAnchor,
+  type SignedEvidence,
+} from './evidence/signed.ts';

@@ -12,6 +12,11 @@ export interface TrustAnchor {
   readonly registry: string;
   /** The lowest acceptable release number. It limits rollback on a host restored from an old image (attack T33). */
   readonly floor: number;
+  /**
+   * The SPKI, in base64, of the vendor's newest ML-DSA anchor key when the program was built. With it, `evidence.json`
+   * must exist and verify from this key. Without it, a host pins the first key that it sees.
+   */
+  readonly mlDsaKey?: string;
 }
 
 /** Returns the anchor, or throws HS-1201 if there is none. */

@@ -1,6 +1,7 @@
 /** @file The files of an offline bundle. The publisher and the installer both write bundles. */
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
-import type { TierId } from '@hypersync/manifest';
+import { BUNDLE_KINDS, bundleExtension, type BundleKind, type TierId } from '@hypersync/manifest';
+import type { AdditionalBundles } from './additional-bundles.ts';
 
 interface PackageVersion {
   readonly name: string;
@@ -14,7 +15,8 @@ export const OFFLINE_PATHS = {
   /** Drops the digest prefix of a TUF target, which is too long for a ustar header. The reader checks the digest. */
   metadata: (path: string): string => `tuf/${path.replace(/\/[0-9a-f]{128}\.([^/]+)$/, '/$1')}`,
   tarball: (entry: PackageVersion): string => `tarballs/${fileBase(entry)}.tgz`,
-  signatures: (entry: PackageVersion): string => `bundles/${fileBase(entry)}.sigstore.json`,
+  signatures: (entry: PackageVersion, kind?: BundleKind): string =>
+    `bundles/${fileBase(entry)}.${bundleExtension(kind)}`,
 } as const;
 
 /** What a registry would serve for one release of a tier. It includes no license. */
@@ -27,6 +29,7 @@ export interface OfflineContents {
     readonly entry: PackageVersion;
     readonly tarball: Uint8Array;
     readonly bundle: Uint8Array;
+    readonly additionalBundles?: AdditionalBundles;
   }[];
 }
 
@@ -35,9 +38,13 @@ export function offlineFiles({ tier, release, metadata, artifacts }: OfflineCont
   const label = { schemaVersion: 1, kind: 'offline-bundle', tier, release };
   const files = new Map<string, Uint8Array>([[OFFLINE_PATHS.label, toUtf8(`${JSON.stringify(label)}\n`)]]);
   for (const [path, bytes] of metadata) files.set(OFFLINE_PATHS.metadata(path), bytes);
-  for (const { entry, tarball, bundle } of artifacts) {
+  for (const { entry, tarball, bundle, additionalBundles } of artifacts) {
     files.set(OFFLINE_PATHS.tarball(entry), tarball);
     files.set(OFFLINE_PATHS.signatures(entry), bundle);
+    for (const kind of BUNDLE_KINDS) {
+      const additional = additionalBundles?.[kind];
+      if (additional !== undefined) files.set(OFFLINE_PATHS.signatures(entry, kind), additional);
+    }
   }
   return files;
 }

@@ -3,7 +3,9 @@ import type { SignerKey } from '../signer-policy.ts';
 import type { TierId } from '../tier.ts';
 
 /** The kinds of additional bundle. Each signs the same statement as the main bundle, byte for byte. */
-export type BundleKind = 'ml-dsa' | 'witnessed';
+export const BUNDLE_KINDS = ['ml-dsa', 'witnessed'] as const;
+
+export type BundleKind = (typeof BUNDLE_KINDS)[number];
 
 /** The OIDC issuer and the identity that a keyless certificate must name. Both are matched exactly. */
 export interface KeylessIdentity {
