@@ -68,13 +68,13 @@ export async function backup(
 }
 
 /** Throws if fsck found problems. Expired metadata is allowed, because it does not make the backup inconsistent. */
-function refuseFaults(check: FsckReport): void {
+export function refuseFaults(check: FsckReport, action = 'backed up'): void {
   const blocking = check.faults.filter((fault) => fault.kind !== 'stale');
   const [first] = blocking;
   if (first === undefined) return;
   throw new HyperSyncError(
     codes.treeCheckFailed,
-    `The tree was not backed up because it has ${blocking.length} problem(s). The first is ${first.path}: ${first.message}.`,
+    `The tree was not ${action} because it has ${blocking.length} problem(s). The first is ${first.path}: ${first.message}.`,
     {
       details: { faults: blocking },
     },
@@ -103,7 +103,7 @@ function asBackupError(error: unknown, to: string): unknown {
 /**
  * Lists the files to copy. The timestamp and registry.json come last, so that a truncated copy is never a valid tree.
  */
-async function filesOf(tree: string): Promise<(readonly [string, number])[]> {
+export async function filesOf(tree: string): Promise<(readonly [string, number])[]> {
   const listing = await listTree(tree);
   const kept = [...listing.files].filter(
     ([path]) => !path.startsWith('.publish/lock') && !path.startsWith('.publish/staging/'),

@@ -12,6 +12,12 @@ export type Caching =
   | 'private-revalidate'
   | 'public-revalidate';
 
+/** A tarball that the client downloads from an object store. */
+export interface Redirect {
+  readonly location: string;
+  readonly size: number;
+}
+
 export interface Content {
   readonly type: string;
   readonly caching: Caching;
@@ -34,9 +40,13 @@ export function bytesContent(bytes: Uint8Array, type: string, caching: Caching):
   return { type, caching, etag: sha256Hex(bytes).slice(0, 32), body: { bytes }, negotiated: false };
 }
 
-export function tarballContent(body: Tarball): Content {
+export async function tarballContent(body: Tarball): Promise<Content | Redirect> {
+  if ('signedUrl' in body) return { location: await body.signedUrl(), size: body.size };
   const etag = `sha512-${body.sha512.slice(0, 64)}`;
   return { type: 'application/octet-stream', caching: 'private-for-ever', etag, body, negotiated: false };
 }
 
-export const sizeOf = ({ body }: Content): number => ('bytes' in body ? body.bytes.length : body.size);
+export function sizeOf(content: Content | Redirect): number {
+  if ('location' in content) return content.size;
+  return 'bytes' in content.body ? content.body.bytes.length : content.body.size;
+}

@@ -6,7 +6,7 @@ import { createExpiryLog } from './expiry-log.ts';
 import { createMetadataPackages } from './metadata-package.ts';
 import type { RegistryLogger } from './server.ts';
 import type { SignedRole } from './signed-roles.ts';
-import { createTarballStore } from './tarball-store.ts';
+import { createTarballStore, type TarballStore } from './tarball-store.ts';
 import { readTree } from './tree.ts';
 import { treeFingerprint } from './tree-files.ts';
 
@@ -19,6 +19,27 @@ export interface TreeState {
   readonly roles: readonly SignedRole[];
 }
 
+/** Where a tree comes from: a folder, or an object store. */
+export interface TreeSource {
+  readonly name: string;
+  /**
+   * Whether other servers serve the same tree. Every request then sees the latest version, because a client may have
+   * just got the newest timestamp from another server.
+   */
+  readonly isShared: boolean;
+  /** Returns a value that changes with every publication, or null while one is in progress. */
+  fingerprint(): Promise<string | null>;
+  /** Makes the version of the last fingerprint readable. */
+  open(): Promise<{ readonly directory: string; readonly tarballs: TarballStore }>;
+  close(): Promise<void>;
+}
+
+export function folderSource(directory: string): TreeSource {
+  const opened = { directory, tarballs: createTarballStore(directory) };
+  const fingerprint = () => treeFingerprint(directory);
+  return { name: directory, isShared: false, fingerprint, open: async () => opened, close: async () => {} };
+}
+
 export interface LiveTree {
   /** Returns the latest snapshot, checking the disk for changes at most once per `recheckMs`. */
   current(): Promise<TreeState>;
@@ -28,38 +49,44 @@ export interface LiveTree {
   reloadFailed(): boolean;
 }
 
-/**
- * Loads a tree and reloads it when its fingerprint changes and no publication is in progress. If a reload fails, it
- * logs the error and keeps serving the previous snapshot. Each check also logs metadata that is about to expire.
- */
-export async function createLiveTree(options: {
-  directory: string;
-  clock: Clock;
-  logger: RegistryLogger;
-  origin: string | null;
-  recheckMs: number;
-}): Promise<LiveTree> {
-  const { directory, clock, logger, recheckMs } = options;
-  const stores = { tarballs: createTarballStore(directory), metadata: createMetadataPackages() };
-  const logExpiries = createExpiryLog(clock, logger);
-  const load = async (): Promise<TreeState> => {
+interface LiveTreeOptions {
+  readonly source: TreeSource;
+  readonly clock: Clock;
+  readonly logger: RegistryLogger;
+  readonly origin: string | null;
+  readonly recheckMs: number;
+}
+
+function loaderOf({ source, clock, logger, ...options }: LiveTreeOptions): () => Promise<TreeState> {
+  const metadata = createMetadataPackages();
+  return async () => {
+    const { directory, tarballs } = await source.open();
     const tree = await readTree(directory, null);
     const origin = options.origin ?? tree.info.origin;
     const expires = Object.fromEntries(expiriesOf(tree.roles, clock.now()).map((one) => [one.role, one.expires]));
     logger.info(
-      { tree: directory, release: tree.info.release, packages: tree.packages.size, expires },
+      { tree: source.name, release: tree.info.release, packages: tree.packages.size, expires },
       'loaded the registry tree',
     );
     return {
       authenticator: createAuthenticator(tree, clock),
-      resolver: createResolver(tree, stores, origin),
+      resolver: createResolver(tree, { tarballs, metadata }, origin),
       release: tree.info.release,
       origin,
       roles: tree.roles,
     };
   };
+}
 
-  let fingerprint = await treeFingerprint(directory);
+/**
+ * Loads a tree and reloads it when its fingerprint changes and no publication is in progress. If a reload fails, it
+ * logs the error and keeps serving the previous snapshot. Each check also logs metadata that is about to expire.
+ */
+export async function createLiveTree(options: LiveTreeOptions): Promise<LiveTree> {
+  const { source, clock, logger, recheckMs } = options;
+  const load = loaderOf(options);
+  const logExpiries = createExpiryLog(clock, logger);
+  let fingerprint = await source.fingerprint();
   let state = await load();
   logExpiries(state.roles);
   let lastCheck = performance.now();
@@ -69,13 +96,13 @@ export async function createLiveTree(options: {
   const reload = async (): Promise<void> => {
     let found: string | null = null;
     try {
-      found = await treeFingerprint(directory);
+      found = await source.fingerprint();
       // A publication is in progress, or was interrupted and awaits the next publisher run.
       if (found === null) return;
       if (found !== fingerprint) {
         const loaded = await load();
         // If a publication started during the load, the result may be inconsistent. The next check reloads it.
-        if ((await treeFingerprint(directory)) !== found) return;
+        if ((await source.fingerprint()) !== found) return;
         [state, fingerprint] = [loaded, found];
       }
       failed = null;
@@ -84,24 +111,32 @@ export async function createLiveTree(options: {
       const { message } = error as Error;
       if (failed !== (found ?? message))
         logger.error(
-          { tree: directory, error: message, serving: state.release },
+          { tree: source.name, error: message, serving: state.release },
           'cannot load the updated tree; serving the previous release',
         );
       failed = found ?? message;
     }
   };
 
+  const check = (): Promise<void> =>
+    (reloading ??= reload().finally(() => {
+      lastCheck = performance.now();
+      reloading = null;
+      logExpiries(state.roles);
+    }));
+
   return {
     served: () => state,
     reloadFailed: () => failed !== null,
     async current() {
-      if (performance.now() - lastCheck >= recheckMs) {
-        reloading ??= reload().finally(() => {
-          lastCheck = performance.now();
-          reloading = null;
-          logExpiries(state.roles);
-        });
+      if (source.isShared && failed === null) {
+        // A check that is already running may have read the head before the latest publication.
         await reloading;
+        if (failed === null) await check();
+      } else if (performance.now() - lastCheck >= recheckMs) {
+        const checked = check();
+        // While an object store fails, requests do not wait for it.
+        if (!source.isShared) await checked;
       }
       return state;
     },

@@ -11,5 +11,6 @@ process.exitCode = await runProgram({
   stdout: process.stdout,
   stderr: process.stderr,
   clock: systemClock,
+  env: process.env,
   stop: () => Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]),
 });

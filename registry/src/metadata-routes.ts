@@ -1,6 +1,6 @@
 import { tierCovers } from '@hypersync/manifest';
 import { notFound } from './access.ts';
-import { jsonContent, tarballContent, type Content } from './content.ts';
+import { jsonContent, tarballContent, type Content, type Redirect } from './content.ts';
 import { METADATA_PACKAGE, type MetadataPackages } from './metadata-package.ts';
 import { tarballAddress, type Visibility } from './packument-view.ts';
 import type { Resource } from './resource.ts';
@@ -12,7 +12,7 @@ export async function resolveMetadataPackage(
   { tree, metadata, origin }: { readonly tree: Tree; readonly metadata: MetadataPackages; readonly origin: string },
   resource: Resource,
   { tier, view }: Visibility,
-): Promise<Content> {
+): Promise<Content | Redirect> {
   const current = await metadata.current(tree, view ?? tier);
   if (resource.kind === 'tarball') {
     const wanted = await metadata.built(versionIn(resource.file, METADATA_PACKAGE, '.tgz') ?? '');

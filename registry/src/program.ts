@@ -1,8 +1,10 @@
 import { codes, errorFrom, HyperSyncError, LIMITS, readUserText, type Clock } from '@hypersync/base';
 import { completionScript } from '@hypersync/base/completion';
+import { openStore, type Environment, type ObjectStore } from '@hypersync/object-store';
 import { Command, CommanderError, Option } from 'commander';
 import { stat } from 'node:fs/promises';
 import about from '../package.json' with { type: 'json' };
+import { addBucketCommands, storeOptionsOf, wholeNumber, withTree, type TreeFlags } from './bucket/commands.ts';
 import { describeExpiry } from './expiry.ts';
 import { parseRateLimits } from './http/rate-limits.ts';
 
@@ -13,6 +15,8 @@ export interface ProgramEnvironment {
   readonly stdout: { write(text: string): unknown };
   readonly stderr: { write(text: string): unknown };
   readonly clock: Clock;
+  /** The environment variables, which configure an object store. */
+  readonly env?: Environment;
   /** Called once the server is listening. The server shuts down when the returned promise resolves. */
   readonly stop: () => Promise<unknown>;
 }
@@ -24,6 +28,7 @@ const EXAMPLES = `
 Examples:
   hyper-registry serve --tree ./tree
   hyper-registry serve --tree /srv/tree --host 0.0.0.0 --tls-cert cert.pem --tls-key key.pem
+  hyper-registry serve --tree s3://acme-registry/tree --endpoint https://s3.example --rate-limit 20
   hyper-registry fsck --tree /srv/tree --output json
   hyper-registry backup --tree /srv/tree --to /backup/tree-monday.tar
   source <(hyper-registry completion bash)`;
@@ -60,14 +65,10 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
     .version(about.version, '-V, --version')
     .showHelpAfterError('(run with --help to see the flags and examples)')
     .addHelpText('after', EXAMPLES);
-  const tree = (): Option =>
-    new Option('--tree <folder>', 'registry tree written by hyper-publish').makeOptionMandatory();
   const output = (): Option => new Option('--output <form>', 'output format').choices(['text', 'json']).default('text');
 
-  program
-    .command('serve')
+  withTree(program.command('serve'))
     .description('serve the tree, reloading it after each publication; shuts down gracefully on SIGINT or SIGTERM')
-    .addOption(tree())
     .option('--host <address>', 'address to listen on', '127.0.0.1')
     .option('--port <number>', 'port to listen on; 0 picks a free port', '4873')
     .option('--origin <url>', 'public URL to use in packuments (default: the one in registry.json)')
@@ -79,31 +80,27 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
       'requests per second for each customer, or CUSTOMER=RATE for one; repeatable (default: no limit)',
       (value: string, before: readonly string[] = []) => [...before, value],
     )
+    .option('--signed-url-seconds <number>', 'with an object store: how long a download URL is valid', '120')
     .option('--usage-metrics <host:port>', 'serve the download metrics of each customer at this private address')
     .addOption(
       new Option('--log-level <level>', 'minimum level of the log on stderr')
         .choices(['silent', 'error', 'warn', 'info'])
         .default('info'),
     )
-    .addOption(output())
     .action(async (options: ServeOptions) => serve(environment, options));
 
-  program
-    .command('fsck')
+  withTree(program.command('fsck'))
     .description(
       'check the integrity of every file in the tree and list expiry dates; exits with 65 if it finds a problem',
     )
-    .addOption(tree())
-    .addOption(output())
-    .action(async (options: { tree: string; output: Form }) => exit(await check(environment, options)));
+    .action(async (options: TreeFlags) => exit(await check(environment, options)));
 
-  program
-    .command('backup')
+  withTree(program.command('backup'))
     .description('create a consistent, verified copy of the tree in a new directory or .tar file')
-    .addOption(tree())
     .requiredOption('--to <path>', 'new directory, or new file ending in .tar')
-    .addOption(output())
-    .action(async (options: { tree: string; to: string; output: Form }) => copy(environment, options));
+    .action(async (options: TreeFlags & { to: string }) => copy(environment, options));
+
+  addBucketCommands(program, environment);
 
   program
     .command('completion <shell>')
@@ -117,8 +114,8 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
   return program;
 }
 
-interface ServeOptions {
-  readonly tree: string;
+interface ServeOptions extends TreeFlags {
+  readonly signedUrlSeconds: string;
   readonly host: string;
   readonly port: string;
   readonly origin?: string;
@@ -128,10 +125,9 @@ interface ServeOptions {
   readonly rateLimit?: readonly string[];
   readonly usageMetrics?: string;
   readonly logLevel: 'silent' | 'error' | 'warn' | 'info';
-  readonly output: Form;
 }
 
-async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, options: ServeOptions): Promise<void> {
+async function serve({ clock, stdout, stderr, stop, env }: ProgramEnvironment, options: ServeOptions): Promise<void> {
   const port = Number(options.port);
   if (!/^\d{1,5}$/.test(options.port) || port > 65_535)
     throw new HyperSyncError(codes.invalidUsage, `--port ${options.port} is not a valid port.`);
@@ -142,7 +138,9 @@ async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, option
   if (!local && tls === null && options.behindProxy !== true) {
     throw new HyperSyncError(codes.plainHttpRejected, `--host ${options.host} would serve remote clients without TLS.`);
   }
-  await mustBeFolder(options.tree);
+  const signedUrlSeconds = wholeNumber('--signed-url-seconds', options.signedUrlSeconds, 1, 3600);
+  const store = storeOptionsOf(options, env);
+  if (store === null) await mustBeFolder(options.tree);
   const { pino } = await import('pino');
   const logger = pino(
     { level: options.logLevel, base: { program: 'hyper-registry' }, timestamp: pino.stdTimeFunctions.isoTime },
@@ -156,6 +154,7 @@ async function serve({ clock, stdout, stderr, stop }: ProgramEnvironment, option
     clock,
     logger,
     rateLimits,
+    ...(store !== null && { store, signedUrlSeconds }),
     ...(options.origin === undefined ? {} : { origin: originOf(options.origin) }),
     ...(tls === null ? {} : { tls }),
   });
@@ -208,13 +207,19 @@ async function mustBeFolder(path: string): Promise<void> {
   if (!facts.isDirectory()) throw new HyperSyncError(codes.fileUnreadable, `${path} is not a directory.`);
 }
 
-async function check(
-  { clock, stdout, stderr }: ProgramEnvironment,
-  { tree, output }: { tree: string; output: Form },
-): Promise<number> {
-  await mustBeFolder(tree);
-  const { fsck } = await import('./fsck.ts');
-  const report = await fsck(tree, clock);
+/** Opens the object store that `--tree` names. Returns null if it names a folder, which must exist. */
+async function storeOf(flags: TreeFlags, env: Environment | undefined): Promise<ObjectStore | null> {
+  const options = storeOptionsOf(flags, env);
+  return options === null ? mustBeFolder(flags.tree).then(() => null) : openStore(options);
+}
+
+async function check({ clock, stdout, stderr, env }: ProgramEnvironment, flags: TreeFlags): Promise<number> {
+  const { tree, output } = flags;
+  const store = await storeOf(flags, env);
+  const report =
+    store === null
+      ? await (await import('./fsck.ts')).fsck(tree, clock)
+      : await (await import('./bucket/maintenance.ts')).fsckBucket(store, clock);
   if (output === 'json') stdout.write(`${JSON.stringify(report, null, 2)}\n`);
   else {
     for (const fault of report.faults) stdout.write(`${fault.kind}: ${fault.path}: ${fault.message}\n`);
@@ -232,13 +237,13 @@ async function check(
   return error.exitCode;
 }
 
-async function copy(
-  { clock, stdout }: ProgramEnvironment,
-  { tree, to, output }: { tree: string; to: string; output: Form },
-): Promise<void> {
-  await mustBeFolder(tree);
-  const { backup } = await import('./backup.ts');
-  const report = await backup(tree, to, { clock });
+async function copy({ clock, stdout, env }: ProgramEnvironment, flags: TreeFlags & { to: string }): Promise<void> {
+  const { tree, to, output } = flags;
+  const store = await storeOf(flags, env);
+  const report =
+    store === null
+      ? await (await import('./backup.ts')).backup(tree, to, { clock })
+      : await (await import('./bucket/maintenance.ts')).backUpBucket(store, to, clock);
   if (output === 'json') stdout.write(`${JSON.stringify(report, null, 2)}\n`);
   else stdout.write(`Backed up ${tree} to ${to} (${report.files} files, ${report.bytes} bytes).\n`);
 }

@@ -3,7 +3,7 @@ import { LRUCache } from 'lru-cache';
 import { yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
 import type { Identity } from './authentication.ts';
-import { bytesContent, JSON_TYPE, jsonContent, tarballContent, type Content } from './content.ts';
+import { bytesContent, JSON_TYPE, jsonContent, tarballContent, type Content, type Redirect } from './content.ts';
 import { isObject } from './json.ts';
 import { METADATA_PACKAGE, type MetadataPackages } from './metadata-package.ts';
 import { resolveMetadataPackage } from './metadata-routes.ts';
@@ -29,7 +29,7 @@ interface Stores {
 
 export interface Resolver {
   /** Authorizes a request and resolves its content. Throws a HyperSyncError if it is denied or not found. */
-  resolve(request: ResourceRequest): Promise<Content>;
+  resolve(request: ResourceRequest): Promise<Content | Redirect>;
 }
 
 const ABBREVIATED_TYPE = 'application/vnd.npm.install-v1+json; charset=utf-8';
@@ -71,7 +71,7 @@ interface Admitted {
 async function found(
   context: Context,
   { resource, query, identity, abbreviated, visibility: sight }: Admitted,
-): Promise<Content> {
+): Promise<Content | Redirect> {
   const { tree } = context;
   switch (resource.kind) {
     case 'ping':
@@ -184,7 +184,7 @@ function version(
   return jsonContent(versionManifest(context.tree, pkg, wanted, visibility, context.origin), 'private-revalidate');
 }
 
-async function tarball(context: Context, { name, file }: { name: string; file: string }): Promise<Content> {
+async function tarball(context: Context, { name, file }: { name: string; file: string }): Promise<Content | Redirect> {
   const pkg = packageOf(context, name);
   const wanted = versionIn(file, name, '.tgz');
   if (wanted === null || !isKnown(context.tree, pkg, wanted)) throw notFound();

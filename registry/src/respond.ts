@@ -1,7 +1,7 @@
 import { codes, ERRORS, errorFrom, HyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { sizeOf, type Content, type Caching } from './content.ts';
+import { sizeOf, type Content, type Caching, type Redirect } from './content.ts';
 
 /** An HTTP response. */
 export interface Reply {
@@ -39,7 +39,12 @@ const SECURITY_HEADERS = {
 const compressed = new WeakMap<Uint8Array, Uint8Array>();
 
 /** Builds the HTTP response, handling conditional requests, a single byte range, and gzip for packuments. */
-export function replyTo(content: Content, conditions: Conditions): Reply {
+export function replyTo(content: Content | Redirect, conditions: Conditions): Reply {
+  if ('location' in content) {
+    // The URL admits anyone until it expires, so no cache may keep it.
+    const headers = { location: content.location, 'cache-control': 'no-store', 'content-length': '0' };
+    return { status: 307, headers: { ...SECURITY_HEADERS, ...headers }, body: null };
+  }
   const gzip = content.negotiated && 'bytes' in content.body && /\bgzip\b/.test(conditions.acceptEncoding ?? '');
   const etag = `"${content.etag}${gzip ? '-gzip' : ''}"`;
   const headers: Record<string, string> = {

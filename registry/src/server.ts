@@ -1,10 +1,11 @@
 import { codes, HyperSyncError, isHyperSyncError, systemClock, type Clock } from '@hypersync/base';
+import type { StoreOptions } from '@hypersync/object-store';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { AddressInfo } from 'node:net';
 import { sizeOf } from './content.ts';
 import { RateLimits, type RateLimitOptions } from './http/rate-limits.ts';
 import { UsageMetrics } from './http/usage-metrics.ts';
-import { createLiveTree, type LiveTree } from './live-tree.ts';
+import { createLiveTree, folderSource, type LiveTree } from './live-tree.ts';
 import { createMonitoring, type Monitoring } from './monitoring.ts';
 import { parseAddress } from './resource.ts';
 import { problemReply, replyTo, type Conditions, type Reply } from './respond.ts';
@@ -17,8 +18,15 @@ export interface RegistryLogger {
 }
 
 export interface RegistryServerOptions {
-  /** The directory of the registry tree that `hyper-publish` writes. */
+  /** The directory of the registry tree that `hyper-publish` writes. It is ignored if `store` is given. */
   readonly tree: string;
+  /** The object store that holds the tree. */
+  readonly store?: StoreOptions;
+  /**
+   * How long the URL that a tarball request is redirected to stays valid.
+   * @default 120
+   */
+  readonly signedUrlSeconds?: number;
   /** The clock for checking license dates. Defaults to the system clock. */
   readonly clock?: Clock;
   readonly logger?: RegistryLogger;
@@ -42,7 +50,7 @@ export interface RegistryServer {
    */
   listen(options?: { readonly host?: string; readonly port?: number }): Promise<string>;
   /**
-   * Serves the metrics that name customers at `/metrics` of a second, unauthenticated listener, and resolves to its port.
+   * Serves the metrics that name customers on a second, unauthenticated listener, and resolves to its port.
    * @throws HS-1811 if it cannot listen.
    */
   listenForUsage?(options: { readonly host: string; readonly port: number }): Promise<number>;
@@ -70,13 +78,14 @@ const silent: RegistryLogger = { info: () => undefined, warn: () => undefined, e
  */
 export async function createRegistryServer(options: RegistryServerOptions): Promise<RegistryServer> {
   const { logger = silent, clock = systemClock, tls } = options;
-  const live = await createLiveTree({
-    directory: options.tree,
-    clock,
-    logger,
-    origin: options.origin ?? null,
-    recheckMs: options.recheckMs ?? 1000,
-  });
+  await using opening = new AsyncDisposableStack();
+  const source =
+    options.store === undefined
+      ? folderSource(options.tree)
+      : await (await import('./bucket/source.ts')).openBucketSource(options.store, options.signedUrlSeconds ?? 120);
+  opening.defer(() => source.close());
+  const { origin = null, recheckMs = 1000 } = options;
+  const live = await createLiveTree({ source, clock, logger, origin, recheckMs });
   const app: FastifyInstance = fastify({
     ...(tls === undefined
       ? { http: LIMITED }
@@ -94,7 +103,7 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
   app.server.maxConnections = 2048;
   const monitoring = createMonitoring(live, clock);
   const [limits, usage] = [new RateLimits(options.rateLimits ?? { perCustomer: 0 }), new UsageMetrics()];
-  const listeners = new AsyncDisposableStack();
+  const opened = opening.move();
   // Without requests, nothing else would notice a renewal or an approaching expiry.
   const idleCheck = setInterval(() => void live.current(), IDLE_CHECK_MS).unref();
   // Respond in the first hook, so that no request body is ever parsed.
@@ -104,10 +113,11 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
   });
   return {
     listen: (address) => listen(app, tls === undefined ? 'http' : 'https', address),
-    listenForUsage: async ({ host, port }) => listeners.use(await usage.listen(host, port)).port,
+    listenForUsage: async ({ host, port }) => opened.use(await usage.listen(host, port)).port,
     async close() {
       clearInterval(idleCheck);
-      await Promise.all([closeGracefully(app), listeners.disposeAsync()]);
+      await closeGracefully(app);
+      await opened.disposeAsync();
     },
     state: () => live.served(),
   };

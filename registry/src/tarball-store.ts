@@ -11,6 +11,8 @@ import { openFileOf } from './tree-files.ts';
 export type Tarball = { readonly sha512: string; readonly size: number } & (
   | { readonly bytes: Uint8Array }
   | { stream(start: number, end: number): Readable }
+  /** The tarball is in an object store, from which the client downloads it. */
+  | { signedUrl(): Promise<string> }
 );
 
 export interface TarballStore {
@@ -84,6 +86,6 @@ async function hashOf(file: FileHandle): Promise<string> {
   return hash.digest('hex');
 }
 
-function damaged(path: string, what: string): HyperSyncError {
+export function damaged(path: string, what: string): HyperSyncError {
   return new HyperSyncError(codes.treeFileDamaged, `Cannot serve ${path}: ${what}.`, { details: { path } });
 }

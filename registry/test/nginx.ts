@@ -13,8 +13,8 @@ export interface Nginx extends AsyncDisposable {
 }
 
 /**
- * Starts nginx as a cache and load balancer in front of registry servers. Like many CDNs it ignores `Vary`, and it caches
- * responses that have no `Cache-Control`.
+ * Starts nginx as a cache and load balancer in front of registry servers. Like many CDNs it ignores `Vary`, and it
+ * caches responses that have no `Cache-Control`.
  */
 export async function startNginx(servers: readonly string[], port?: number): Promise<Nginx> {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-nginx-'));

@@ -1,0 +1,68 @@
+/** @file The commands that only a tree in an object store has. */
+import { codes, HyperSyncError, type Clock } from '@hypersync/base';
+import { isStoreLocation, openStore, type Environment, type StoreOptions } from '@hypersync/object-store';
+import { Option, type Command } from 'commander';
+
+export interface TreeFlags {
+  readonly tree: string;
+  readonly endpoint?: string;
+  readonly output: 'text' | 'json';
+}
+
+interface CommandEnvironment {
+  readonly stdout: { write(text: string): unknown };
+  readonly clock: Clock;
+  readonly env?: Environment;
+}
+
+/** Returns how to reach the store that `--tree` names, or null if it names a folder. */
+export function storeOptionsOf({ tree, endpoint }: TreeFlags, env: Environment = {}): StoreOptions | null {
+  return isStoreLocation(tree) ? { location: tree, endpoint, env } : null;
+}
+
+/** Adds the flags that say where a tree is, and `--output`. */
+export function withTree(command: Command): Command {
+  return command
+    .requiredOption('--tree <location>', 'registry tree: a folder, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX')
+    .option('--endpoint <url>', 'URL of the object store (default: HYPERSYNC_STORE_ENDPOINT)')
+    .addOption(new Option('--output <form>', 'output format').choices(['text', 'json']).default('text'));
+}
+
+/** @throws HS-1002 unless the flag's value is a whole number in the range. */
+export function wholeNumber(flag: string, text: string, least: number, most: number): number {
+  if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
+  throw new HyperSyncError(codes.invalidUsage, `${flag} must be a whole number from ${least} to ${most}.`);
+}
+
+/** Registers `restore` and `prune`. */
+export function addBucketCommands(program: Command, { stdout, clock, env }: CommandEnvironment): void {
+  const storeOf = (flags: TreeFlags) => {
+    const options = storeOptionsOf(flags, env);
+    if (options !== null) return openStore(options);
+    const hint = 'A backup of a folder is restored by copying or unpacking it, and a folder is not pruned.';
+    throw new HyperSyncError(codes.invalidUsage, '--tree must name a tree in an object store.', { hint });
+  };
+  const print = ({ output }: TreeFlags, report: object, text: string): void =>
+    void stdout.write(`${output === 'json' ? JSON.stringify(report, null, 2) : text}\n`);
+
+  withTree(program.command('restore'))
+    .description('check a backup and make it the tree in an object store, in one step')
+    .requiredOption('--from <path>', 'directory or .tar file that backup wrote')
+    .option('--replace', 'replace a different or damaged tree')
+    .action(async (flags: TreeFlags & { from: string; replace?: boolean }) => {
+      const { restoreBucket } = await import('./maintenance.ts');
+      const report = await restoreBucket(await storeOf(flags), flags.from, { replace: flags.replace === true, clock });
+      print(flags, report, `Restored ${report.from} to ${report.tree} (${report.files} files, ${report.bytes} bytes).`);
+    });
+
+  withTree(program.command('prune'))
+    .description('remove old metadata versions and unreferenced objects from an object store')
+    .option('--keep <count>', 'versions to keep of each role; all roots are kept', '10')
+    .option('--dry-run', 'only count what would be removed')
+    .action(async (flags: TreeFlags & { keep: string; dryRun?: boolean }) => {
+      const options = { keep: wholeNumber('--keep', flags.keep, 2, 1_000_000), dryRun: flags.dryRun === true };
+      const report = await (await import('./prune.ts')).prune(await storeOf(flags), options);
+      const what = `${report.files.length} old metadata files, and ${report.objects} objects with ${report.bytes} bytes`;
+      print(flags, report, `${options.dryRun ? 'Would remove' : 'Removed'} ${what}.`);
+    });
+}

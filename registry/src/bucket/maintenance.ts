@@ -1,0 +1,79 @@
+/** @file Checks, backs up and restores a tree in an object store, by way of a temporary directory. */
+import { mkdtempDisposable, readFile, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { codes, HyperSyncError, type Clock } from '@hypersync/base';
+import { isDamage, readVersion, storeTree, type ObjectStore } from '@hypersync/object-store';
+import { extract } from 'tar';
+import { backup, filesOf, refuseFaults, type BackupReport } from '../backup.ts';
+import { fsck, type Fault, type FsckReport } from '../fsck.ts';
+import { LocalCopy } from './local-copy.ts';
+
+/** The result of {@link restoreBucket}. */
+export interface RestoreReport {
+  readonly schemaVersion: 1;
+  readonly kind: 'tree-restore';
+  readonly from: string;
+  readonly tree: string;
+  readonly files: number;
+  readonly bytes: number;
+}
+
+const temporaryDirectory = () => mkdtempDisposable(join(tmpdir(), 'hyper-registry-'));
+
+/** Downloads the current version, and checks it like a folder. A missing or changed object is a fault. */
+export async function fsckBucket(store: ObjectStore, clock: Clock): Promise<FsckReport> {
+  await using folder = await temporaryDirectory();
+  const damage: Fault[] = [];
+  await new LocalCopy(store, folder.path).update((await readVersion(store)).files, (path, error) => {
+    if (!isDamage(error)) throw error;
+    damage.push({ kind: 'changed', path, message: error.message });
+  });
+  const report = await fsck(folder.path, clock);
+  const others = report.faults.filter(({ path }) => !damage.some((fault) => fault.path === path));
+  const faults = [
+    ...damage,
+    ...others.map((one) => ({ ...one, message: one.message.replaceAll(folder.path, store.location) })),
+  ];
+  return { ...report, tree: store.location, ok: faults.length === 0, faults };
+}
+
+/** Backs up the current version. It is immutable, so a concurrent publication does not affect the copy. */
+export async function backUpBucket(store: ObjectStore, to: string, clock: Clock): Promise<BackupReport> {
+  await using folder = await temporaryDirectory();
+  await new LocalCopy(store, folder.path).update((await readVersion(store)).files);
+  const report = await backup(folder.path, to, { clock });
+  return { ...report, tree: store.location, check: { ...report.check, tree: store.location } };
+}
+
+/**
+ * Uploads a backup, which is a directory or a tar file, and makes it the current version in one step.
+ *
+ * @throws HS-1809 if the backup fails fsck, or HS-1826 if the store holds another tree and `replace` is false.
+ */
+export async function restoreBucket(
+  store: ObjectStore,
+  from: string,
+  { replace, clock }: { readonly replace: boolean; readonly clock: Clock },
+): Promise<RestoreReport> {
+  await using unpacked = await temporaryDirectory();
+  const directory = await directoryOf(from, unpacked.path);
+  refuseFaults(await fsck(directory, clock), 'restored');
+  const files = await filesOf(directory);
+  const sources = files.map(([path]) => ({ path, read: () => readFile(join(directory, path)) }));
+  await storeTree(store, sources, { replace });
+  const bytes = files.reduce((sum, [, size]) => sum + size, 0);
+  return { schemaVersion: 1, kind: 'tree-restore', from, tree: store.location, files: files.length, bytes };
+}
+
+async function directoryOf(backupPath: string, scratch: string): Promise<string> {
+  try {
+    if ((await stat(backupPath)).isDirectory()) return backupPath;
+    const filter = (_path: string, entry: object): boolean => 'type' in entry && entry.type === 'File';
+    await extract({ file: backupPath, cwd: scratch, strict: true, preserveOwner: false, filter });
+    return scratch;
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    throw new HyperSyncError(codes.fileUnreadable, `Cannot read the backup ${backupPath}: ${code}.`, { cause });
+  }
+}

@@ -1,0 +1,62 @@
+import { LIMITS, parseJson } from '@hypersync/base';
+import { commitChange, findGarbage, inParallel, readObject, readVersion } from '@hypersync/object-store';
+import type { ObjectStore, TreeIndex } from '@hypersync/object-store';
+
+/** The result of {@link prune}. */
+export interface PruneReport {
+  readonly schemaVersion: 1;
+  readonly kind: 'tree-prune';
+  readonly tree: string;
+  readonly dryRun: boolean;
+  /** The metadata versions and targets that leave the tree. */
+  readonly files: readonly string[];
+  /** The objects that are deleted. A dry run counts only those that are already unreferenced. */
+  readonly objects: number;
+  readonly bytes: number;
+}
+
+interface TargetsDocument {
+  readonly signed: { readonly targets?: Readonly<Record<string, { readonly hashes: { readonly sha512: string } }>> };
+}
+
+/**
+ * Removes all but the newest `keep` versions of each TUF role, and the targets that only they listed. It then deletes
+ * the objects that nothing references. Every root stays, because a client follows them from its anchor.
+ *
+ * @throws HS-1824 if a publisher commits first. Nothing is removed then.
+ */
+export async function prune(store: ObjectStore, options: { keep: number; dryRun: boolean }): Promise<PruneReport> {
+  const version = await readVersion(store);
+  const { kept, old } = sortVersions(version.files, options.keep);
+  const listed = new Set<string>();
+  await inParallel(kept, async (path) => {
+    const bytes = await readObject(store, version.files.get(path)!, path);
+    const limits = { maxBytes: LIMITS.tufTargetsBytes, maxDepth: LIMITS.manifestDepth, source: path };
+    const { targets = {} } = (parseJson(bytes, limits) as unknown as TargetsDocument).signed;
+    for (const { hashes } of Object.values(targets)) listed.add(hashes.sha512);
+  });
+  const unlisted = [...version.files].filter(
+    ([path, { sha512 }]) => path.startsWith('tuf/targets/') && !listed.has(sha512),
+  );
+  const files = [...old, ...unlisted.map(([path]) => path)].sort();
+  const { dryRun } = options;
+  if (!dryRun && files.length > 0) await commitChange(store, version, { write: [], remove: files });
+  const garbage = await findGarbage(store);
+  if (!dryRun) await inParallel(garbage, ({ key }) => store.delete(key));
+  const bytes = garbage.reduce((sum, { size }) => sum + size, 0);
+  return { schemaVersion: 1, kind: 'tree-prune', tree: store.location, dryRun, files, objects: garbage.length, bytes };
+}
+
+/** Divides the numbered metadata files of all roles but the root into the newest ones and the others. */
+function sortVersions(files: TreeIndex, keep: number): { kept: string[]; old: string[] } {
+  const numbered = [...files.keys()].flatMap((path) => {
+    const [, number, role] = /^tuf\/metadata\/(\d+)\.(.+)\.json$/.exec(path) ?? [];
+    return role === undefined || role === 'root' ? [] : [{ path, role, number: Number(number) }];
+  });
+  const byRole = Map.groupBy(
+    numbered.sort((a, b) => b.number - a.number),
+    ({ role }) => role,
+  );
+  const paths = [...byRole.values()].map((versions) => versions.map(({ path }) => path));
+  return { kept: paths.flatMap((all) => all.slice(0, keep)), old: paths.flatMap((all) => all.slice(keep)) };
+}
