@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { bytesEqual, codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
+import { readBucketLocation } from './bucket/location.ts';
+import type { Bucket } from './bucket/working-copy.ts';
 import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
 import { readBounded } from './durable-files.ts';
 import { roleExpiries, type RoleExpiry } from './expiry.ts';
@@ -79,8 +81,9 @@ export interface ChangeResult {
 /**
  * Applies a change to the registry tree. Every publisher command goes through these steps: lock the tree, complete any
  * interrupted publication, compute the change, report the plan, verify the result as a client would, and write it.
- * @throws HS-1709 if the tree is locked, HS-1718 if clients would reject the result, or HS-1706 if signing needs a
- * passphrase. A dry run needs none.
+ * If the tree has been moved to a bucket, the commit there comes first.
+ * @throws HS-1709 if the tree is locked, HS-1718 if clients would reject the result, HS-1824 if another writer changed
+ * the bucket, or HS-1706 if signing needs a passphrase. A dry run needs none, and does not contact the bucket.
  */
 export async function changeCatalog(
   workspace: Workspace,
@@ -92,7 +95,9 @@ export async function changeCatalog(
   const dryRun = options.dryRun ?? false;
   const unlock = await lockTree(tree, options.waitMs);
   try {
-    const recovered = dryRun ? false : recoverTree(tree, options.onStep);
+    const wasJournaled = !dryRun && recoverTree(tree, options.onStep);
+    const bucket = dryRun ? null : await bucketOf(workspace, options);
+    const recovered = wasJournaled || bucket?.recovered === true;
     if (dryRun && isInterrupted(tree)) {
       workspace.onProgress({ step: 'note', detail: 'an interrupted publication will be completed first' });
     }
@@ -102,11 +107,16 @@ export async function changeCatalog(
     const now = workspace.clock.now();
     const context = { heads: readHeads(tree), catalog: options.catalog ?? catalogOf(workspace), keyring, now, dryRun };
     const wanted = withRootRenewal(workspace, await change(before, context), context);
-    const result = await writeChange(workspace, wanted, before, context, options);
+    const result = await writeChange(workspace, wanted, before, context, { ...options, bucket });
     return { ...result, recovered, expiries: roleExpiries(readHeads(tree), now) };
   } finally {
     unlock();
   }
+}
+
+async function bucketOf(workspace: Workspace, { onStep }: ChangeOptions): Promise<Bucket | null> {
+  const location = readBucketLocation(workspace.directory);
+  return location && (await import('./bucket/working-copy.ts')).openBucket(workspace, location, onStep);
 }
 
 async function writeChange(
@@ -114,7 +124,7 @@ async function writeChange(
   wanted: CatalogChange,
   before: CatalogState,
   { heads, catalog, keyring, now, dryRun }: ChangeContext,
-  options: ChangeOptions,
+  { bucket, ...options }: ChangeOptions & { readonly bucket: Bucket | null },
 ): Promise<Omit<ChangeResult, 'recovered' | 'expiries'>> {
   const { tree } = workspace.paths;
   const ring = wanted.keyring ?? keyring;
@@ -131,7 +141,8 @@ async function writeChange(
   // A rotation before the first publication changes only the keys and the root.
   const isKeysOnly = heads.timestamp === null && wanted.keyring !== undefined;
   const made = isKeysOnly ? { state, files: [] } : await makeRelease(request);
-  const files = filesToWrite(workspace, ring, catalog, { ...wanted, renewal: renewal || isKeysOnly }, made, last);
+  const all = filesToWrite(workspace, ring, catalog, { ...wanted, renewal: renewal || isKeysOnly }, made, last);
+  const files = all.filter((file) => bucket?.has(file.path) === false || !hasContent(tree, file));
   if (files.length === 0) return { plan, written: false, files: 0 };
   if (!isKeysOnly) {
     workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
@@ -139,7 +150,8 @@ async function writeChange(
   }
   workspace.onProgress({ step: 'write', detail: `${files.length} files` });
   if (wanted.keyring !== undefined) writeKeys(workspace, ring.records, true);
-  commitFiles(tree, files, options.onStep);
+  if (bucket === null) commitFiles(tree, files, options.onStep);
+  else await bucket.commit(files);
   adoptKeys(workspace, made.state.keys);
   return { plan, written: true, files: files.length };
 }
@@ -163,7 +175,7 @@ async function signedRoot(
   return { path: `tuf/metadata/${version}.root.json`, bytes };
 }
 
-/** Lists the files to write in the order in which they must become visible, skipping those that are unchanged. */
+/** Lists the files of a change in the order in which they must become visible. */
 function filesToWrite(
   workspace: Workspace,
   keyring: Keyring,
@@ -184,8 +196,7 @@ function filesToWrite(
   const state = { path: STATE_PATH, bytes: stateBytes(made.state) };
   const metadata = made.files.filter((file) => file.path !== 'tuf/metadata/timestamp.json');
   const timestamp = made.files.filter((file) => file.path === 'tuf/metadata/timestamp.json');
-  const all = [...artifacts, ...npmFiles, ...metadata, state, ...timestamp, ...last];
-  return all.filter((file) => !hasContent(tree, file));
+  return [...artifacts, ...npmFiles, ...metadata, state, ...timestamp, ...last];
 }
 
 function hasContent(tree: string, file: TreeFile): boolean {

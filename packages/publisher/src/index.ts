@@ -19,6 +19,7 @@ export {
 } from './licenses.ts';
 export { currentAnchor, makeInstaller, type InstallerOptions } from './vendor-installer.ts';
 export { publishToNpm, type NpmResult, type NpmTarget } from './publish-to-npm.ts';
+export { moveTree, type MovedTree, type MoveRequest } from './bucket/move-tree.ts';
 export { ownCheckout } from './own-checkout.ts';
 export { runPublisher } from './cli/program.ts';
 export type { PublisherEnvironment } from './cli/console.ts';

@@ -35,8 +35,7 @@ export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (s
     throw (cause as NodeJS.ErrnoException).syscall === undefined ? cause : diskError(staging, cause);
   }
   onStep('journal');
-  const journal = { schemaVersion: 1, files: files.map(({ path, bytes }) => ({ path, sha512: sha512Hex(bytes) })) };
-  writeDurably(journalPath(tree), canonicalJsonBytes(journal));
+  writeJournal(journalPath(tree), files);
   finishCommit(tree, onStep);
 }
 
@@ -54,13 +53,28 @@ export function recoverTree(tree: string, onStep: (step: string) => void = () =>
 }
 
 export function isInterrupted(tree: string): boolean {
-  return existsSync(journalPath(tree));
+  return existsSync(journalPath(tree)) || existsSync(uploadPath(tree));
+}
+
+/** Records the files that are about to be committed to a bucket, so that they can be recognized after a crash. */
+export function recordUpload(tree: string, files: readonly TreeFile[]): void {
+  writeJournal(uploadPath(tree), files);
+}
+
+/** Returns the SHA-512 of each recorded file by its path, in the order of writing. It is empty without a record. */
+export function readUpload(tree: string): ReadonlyMap<string, string> {
+  const files = existsSync(uploadPath(tree)) ? readJournal(uploadPath(tree)).files : [];
+  return new Map(files.map(({ path, sha512 }) => [path, sha512]));
+}
+
+export function forgetUpload(tree: string): void {
+  rmSync(uploadPath(tree), { force: true });
 }
 
 function finishCommit(tree: string, onStep: (step: string) => void): void {
   const staging = join(tree, '.publish', 'staging');
   const folders = new Set<string>();
-  for (const [number, { path, sha512 }] of readJournal(tree).files.entries()) {
+  for (const [number, { path, sha512 }] of readJournal(journalPath(tree)).files.entries()) {
     const [staged, target] = [join(staging, String(number)), join(tree, path)];
     if (existsSync(staged)) {
       onStep(`place ${path}`);
@@ -91,8 +105,12 @@ function place(staged: string, target: string): void {
   }
 }
 
-function readJournal(tree: string): Journal {
-  const path = journalPath(tree);
+function writeJournal(file: string, files: readonly TreeFile[]): void {
+  const journal = { schemaVersion: 1, files: files.map(({ path, bytes }) => ({ path, sha512: sha512Hex(bytes) })) };
+  writeDurably(file, canonicalJsonBytes(journal));
+}
+
+function readJournal(path: string): Journal {
   const bytes = readBounded(path, LIMITS.tufTargetsBytes) ?? new Uint8Array();
   const value = parseJson(bytes, { maxBytes: LIMITS.tufTargetsBytes, maxDepth: 6, source: path }) as unknown as Journal;
   const sound =
@@ -108,6 +126,10 @@ function isBelow(path: string): boolean {
 
 function journalPath(tree: string): string {
   return join(tree, '.publish', 'journal.json');
+}
+
+function uploadPath(tree: string): string {
+  return join(tree, '.publish', 'upload.json');
 }
 
 /** Lists a directory in sorted order. Returns an empty list if it does not exist. */

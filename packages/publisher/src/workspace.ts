@@ -28,10 +28,12 @@ export interface Workspace extends VendorFacts {
   readonly directory: string;
   readonly clock: Clock;
   readonly onProgress: (event: ProgressEvent) => void;
+  /** The variables that hold the credentials of the tree's bucket. Defaults to those of the process. */
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined;
   readonly paths: {
     readonly keys: string;
     readonly builds: string;
-    /** The registry tree, which `hyper-registry serve` serves. */
+    /** The registry tree, which `hyper-registry serve` serves. After a move to a bucket, it is the working copy. */
     readonly tree: string;
     readonly licenses: string;
   };
@@ -58,12 +60,14 @@ export function openWorkspace(options: {
   directory: string;
   clock: Clock;
   onProgress?: (event: ProgressEvent) => void;
+  env?: Workspace['env'];
 }): Workspace {
   const directory = resolve(options.directory);
   const facts = readFacts(directory);
   if (facts === null) throw new HyperSyncError(codes.notAWorkspace, `${directory} has no ${FILE}.`);
   const onProgress = options.onProgress ?? (() => {});
-  return { ...facts, directory, clock: options.clock, onProgress, paths: workspacePaths(directory) };
+  const env = options.env === undefined ? {} : { env: options.env };
+  return { ...facts, ...env, directory, clock: options.clock, onProgress, paths: workspacePaths(directory) };
 }
 
 export function readFacts(directory: string): VendorFacts | null {

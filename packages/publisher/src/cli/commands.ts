@@ -1,5 +1,6 @@
 import { completionScript } from '@hypersync/base/completion';
 import type { Command } from 'commander';
+import { addTreeCommands } from '../bucket/commands.ts';
 import { addBuildCommands } from './build-commands.ts';
 import { addBundleCommand } from './bundle-command.ts';
 import { addCatalogCommands } from './catalog-commands.ts';
@@ -17,6 +18,7 @@ export function addCommands(program: Command, add: AddCommand): void {
   addLicenseCommands(program, add);
   addKeyCommands(program, add);
   addSigstoreCommands(program, add);
+  addTreeCommands(program, add);
   addStatusCommand(program, add);
   add(
     program,

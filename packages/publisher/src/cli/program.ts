@@ -106,7 +106,7 @@ function withoutSecrets(usageError: string): string {
 const EXIT_CODES = `
 Exit codes: 0 success, 64 invalid usage, 65 invalid data, 69 registry unreachable, 70 internal error, 73 disk full,
 75 tree is locked, 78 invalid configuration or keys.
-Secrets are read from files or standard input only.
+Secrets are read from files or standard input. Only the credentials of a bucket may be in the environment.
 `;
 
 function contextFor(environment: PublisherEnvironment, console: Console, flags: CommonFlags): CommandContext {
@@ -120,7 +120,8 @@ function contextFor(environment: PublisherEnvironment, console: Console, flags: 
       const { openWorkspace } = await import('../workspace.ts');
       const onProgress = (event: { step: string; detail: string }): void =>
         console.note(`${event.step.padEnd(8)} ${event.detail}`);
-      const workspace = openWorkspace({ directory: flags.workspace, clock: environment.clock, onProgress });
+      const { clock, env } = environment;
+      const workspace = openWorkspace({ directory: flags.workspace, clock, env, onProgress });
       try {
         if (!readOnly) ignoreSecrets(workspace.directory);
       } catch (thrown) {

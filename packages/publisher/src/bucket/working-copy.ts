@@ -1,0 +1,122 @@
+/**
+ * @file Keeps the local tree and its bucket equal.
+ *
+ * The bucket is not trusted, because the catalog state in a tree is unsigned and decides what the next release signs.
+ * The only files ever downloaded are those of this workspace's own interrupted commit, whose digests it recorded before
+ * the upload. Any other difference is refused.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, relative, sep } from 'node:path';
+import { codes, HyperSyncError, isHyperSyncError, sha512Hex } from '@hypersync/base';
+import { commitChange, openStore, readObject, readVersion } from '@hypersync/object-store';
+import type { ObjectStore, TreeIndex } from '@hypersync/object-store';
+import { STATE_PATH } from '../catalog-state.ts';
+import { commitFiles, forgetUpload, readUpload, recordUpload, type TreeFile } from '../tree-transaction.ts';
+import type { Workspace } from '../workspace.ts';
+import type { BucketLocation } from './location.ts';
+
+/** A bucket whose tree equals the working copy. It is valid while the tree's lock is held, for one commit. */
+export interface Bucket {
+  /** Whether the working copy had to be completed with an interrupted commit. */
+  readonly recovered: boolean;
+  /** Whether the bucket holds a file. It lacks those that have been pruned. */
+  has(path: string): boolean;
+  /**
+   * Commits files to the bucket, and then to the working copy.
+   * @throws HS-1824 if another writer committed first.
+   */
+  commit(files: readonly TreeFile[]): Promise<void>;
+}
+
+type Digests = ReadonlyMap<string, string>;
+type OnStep = ((step: string) => void) | undefined;
+
+/** The files that pruning may remove: TUF targets, and numbered metadata other than roots. */
+const PRUNABLE = /^tuf\/(targets\/.+|metadata\/\d+\.(?!root\.json$).+)$/;
+
+/**
+ * Opens a workspace's bucket and brings the working copy up to its head. The caller holds the tree's lock.
+ * @throws HS-1824 if this workspace did not write that head.
+ */
+export async function openBucket(workspace: Workspace, recorded: BucketLocation, onStep: OnStep): Promise<Bucket> {
+  const { tree } = workspace.paths;
+  const { env = process.env } = workspace;
+  const store = await openStore({
+    location: recorded.location,
+    endpoint: env['HYPERSYNC_STORE_ENDPOINT'] || recorded.endpoint,
+    region: env['AWS_REGION'] || recorded.region,
+    env,
+  });
+  const base = await readVersion(store);
+  const recovered = await catchUp(tree, store, base.files, onStep);
+  return {
+    recovered,
+    has: (path) => base.files.has(path),
+    async commit(files) {
+      recordUpload(tree, files);
+      const write = files.map(({ path, bytes }) => ({ path, read: () => bytes }));
+      try {
+        await commitChange(store, base, { write, onStep });
+      } catch (thrown) {
+        if (!isConflict(thrown)) throw thrown;
+        // The commit may have succeeded without a response, and been followed by another writer's.
+        const now = (await readVersion(store)).files;
+        if (files.some(({ path, bytes }) => now.get(path)?.sha512 !== sha512Hex(bytes))) {
+          forgetUpload(tree);
+          throw new HyperSyncError(codes.storedTreeConflict, `${thrown.message} Nothing was published.`);
+        }
+      }
+      commitFiles(tree, files, onStep);
+      forgetUpload(tree);
+    },
+  };
+}
+
+/** Lists the files of the working copy that belong in a bucket, which excludes locks, journals and staged files. */
+export function workingFiles(tree: string): readonly { readonly path: string; read(): Uint8Array }[] {
+  return readdirSync(tree, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => relative(tree, join(entry.parentPath, entry.name)).replaceAll(sep, '/'))
+    .filter((path) => path === STATE_PATH || !path.startsWith('.'))
+    .map((path) => ({ path, read: () => readFileSync(join(tree, path)) }));
+}
+
+function isConflict(thrown: unknown): thrown is HyperSyncError {
+  return isHyperSyncError(thrown) && thrown.code === codes.storedTreeConflict;
+}
+
+/** Completes an interrupted commit that reached the bucket and returns true, or discards one that did not. */
+async function catchUp(tree: string, store: ObjectStore, stored: TreeIndex, onStep: OnStep): Promise<boolean> {
+  const local: Digests = new Map(workingFiles(tree).map((file) => [file.path, sha512Hex(file.read())]));
+  const different = firstDifference(local, stored);
+  if (different === undefined) {
+    forgetUpload(tree);
+    return false;
+  }
+  const upload = readUpload(tree);
+  if (firstDifference(new Map([...local, ...upload]), stored) !== undefined) throw foreignHead(store, different);
+  const files: TreeFile[] = [];
+  for (const path of upload.keys()) {
+    const ref = stored.get(path);
+    if (ref !== undefined) files.push({ path, bytes: await readObject(store, ref, path) });
+  }
+  commitFiles(tree, files, onStep);
+  forgetUpload(tree);
+  return true;
+}
+
+function firstDifference(expected: Digests, stored: TreeIndex): string | undefined {
+  return (
+    stored.keys().find((path) => stored.get(path)?.sha512 !== expected.get(path)) ??
+    expected.keys().find((path) => !stored.has(path) && !PRUNABLE.test(path))
+  );
+}
+
+function foreignHead({ location }: ObjectStore, path: string): HyperSyncError {
+  const message = `This workspace did not write the tree in ${location}: ${path} differs. Nothing was published.`;
+  return new HyperSyncError(codes.storedTreeConflict, message, {
+    hint:
+      'If another copy of the workspace has published, continue in that copy, or replace this one with it. ' +
+      `Otherwise, overwrite the bucket with this working copy: hyper-publish tree move --to ${location} --replace`,
+  });
+}
