@@ -17,7 +17,7 @@ const put = (name: string, bytes: Uint8Array): string => {
 };
 async function bytesOf(tarball: Tarball): Promise<Buffer> {
   if ('bytes' in tarball) return Buffer.from(tarball.bytes);
-  return Buffer.concat(await tarball.stream(0, tarball.size - 1).toArray());
+  return Buffer.concat(await (tarball as Extract<Tarball, { stream: unknown }>).stream(0, tarball.size - 1).toArray());
 }
 
 test.each([
