@@ -35,17 +35,17 @@ export interface ReleasedLab {
 
 /** Starts the lab as a program, passes it to `body`, and stops it. */
 export const withLab = <T>(body: (lab: Lab) => Promise<T>): Promise<T> =>
-  withProgram('test/clients/lab.ts', (line) => body(JSON.parse(line) as Lab));
+  withProgram(['test/clients/lab.ts'], (line) => body(JSON.parse(line) as Lab));
 
 export const withReleasedLab = <T>(body: (lab: ReleasedLab) => Promise<T>): Promise<T> =>
-  withProgram('test/compat/released-lab.ts', (line) => body(JSON.parse(line) as ReleasedLab));
+  withProgram(['test/compat/released-lab.ts'], (line) => body(JSON.parse(line) as ReleasedLab));
 
-async function withProgram<T>(script: string, body: (firstLine: string) => Promise<T>): Promise<T> {
-  const child = spawn(process.execPath, [script], { cwd: CHECKOUT, stdio: ['pipe', 'pipe', 'inherit'] });
+export async function withProgram<T>(args: readonly string[], body: (firstLine: string) => Promise<T>): Promise<T> {
+  const child = spawn(process.execPath, args, { cwd: CHECKOUT, stdio: ['pipe', 'pipe', 'inherit'] });
   const ended = once(child, 'close');
   try {
     for await (const line of createInterface(child.stdout)) return await body(line);
-    throw new Error(`${script} exited without printing its configuration.`);
+    throw new Error(`${args[0]} exited without printing its configuration.`);
   } finally {
     child.stdin.end();
     await ended;
@@ -81,4 +81,14 @@ export function mustRun([program = '', ...args]: readonly string[], options: Run
 export function megabytesOf(pid: number, field: string): number {
   const [, kibibytes] = new RegExp(`^${field}:\\s*(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
   return (Number(kibibytes) * 1024) / 1e6;
+}
+
+let ticks: number | null = null;
+
+/** User and system time of a whole process so far (proc(5): fields 14 and 15, after the name in brackets). */
+export function cpuSeconds(pid: number): number {
+  ticks ??= Number(mustRun(['getconf', 'CLK_TCK'], { cwd: CHECKOUT }));
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return (Number(fields[11]) + Number(fields[12])) / ticks;
 }

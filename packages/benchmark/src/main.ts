@@ -11,6 +11,7 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   startup: async () => (await import('./startup.ts')).startupRows(),
   install: async () => (await import('./install.ts')).installRows(),
   server: async () => (await import('./server.ts')).serverRows(),
+  fleet: async () => (await import('./registry-fleet.ts')).fleetRows(),
   simulator: async () => (await import('./simulator.ts')).simulatorRows(),
   curves: async () => (await import('./mechanisms/curves.ts')).curveRows(),
   storage: async () => (await import('./storage.ts')).storageRows(),

@@ -4,7 +4,7 @@ import { Agent, get } from 'node:http';
 import { join } from 'node:path';
 import { systemClock } from '@hypersync/base';
 import { memoryMetadataStore, openTrustedCatalog, verifyArtifact } from '@hypersync/trust';
-import { CHECKOUT, mustRun, withLab, type Lab, type Served } from './lab.ts';
+import { cpuSeconds, withLab, type Lab, type Served } from './lab.ts';
 import { inTurn, pairedRatio, type Contender } from './paired.ts';
 import { median, type BenchmarkRow } from './result.ts';
 
@@ -88,8 +88,7 @@ async function manyHosts(lab: Lab): Promise<readonly BenchmarkRow[]> {
 }
 
 /** Fetches and verifies what an installation does: catalog, tier manifest, nine plugins and the runtime. */
-async function oneHost(lab: Lab): Promise<void> {
-  const { address } = lab.registry;
+export async function oneHost(lab: Lab, address = lab.registry.address): Promise<void> {
   const agent = new Agent({ keepAlive: true, maxSockets: 4 });
   const headers = { authorization: `Bearer ${readFileSync(lab.licenses.PRO, 'utf8').trim()}` };
   try {
@@ -134,6 +133,7 @@ function fetchIfThere(url: string, { agent, headers }: Asking): Promise<Buffer |
       response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', reject);
       response.on('end', () => {
         if (response.statusCode === 200) resolve(Buffer.concat(chunks));
+        else if (response.statusCode === 307) resolve(fetchIfThere(response.headers.location!, { agent, headers: {} }));
         else if (response.statusCode === 404) resolve(null);
         else reject(new Error(`${response.statusCode} from ${url}`));
       });
@@ -142,16 +142,6 @@ function fetchIfThere(url: string, { agent, headers }: Asking): Promise<Buffer |
 }
 
 const integrityOf = (bytes: Uint8Array): string => `sha512-${createHash('sha512').update(bytes).digest('base64')}`;
-
-let ticks: number | null = null;
-
-/** User and system time of a whole process so far (proc(5): fields 14 and 15, after the name in brackets). */
-function cpuSeconds(pid: number): number {
-  ticks ??= Number(mustRun(['getconf', 'CLK_TCK'], { cwd: CHECKOUT }));
-  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return (Number(fields[11]) + Number(fields[12])) / ticks;
-}
 
 function residentBytes(pid: number): number {
   const match = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));

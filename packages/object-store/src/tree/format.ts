@@ -74,5 +74,5 @@ function isCount(value: unknown): value is number {
 }
 
 export function damaged(source: string, problem: string): HyperSyncError {
-  return new HyperSyncError(codes.storedTreeDamaged, `${source} ${problem}.`);
+  return new HyperSyncError(codes.bucketTreeDamaged, `${source} ${problem}.`);
 }

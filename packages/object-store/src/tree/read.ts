@@ -62,5 +62,5 @@ export async function readObject(store: ObjectStore, ref: ObjectRef, name: strin
 
 /** Whether an error reports a missing or changed object, as opposed to a failed request. */
 export function isDamage(thrown: unknown): thrown is HyperSyncError {
-  return isHyperSyncError(thrown) && thrown.code === codes.storedTreeDamaged;
+  return isHyperSyncError(thrown) && thrown.code === codes.bucketTreeDamaged;
 }

@@ -59,7 +59,7 @@ export const OBJECT_STORE_CODES = {
   storeSettingsInvalid: 'HS-1820',
   storeUnreachable: 'HS-1821',
   storeRefused: 'HS-1822',
-  storedTreeDamaged: 'HS-1823',
+  bucketTreeDamaged: 'HS-1823',
   storedTreeConflict: 'HS-1824',
   storedTreeMissing: 'HS-1825',
   storedTreeExists: 'HS-1826',
