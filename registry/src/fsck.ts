@@ -4,7 +4,7 @@ import type { TrustedCatalog } from '@hypersync/trust';
 import { createHash, createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { expiriesOf, type Expiry } from './expiry.ts';
 import { openSignedState } from './signed-state.ts';
-import { baseOf, bundlePath, JOURNAL_PATH, packumentPath, readFileOf, tarballPath } from './tree-files.ts';
+import { baseOf, bundlePath, bundlePaths, JOURNAL_PATH, packumentPath, readFileOf, tarballPath } from './tree-files.ts';
 import { readTree, type Package, type Tree } from './tree.ts';
 import { listTree } from './tree-listing.ts';
 
@@ -115,12 +115,12 @@ async function checkPackages(
     known.add(packumentPath(pkg.name));
     for (const [version, sha512] of pkg.versions) {
       counts.versions++;
-      known.add(tarballPath(pkg.name, version)).add(bundlePath(pkg.name, version));
+      addVersion(known, pkg.name, version);
       await checkVersion(tree, pkg, version, sha512, keys, fault);
     }
     // A yanked version may be absent from the packument, but existing lock files still need its files.
     for (const yank of tree.revocations.yanked.filter((one) => one.package === pkg.name)) {
-      known.add(tarballPath(pkg.name, yank.version)).add(bundlePath(pkg.name, yank.version));
+      addVersion(known, pkg.name, yank.version);
     }
   }
   for (const [tier, view] of tree.views) {
@@ -132,6 +132,10 @@ async function checkPackages(
       }
     }
   }
+}
+
+function addVersion(known: Set<string>, name: string, version: string): void {
+  for (const path of [tarballPath(name, version), ...bundlePaths(name, version)]) known.add(path);
 }
 
 async function checkVersion(

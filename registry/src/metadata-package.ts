@@ -3,7 +3,15 @@
  * A mirror forwards only packuments and tarballs.
  */
 import { codes, HyperSyncError, LIMITS, sha512Hex, sha512Integrity, toUtf8, type JsonObject } from '@hypersync/base';
-import { parseTierManifest, TIERS, tiersCoveredBy, yankOf, type TierId } from '@hypersync/manifest';
+import {
+  BUNDLE_KINDS,
+  bundleExtension,
+  parseTierManifest,
+  TIERS,
+  tiersCoveredBy,
+  yankOf,
+  type TierId,
+} from '@hypersync/manifest';
 import { LRUCache } from 'lru-cache';
 import { createHash } from 'node:crypto';
 import { packTarball } from './pack-tarball.ts';
@@ -105,6 +113,11 @@ function addBundles(files: Map<string, Uint8Array>, tree: Tree, manifest: Uint8A
     const bytes = tree.bundles.get(path);
     if (bytes === undefined || sha512Hex(bytes) !== bundle.sha512) damaged(path);
     files.set(`bundles/${baseOf(name)}-${version}.sigstore.json`, bytes);
+    for (const kind of BUNDLE_KINDS) {
+      const additional = tree.bundles.get(bundlePath(name, version, kind));
+      if (additional !== undefined)
+        files.set(`bundles/${baseOf(name)}-${version}.${bundleExtension(kind)}`, additional);
+    }
   }
 }
 

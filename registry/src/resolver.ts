@@ -206,7 +206,7 @@ function bundle(context: Context, resource: Evidence): Content {
   const pkg = packageOf(context, nameIn(context, resource) ?? '');
   const { version: wanted } = resource;
   if (!isKnown(context.tree, pkg, wanted)) throw notFound();
-  const path = bundlePath(pkg.name, wanted);
+  const path = bundlePath(pkg.name, wanted, resource.kind === 'bundle' ? resource.additional : undefined);
   refuseQuarantined(context.tree, pkg.name, wanted);
   const bytes = context.tree.bundles.get(path) ?? refuse();
   if (resource.kind === 'bundle') return bytesContent(bytes, JSON_TYPE, 'private-revalidate');

@@ -1,4 +1,4 @@
-import { TIERS, type TierId } from '@hypersync/manifest';
+import { BUNDLE_KINDS, TIERS, type BundleKind, type TierId } from '@hypersync/manifest';
 
 /** The resource that a URL refers to, before any existence or access check. */
 export type Resource =
@@ -7,8 +7,8 @@ export type Resource =
   | { readonly kind: 'version'; readonly name: string; readonly version: string }
   | { readonly kind: 'attestations'; readonly name: string; readonly version: string }
   | { readonly kind: 'tarball'; readonly name: string; readonly file: string }
-  /** `base` is the package's name without its scope. */
-  | { readonly kind: 'bundle'; readonly base: string; readonly version: string }
+  /** `base` is the package's name without its scope. `additional` is absent for the main bundle. */
+  | { readonly kind: 'bundle'; readonly base: string; readonly version: string; readonly additional?: BundleKind }
   | { readonly kind: 'tuf-metadata'; readonly file: string }
   | { readonly kind: 'tuf-target'; readonly tier: TierId | null; readonly file: string };
 
@@ -40,6 +40,11 @@ const ROUTES: readonly (readonly [RegExp, Capture])[] = [
   [
     new RegExp(`^-/npm/v1/attestations/(${NAME})@(${VERSION})$`),
     ([name = '', version = '']) => ({ kind: 'attestations', name, version }),
+  ],
+  // This comes first, because a prerelease version could otherwise absorb the kind.
+  [
+    new RegExp(`^-/hypersync/bundles/(${BASE})-(${VERSION})\\.(${BUNDLE_KINDS.join('|')})\\.sigstore\\.json$`),
+    ([base = '', version = '', kind = '']) => ({ kind: 'bundle', base, version, additional: kind as BundleKind }),
   ],
   // Package names contain no dots, so the boundary between name and version is unambiguous.
   [

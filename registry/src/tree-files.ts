@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { BUNDLE_KINDS, bundleExtension, type BundleKind } from '@hypersync/manifest';
 import { constants } from 'node:fs';
 import { open, readdir, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -11,8 +12,14 @@ export function tarballPath(name: string, version: string): string {
   return `packages/${name}/-/${baseOf(name)}-${version}.tgz`;
 }
 
-export function bundlePath(name: string, version: string): string {
-  return `packages/${name}/-/${baseOf(name)}-${version}.sigstore.json`;
+/** Returns the path of a version's main signature bundle, or of its additional bundle of a kind. */
+export function bundlePath(name: string, version: string, kind?: BundleKind): string {
+  return `packages/${name}/-/${baseOf(name)}-${version}.${bundleExtension(kind)}`;
+}
+
+/** Lists the paths of all signature bundles that a version can have. */
+export function bundlePaths(name: string, version: string): readonly string[] {
+  return [undefined, ...BUNDLE_KINDS].map((kind) => bundlePath(name, version, kind));
 }
 
 /** Returns a package name without its scope. */

@@ -22,7 +22,7 @@ import { join } from 'node:path';
 import { isObject } from './json.ts';
 import { readSignedRoles, type SignedRole } from './signed-roles.ts';
 import { openSignedState } from './signed-state.ts';
-import { bundlePath, packumentPath, readFileOf } from './tree-files.ts';
+import { bundlePaths, packumentPath, readFileOf } from './tree-files.ts';
 
 /** A package in the tree, as described by its packument. */
 export interface Package {
@@ -143,8 +143,8 @@ async function readBundles(
   const bundles = new Map<string, Uint8Array>();
   for (const { name, versions } of packages.values()) {
     const yankedVersions = yanked.filter((yank) => yank.package === name).map((yank) => yank.version);
-    for (const version of new Set([...versions.keys(), ...yankedVersions])) {
-      const path = bundlePath(name, version);
+    const known = new Set([...versions.keys(), ...yankedVersions]);
+    for (const path of [...known].flatMap((version) => bundlePaths(name, version))) {
       const bytes = await readFileOf(directory, path, LIMITS.bundleBytes);
       // A missing bundle does not stop the server; fsck reports it.
       if (bytes !== null) bundles.set(path, bytes);

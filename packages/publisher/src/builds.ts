@@ -11,6 +11,7 @@ import {
   type JsonValue,
 } from '@hypersync/base';
 import type { Catalog } from '@hypersync/manifest';
+import { withMlDsaKey } from './additional-evidence/anchor-key.ts';
 import { buildPlugin, buildRuntime, type BuildRequest, type BuiltArtifact } from './build/artifact.ts';
 import { readSourcePackage } from './build/bundle.ts';
 import { withCheckout } from './build/checkout.ts';
@@ -122,7 +123,7 @@ function sourceOf(checkout: string, id: string): string {
 function runtime(workspace: Workspace, request: BuildRequest, catalog: Catalog): Promise<BuiltArtifact> {
   const root = readHeads(workspace.paths.tree).root?.document.signed.version ?? 1;
   // The runtime has no minimum release, which would change its bytes with every release. Only installers have one.
-  const anchor = JSON.stringify(anchorFrom(workspace.paths.tree, workspace, root, 0));
+  const anchor = JSON.stringify(withMlDsaKey(anchorFrom(workspace.paths.tree, workspace, root, 0), workspace));
   const { hypersync } = readSourcePackage(request.directory) as { hypersync?: { interfaceRange?: string } };
   const interfaceRange = hypersync?.interfaceRange ?? '^1.0.0';
   const offer = JSON.stringify(catalog);

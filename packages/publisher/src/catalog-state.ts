@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { canonicalJsonBytes, codes, HyperSyncError, parseJson, type JsonObject, type JsonValue } from '@hypersync/base';
-import type { ArtifactEntry, Revocation } from '@hypersync/manifest';
+import type { ArtifactEntry, Revocation, SignedEvidence } from '@hypersync/manifest';
 import { readBounded } from './durable-files.ts';
 
 /** The properties of a package that a tier manifest lists in addition to its digests. */
@@ -36,6 +36,8 @@ export interface CatalogState {
   readonly revokedSerials: readonly string[];
   /** The `keyListDigest` of the key list used for this state, or null before the first publication. */
   readonly keys: string | null;
+  /** The published `evidence.json` and Sigstore trusted root. Absent in a tree that release 0.1.0 wrote. */
+  readonly evidence?: { readonly signed: SignedEvidence; readonly trustedRoot: string | null };
 }
 
 export const STATE_PATH = '.publish/catalog.json';

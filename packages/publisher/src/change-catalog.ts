@@ -5,6 +5,7 @@ import type { Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { readBucketLocation } from './bucket/location.ts';
 import type { Bucket } from './bucket/working-copy.ts';
+import { withEvidence } from './additional-evidence/update.ts';
 import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
 import { readBounded } from './durable-files.ts';
 import { roleExpiries, type RoleExpiry } from './expiry.ts';
@@ -106,7 +107,8 @@ export async function changeCatalog(
     const keyring = openKeyring(workspace, passphrase);
     const now = workspace.clock.now();
     const context = { heads: readHeads(tree), catalog: options.catalog ?? catalogOf(workspace), keyring, now, dryRun };
-    const wanted = withRootRenewal(workspace, await change(before, context), context);
+    const changed = await withEvidence(workspace, passphrase, await change(before, context), context);
+    const wanted = withRootRenewal(workspace, changed, context);
     const result = await writeChange(workspace, wanted, before, context, { ...options, bucket });
     return { ...result, recovered, expiries: roleExpiries(readHeads(tree), now) };
   } finally {
@@ -139,7 +141,7 @@ async function writeChange(
   const { rootVersion } = wanted;
   const last = rootVersion === undefined ? [] : [await signedRoot(rootVersion, ring, resign.get('root') ?? [], now)];
   // A rotation before the first publication changes only the keys and the root.
-  const isKeysOnly = heads.timestamp === null && wanted.keyring !== undefined;
+  const isKeysOnly = heads.timestamp === null && wanted.keyring !== undefined && wanted.artifacts.length === 0;
   const made = isKeysOnly ? { state, files: [] } : await makeRelease(request);
   const all = filesToWrite(workspace, ring, catalog, { ...wanted, renewal: renewal || isKeysOnly }, made, last);
   const files = all.filter((file) => bucket?.has(file.path) === false || !hasContent(tree, file));

@@ -45,11 +45,12 @@ export function provenanceStatement(subject: StatementSubject, vendor: VendorFac
 }
 
 /** Signs a package's provenance. Returns a Sigstore bundle with a DSSE envelope and one public-key signature. */
-export async function signEvidence(
-  subject: StatementSubject,
-  vendor: VendorFacts,
-  signer: Signer,
-): Promise<Uint8Array> {
+export function signEvidence(subject: StatementSubject, vendor: VendorFacts, signer: Signer): Promise<Uint8Array> {
+  return signStatement(toUtf8(JSON.stringify(provenanceStatement(subject, vendor))), signer);
+}
+
+/** Signs a serialized in-toto statement, as {@link signEvidence} does. */
+export async function signStatement(statement: Uint8Array, signer: Signer): Promise<Uint8Array> {
   const adapter = {
     sign: async (message: Buffer) => ({
       signature: Buffer.from(await signer.sign(message)),
@@ -57,8 +58,7 @@ export async function signEvidence(
     }),
   };
   const builder = new DSSEBundleBuilder({ signer: adapter, witnesses: [] });
-  const data = Buffer.from(toUtf8(JSON.stringify(provenanceStatement(subject, vendor))));
-  const bundle = await builder.create({ data, type: 'application/vnd.in-toto+json' });
+  const bundle = await builder.create({ data: Buffer.from(statement), type: 'application/vnd.in-toto+json' });
   // The builder copies the hint into the signature's key ID, but cosign skips a signature whose key ID is neither empty
   // nor the key's fingerprint. Installers select the key by the hint.
   for (const signature of bundle.content.dsseEnvelope.signatures) signature.keyid = '';

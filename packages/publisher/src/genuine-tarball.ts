@@ -1,7 +1,8 @@
 import { verify } from 'node:crypto';
 import { join } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
-import { verifyEvidence } from '@hypersync/trust';
+import type { ArtifactEntry } from '@hypersync/manifest';
+import { verifyEvidence, type ArtifactRules } from '@hypersync/trust';
 import type { PublishedArtifact } from './catalog-state.ts';
 import { readBounded } from './durable-files.ts';
 import { npmSignedText } from './evidence.ts';
@@ -21,15 +22,11 @@ export function genuineTarball(
   artifact: PublishedArtifact,
   records: readonly KeyRecord[],
 ): Uint8Array {
-  const { name, version, tarball } = artifact.entry;
-  const matching = (path: string): Uint8Array | null => {
-    const bytes = readBounded(path, Number.MAX_SAFE_INTEGER);
-    return bytes !== null && sha512Hex(bytes) === tarball.sha512 ? bytes : null;
-  };
-  const built = matching(join(workspace.paths.builds, `${fileBase(name, version)}.tgz`));
+  const { name, version } = artifact.entry;
+  const built = matchingBuild(workspace, artifact.entry);
   if (built !== null) return built;
   const id = `${name}@${version}`;
-  const published = matching(join(workspace.paths.tree, packagePath(name, version, 'tgz')));
+  const published = matching(join(workspace.paths.tree, packagePath(name, version, 'tgz')), artifact.entry);
   const witness = npmSigner(artifact, records) ?? bundleSigner(workspace, artifact, records);
   if (published !== null && witness !== undefined) {
     workspace.onProgress({ step: 'note', detail: `${id} has no matching build, but ${witness} has signed its bytes` });
@@ -46,6 +43,29 @@ export function genuineTarball(
         `hyper-publish yank ${id} --level quarantine --reason TEXT. Then run this command again.`,
     },
   );
+}
+
+/** Returns the workspace's build of a version if it has the published digest, or null. */
+export function matchingBuild(workspace: Workspace, entry: ArtifactEntry): Uint8Array | null {
+  return matching(join(workspace.paths.builds, `${fileBase(entry.name, entry.version)}.tgz`), entry);
+}
+
+function matching(path: string, { tarball }: ArtifactEntry): Uint8Array | null {
+  const bytes = readBounded(path, Number.MAX_SAFE_INTEGER);
+  return bytes !== null && sha512Hex(bytes) === tarball.sha512 ? bytes : null;
+}
+
+/** Returns rules that check a version's bundle against the workspace's own key list instead of the tree's policy. */
+export function workspaceRules(
+  workspace: Workspace,
+  records: readonly KeyRecord[],
+  { name }: ArtifactEntry,
+): ArtifactRules {
+  return {
+    policy: signerPolicy(workspace, records, [name]),
+    evidence: { bundle: true, license: false, provenance: false },
+    revocations: { schemaVersion: 1, kind: 'revocations', yanked: [] },
+  };
 }
 
 /** Returns the ID of the unrevoked key whose npm signature covers the version's digest. */
@@ -65,11 +85,8 @@ function bundleSigner(
 ): string | undefined {
   const path = join(workspace.paths.tree, packagePath(entry.name, entry.version, 'sigstore.json'));
   try {
-    return verifyEvidence(entry, readBounded(path, LIMITS.bundleBytes) ?? new Uint8Array(), {
-      policy: signerPolicy(workspace, records, [entry.name]),
-      evidence: { bundle: true, license: false, provenance: false },
-      revocations: { schemaVersion: 1, kind: 'revocations', yanked: [] },
-    }).keys[0];
+    const bundle = readBounded(path, LIMITS.bundleBytes) ?? new Uint8Array();
+    return verifyEvidence(entry, bundle, workspaceRules(workspace, records, entry)).keys[0];
   } catch (thrown) {
     if (isHyperSyncError(thrown)) return undefined;
     throw thrown;

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { sha512Integrity, toUtf8 } from '@hypersync/base';
-import type { Catalog, TierId } from '@hypersync/manifest';
+import type { bundleExtension, Catalog, TierId } from '@hypersync/manifest';
 import { tierCovers } from '@hypersync/manifest';
 import {
   compareVersions,
@@ -19,7 +19,11 @@ export function fileBase(name: string, version: string): string {
   return `${name.split('/').at(-1)}-${version}`;
 }
 
-export function packagePath(name: string, version: string, extension: 'tgz' | 'sigstore.json'): string {
+export function packagePath(
+  name: string,
+  version: string,
+  extension: 'tgz' | ReturnType<typeof bundleExtension>,
+): string {
   return `packages/${name}/-/${fileBase(name, version)}.${extension}`;
 }
 

@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { BUNDLE_KINDS, bundleExtension } from '@hypersync/manifest';
 import { METADATA_PACKAGE, publishPackage, type Secret } from '@hypersync/registry-client';
+import { bundlesIn } from './additional-evidence/bundle-files.ts';
 import { packTarball } from './build/tarball.ts';
 import { readState, selectedVersion, type PublishedArtifact } from './catalog-state.ts';
 import { readBounded } from './durable-files.ts';
@@ -39,6 +41,7 @@ export async function publishToNpm(workspace: Workspace, target: NpmTarget): Pro
     (outcome === 'published' ? published : existing).push(id);
   };
   const bundles = new Map<string, Uint8Array>();
+  const readBundle = bundlesIn(workspace.paths.tree);
   for (const name of Object.keys(state.packages).sort()) {
     for (const version of visibleVersions(state, name)) {
       const artifact = state.packages[name]?.[version];
@@ -47,6 +50,10 @@ export async function publishToNpm(workspace: Workspace, target: NpmTarget): Pro
         `bundles/${fileBase(name, version)}.sigstore.json`,
         read(workspace, packagePath(name, version, 'sigstore.json')),
       );
+      for (const kind of BUNDLE_KINDS) {
+        const bytes = readBundle(artifact.entry, kind);
+        if (bytes !== null) bundles.set(`bundles/${fileBase(name, version)}.${bundleExtension(kind)}`, bytes);
+      }
       const tag = selectedVersion(state, name) === artifact ? 'latest' : 'earlier';
       await put(manifestOf(artifact), read(workspace, packagePath(name, version, 'tgz')), tag);
     }

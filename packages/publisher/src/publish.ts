@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
 import type { Revocation, YankLevel } from '@hypersync/manifest';
+import { evidencePolicy, unconfiguredEvidence } from './additional-evidence/policy.ts';
 import { readBuilds, type StoredBuild } from './builds.ts';
 import {
   artifactOf,
@@ -18,6 +19,7 @@ import type { Secret } from '@hypersync/registry-client';
 import { newestSigner, type Keyring } from './keyring.ts';
 import { packagePath } from './npm-metadata.ts';
 import { reSign } from './re-sign.ts';
+import { readSigstore } from './sigstore/settings.ts';
 import { tierContents } from './tier-manifests.ts';
 import type { TreeFile } from './tree-transaction.ts';
 import type { TufHeads } from './tuf-author.ts';
@@ -52,8 +54,11 @@ export async function publish(
       note(`${name} is in no tier, because manifests/tier-mapping.json does not list ${mechanism}`);
     }
     const outlook = fresh.reduce((state, build) => withArtifact(state, unsigned(build, stage, now)), before);
-    if (dryRun) return { state: outlook, artifacts: [] };
     const contents = tierContents(outlook, catalog);
+    const tiers = contents.filter(({ missing }) => missing.length === 0).map(({ tier }) => tier.id);
+    const policy = evidencePolicy(keyring.records, readSigstore(workspace.directory)?.settings ?? null);
+    for (const detail of unconfiguredEvidence(policy, tiers)) note(detail);
+    if (dryRun) return { state: outlook, artifacts: [] };
     if (heads.tiers.size === 0 && contents.every((content) => content.missing.length > 0)) {
       const [smallest] = contents;
       throw new HyperSyncError(

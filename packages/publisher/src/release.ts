@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import {
   canonicalJson,
+  canonicalJsonBytes,
   codes,
   fromUtf8,
   HyperSyncError,
@@ -8,8 +9,9 @@ import {
   sha512Hex,
   toUtf8,
   type JsonObject,
+  type JsonValue,
 } from '@hypersync/base';
-import type { Catalog, SignerPolicy } from '@hypersync/manifest';
+import { EVIDENCE_TARGET, SIGSTORE_ROOT_TARGET, type Catalog, type SignerPolicy } from '@hypersync/manifest';
 import type { MetaFile, Targets } from '@tufjs/models';
 import type { CatalogState } from './catalog-state.ts';
 import { readBounded } from './durable-files.ts';
@@ -210,7 +212,8 @@ export function isRenewed(
 function topTargets(request: ReleaseRequest, state: CatalogState): ReadonlyMap<string, Uint8Array> {
   const { workspace, keyring } = request;
   const revocations = { schemaVersion: 1, kind: 'revocations', yanked: state.yanked };
-  const trustedRoot = {
+  const { evidence } = state;
+  const emptyRoot = {
     mediaType: 'application/vnd.dev.sigstore.trustedroot+json;version=0.1',
     tlogs: [],
     certificateAuthorities: [],
@@ -221,7 +224,11 @@ function topTargets(request: ReleaseRequest, state: CatalogState): ReadonlyMap<s
     ['license-keys.json', json(licenseKeys(workspace, keyring.records, state.revokedSerials))],
     ['policy.json', json(signerPolicy(workspace, keyring.records, Object.keys(state.packages)))],
     ['revocations.json', json(revocations)],
-    ['trusted_root.json', json(trustedRoot)],
+    [SIGSTORE_ROOT_TARGET, toUtf8(evidence?.trustedRoot ?? JSON.stringify(emptyRoot))],
+    // The state is stored as canonical JSON, so only that form has the same bytes before and after it is read back.
+    ...(evidence === undefined
+      ? []
+      : [[EVIDENCE_TARGET, canonicalJsonBytes(evidence.signed as unknown as JsonValue)] as const]),
   ]);
 }
 

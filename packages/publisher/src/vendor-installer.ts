@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import type { TrustAnchor } from '@hypersync/trust';
+import { withMlDsaKey } from './additional-evidence/anchor-key.ts';
 import { withCheckout } from './build/checkout.ts';
 import { readState } from './catalog-state.ts';
 import { writeDeploymentFiles } from './installer/deployment-files.ts';
@@ -22,12 +23,13 @@ export interface InstallerOptions {
 }
 
 /**
- * Returns the trust anchor for a new installer: the newest root, the registry URL, and the current release as the
- * minimum.
+ * Returns the trust anchor for a new installer: the newest root and ML-DSA anchor key, the registry URL, and the
+ * current release as the minimum.
  */
 export function currentAnchor(workspace: Workspace): TrustAnchor {
   const root = readHeads(workspace.paths.tree).root?.document.signed.version ?? 1;
-  return anchorFrom(workspace.paths.tree, workspace, root, readState(workspace.paths.tree, workspace.vendor).release);
+  const { release } = readState(workspace.paths.tree, workspace.vendor);
+  return withMlDsaKey(anchorFrom(workspace.paths.tree, workspace, root, release), workspace);
 }
 
 /**

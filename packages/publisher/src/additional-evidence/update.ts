@@ -1,0 +1,68 @@
+/** @file Brings `evidence.json` and the additional bundles in line with a change to the catalog. */
+import { fromUtf8 } from '@hypersync/base';
+import type { Secret } from '@hypersync/registry-client';
+import type { CatalogState } from '../catalog-state.ts';
+import { ML_DSA_ROLES, openKeyring, type Keyring } from '../keyring.ts';
+import { addMlDsaKeys } from '../keys/ml-dsa.ts';
+import { readSigstore } from '../sigstore/settings.ts';
+import type { TreeFile } from '../tree-transaction.ts';
+import type { Workspace } from '../workspace.ts';
+import { evidencePolicy } from './policy.ts';
+import { signAdditionalBundles } from './sign-bundles.ts';
+import { policyIn, signPolicy } from './sign-policy.ts';
+
+/** The parts of a change that its evidence depends on and adds to. */
+interface Change {
+  readonly state: CatalogState;
+  readonly artifacts: readonly TreeFile[];
+  readonly keyring?: Keyring;
+  readonly renewal?: boolean;
+}
+
+interface Context {
+  /** The keys before the change. */
+  readonly keyring: Keyring;
+  readonly now: number;
+  readonly dryRun: boolean;
+}
+
+/** Adds the evidence that a change needs. A renewal keeps the published evidence, so it needs no further key. */
+export async function withEvidence<T extends Change>(
+  workspace: Workspace,
+  passphrase: Secret | null,
+  change: T,
+  context: Context,
+): Promise<T> {
+  const { state, artifacts } = change;
+  if (context.dryRun || change.renewal === true || Object.keys(state.packages).length === 0) return change;
+  const current = change.keyring ?? context.keyring;
+  const keyring = withMlDsaKeys(workspace, passphrase, current, context.now);
+  if (keyring === null) {
+    const detail = 'there are no ML-DSA keys yet: mount the targets keys and publish with the passphrase to add them';
+    workspace.onProgress({ step: 'note', detail });
+    return change;
+  }
+  const sigstore = readSigstore(workspace.directory);
+  const content = evidencePolicy(keyring.records, sigstore?.settings ?? null);
+  const signed = await signPolicy(content, state.evidence?.signed, keyring);
+  const isFirstMlDsaKey = !context.keyring.records.some(({ role }) => role === 'plugins-ml-dsa');
+  const signing = { workspace, keyring, policy: policyIn(signed), sigstore, isFirstMlDsaKey };
+  const evidence = { signed, trustedRoot: sigstore === null ? null : fromUtf8(sigstore.trustedRoot) };
+  return {
+    ...change,
+    ...(keyring === current ? {} : { keyring }),
+    state: { ...state, evidence },
+    artifacts: [...artifacts, ...(await signAdditionalBundles(state, artifacts, signing))],
+  };
+}
+
+/**
+ * Creates the ML-DSA keys that a workspace of release 0.1.0 lacks. Returns null if that must wait, so that offline
+ * targets keys do not block an ordinary release.
+ */
+function withMlDsaKeys(workspace: Workspace, passphrase: Secret | null, keyring: Keyring, now: number): Keyring | null {
+  const present = ML_DSA_ROLES.filter((role) => keyring.records.some((key) => key.role === role));
+  if (present.length === ML_DSA_ROLES.length) return keyring;
+  if (passphrase === null || (present.length === 0 && keyring.missingOf('targets').length > 0)) return null;
+  return openKeyring(workspace, passphrase, addMlDsaKeys(workspace, keyring.records, { passphrase, now }));
+}
