@@ -7,6 +7,7 @@ import { readBucketLocation } from './bucket/location.ts';
 import type { Bucket } from './bucket/working-copy.ts';
 import { withEvidence } from './additional-evidence/update.ts';
 import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
+import { deferralOf } from './ceremony/deferral.ts';
 import { readBounded } from './durable-files.ts';
 import { roleExpiries, type RoleExpiry } from './expiry.ts';
 import { adoptKeys, keyListDigest, openKeyring, writeKeys, type KeyRole, type Keyring } from './keyring.ts';
@@ -34,6 +35,8 @@ export interface CatalogChange {
   readonly keyring?: Keyring;
   /** See `ReleaseRequest.renewal`. */
   readonly renewal?: boolean;
+  /** All files of a change that a ceremony has signed. They are verified and written, and nothing is derived. */
+  readonly signed?: readonly TreeFile[];
 }
 
 /** The inputs of a change, all read under the tree lock. */
@@ -142,10 +145,13 @@ async function writeChange(
   const last = rootVersion === undefined ? [] : [await signedRoot(rootVersion, ring, resign.get('root') ?? [], now)];
   // A rotation before the first publication changes only the keys and the root.
   const isKeysOnly = heads.timestamp === null && wanted.keyring !== undefined && wanted.artifacts.length === 0;
-  const made = isKeysOnly ? { state, files: [] } : await makeRelease(request);
-  const all = filesToWrite(workspace, ring, catalog, { ...wanted, renewal: renewal || isKeysOnly }, made, last);
+  const made = isKeysOnly || wanted.signed !== undefined ? { state, files: [] } : await makeRelease(request);
+  const all =
+    wanted.signed ?? filesToWrite(workspace, ring, catalog, { ...wanted, renewal: renewal || isKeysOnly }, made, last);
   const files = all.filter((file) => bucket?.has(file.path) === false || !hasContent(tree, file));
-  if (files.length === 0) return { plan, written: false, files: 0 };
+  const deferral = deferralOf(workspace);
+  deferral?.stage(files, ring.records);
+  if (files.length === 0 || deferral !== undefined) return { plan, written: false, files: 0 };
   if (!isKeysOnly) {
     workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
     await verifyAsClient(tree, workspace, files, now);
@@ -161,6 +167,7 @@ async function writeChange(
 /** Adds a new root version to the change if the current root is due for renewal. */
 function withRootRenewal(workspace: Workspace, change: CatalogChange, context: ChangeContext): CatalogChange {
   const root = context.heads.root?.document.signed;
+  if (change.signed !== undefined) return change;
   if (context.dryRun || change.rootVersion !== undefined || root === undefined) return change;
   return isRenewed('root', root, { workspace, ...context }) ? { ...change, rootVersion: root.version + 1 } : change;
 }

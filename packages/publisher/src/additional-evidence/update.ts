@@ -2,6 +2,7 @@
 import { fromUtf8 } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import type { CatalogState } from '../catalog-state.ts';
+import { deferralOf } from '../ceremony/deferral.ts';
 import { ML_DSA_ROLES, openKeyring, type Keyring } from '../keyring.ts';
 import { addMlDsaKeys } from '../keys/ml-dsa.ts';
 import { readSigstore } from '../sigstore/settings.ts';
@@ -17,6 +18,7 @@ interface Change {
   readonly artifacts: readonly TreeFile[];
   readonly keyring?: Keyring;
   readonly renewal?: boolean;
+  readonly signed?: readonly TreeFile[];
 }
 
 interface Context {
@@ -34,7 +36,8 @@ export async function withEvidence<T extends Change>(
   context: Context,
 ): Promise<T> {
   const { state, artifacts } = change;
-  if (context.dryRun || change.renewal === true || Object.keys(state.packages).length === 0) return change;
+  const isSettled = change.renewal === true || change.signed !== undefined;
+  if (context.dryRun || isSettled || Object.keys(state.packages).length === 0) return change;
   const current = change.keyring ?? context.keyring;
   const keyring = withMlDsaKeys(workspace, passphrase, current, context.now);
   if (keyring === null) {
@@ -63,6 +66,7 @@ export async function withEvidence<T extends Change>(
 function withMlDsaKeys(workspace: Workspace, passphrase: Secret | null, keyring: Keyring, now: number): Keyring | null {
   const present = ML_DSA_ROLES.filter((role) => keyring.records.some((key) => key.role === role));
   if (present.length === ML_DSA_ROLES.length) return keyring;
-  if (passphrase === null || (present.length === 0 && keyring.missingOf('targets').length > 0)) return null;
+  const canSignTargets = keyring.missingOf('targets').length === 0 || deferralOf(workspace) !== undefined;
+  if (passphrase === null || (present.length === 0 && !canSignTargets)) return null;
   return openKeyring(workspace, passphrase, addMlDsaKeys(workspace, keyring.records, { passphrase, now }));
 }
