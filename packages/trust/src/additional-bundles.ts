@@ -8,7 +8,7 @@ import {
   type PackageRule,
   type SignerPolicy,
 } from '@hypersync/manifest';
-import { openEnvelope, type OpenedEnvelope } from './envelope.ts';
+import { openEnvelope } from './envelope.ts';
 
 /** A tier's demand and the keys that can meet it. The caller must have authenticated both. */
 export interface AdditionalRules {
@@ -49,7 +49,12 @@ export type AdditionalBundles = Readonly<Partial<Record<BundleKind, Uint8Array>>
  * @throws HS-1213 for a missing or mismatched bundle, HS-1214 for a disallowed signer, or HS-1215 for a bad signature.
  */
 export function verifyAdditionalBundles(
-  main: OpenedEnvelope & { readonly rule: PackageRule; readonly signers: SignerPolicy },
+  main: {
+    readonly keyId: string;
+    readonly payload: Uint8Array;
+    readonly rule: PackageRule;
+    readonly signers: SignerPolicy;
+  },
   bundles: AdditionalBundles,
   { demand, policy, verifyWitnessed }: AdditionalRules,
 ): AdditionalEvidence {
