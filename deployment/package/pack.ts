@@ -18,8 +18,9 @@ await build({
   input: { 'hyper-publish': 'packages/publisher/src/main.ts', 'hyper-registry': 'registry/src/main.ts' },
   platform: 'node',
   tsconfig: false,
-  // rolldown has native code, so npm installs it for the vendor's platform. kerberos is optional and never installed.
-  external: [/^rolldown(\/|$)/, 'kerberos'],
+  // rolldown has native code, so npm installs it for the vendor's platform. A vendor who uses an HSM installs pkcs11js
+  // beside this package. kerberos is optional and never installed.
+  external: [/^rolldown(\/|$)/, 'pkcs11js', 'kerberos'],
   output: {
     // `ownCheckout` expects its module to be three levels below the root.
     dir: join(dist, 'programs'),

@@ -85,9 +85,14 @@ describe('the package layers', () => {
     for (const rules of PACKAGES) {
       const manifest = JSON.parse(read(`${rules.path}/package.json`)) as {
         dependencies?: Record<string, string>;
+        optionalDependencies?: Record<string, string>;
         peerDependencies?: Record<string, string>;
       };
-      const declared = [...Object.keys(manifest.dependencies ?? {}), ...Object.keys(manifest.peerDependencies ?? {})];
+      const declared = Object.keys({
+        ...manifest.dependencies,
+        ...manifest.peerDependencies,
+        ...manifest.optionalDependencies,
+      });
       for (const name of declared) {
         const ok = byName.has(name)
           ? rules.imports.includes(name.replace('@hypersync/', ''))

@@ -31,6 +31,10 @@ export const LIMITS = {
   archiveDepth: 16,
   configBytes: 256 * KIB,
   keyFileBytes: 64 * KIB,
+  /** The file that is passed between key holders in a ceremony. */
+  ceremonyBytes: 32 * MIB,
+  /** The prepared files of a ceremony, which stay in the workspace. */
+  pendingCeremonyBytes: 256 * MIB,
   generationsKept: 1000,
   /** A file of CA certificates. */
   certificateBundleBytes: 4 * MIB,

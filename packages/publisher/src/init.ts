@@ -4,7 +4,19 @@ import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import { diskError, writeDurably } from './durable-files.ts';
 import { ignoreSecrets } from './gitignore.ts';
-import { KEY_ROLES, makeKey, openKeyring, readKeys, shapeOf, writeKeys, type KeyRecord } from './keyring.ts';
+import { checkTokenSupport } from './keys/token-keys.ts';
+import {
+  algorithmOf,
+  checkPassphrase,
+  type KeyRole,
+  KEY_ROLES,
+  makeKey,
+  openKeyring,
+  readKeys,
+  shapeOf,
+  writeKeys,
+  type KeyRecord,
+} from './keyring.ts';
 import { rootDocument, signDocument } from './tuf-author.ts';
 import {
   checkNewFacts,
@@ -20,6 +32,10 @@ export interface InitOptions
   readonly directory: string;
   readonly passphrase: Secret;
   readonly clock: Clock;
+  /** The URI of a PKCS#11 token in which to generate keys. */
+  readonly token?: string | undefined;
+  /** The roles whose keys are generated in the token. Defaults to all but the ML-DSA roles. */
+  readonly tokenRoles?: readonly KeyRole[] | undefined;
 }
 
 /**
@@ -31,12 +47,8 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   const directory = resolve(options.directory);
   if (existsSync(join(directory, 'vendor.json')))
     throw new HyperSyncError(codes.workspaceExists, `${directory} is already a workspace.`);
-  if (options.passphrase.reveal().length < 12) {
-    throw new HyperSyncError(
-      codes.passphraseRequired,
-      'The passphrase must have at least 12 characters, because it protects all of the vendor’s keys.',
-    );
-  }
+  checkPassphrase(options.passphrase);
+  const tokenRoles = rolesInToken(options);
   const builder = options.builder ?? `${options.registry}/builders/hyper-publish`;
   const source = options.source ?? `${options.registry}/source`;
   const facts = { vendor: options.vendor, registry: options.registry, builder, source };
@@ -51,7 +63,8 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   const rootPath = join(paths.tree, 'tuf', 'metadata', '1.root.json');
   const hasRoot = existsSync(rootPath);
   // If a root exists, so did its keys. A missing key list must fail with HS-1705 instead of creating new keys.
-  const keys = hasRoot || existsSync(join(paths.keys, 'keys.json')) ? readKeys({ paths }) : makeKeys(paths, options);
+  const keys =
+    hasRoot || existsSync(join(paths.keys, 'keys.json')) ? readKeys({ paths }) : makeKeys(paths, options, tokenRoles);
   if (!hasRoot) {
     const signers = openKeyring({ paths }, options.passphrase, keys).signersOf('root');
     writeDurably(rootPath, await signDocument(rootDocument(1, keys, options.clock.now()), signers));
@@ -60,11 +73,31 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   return openWorkspace({ directory, clock: options.clock });
 }
 
-function makeKeys(paths: Workspace['paths'], { passphrase, clock }: InitOptions): readonly KeyRecord[] {
+function rolesInToken({ token, tokenRoles }: InitOptions): readonly KeyRole[] {
+  if (token === undefined) {
+    if (tokenRoles !== undefined) throw new HyperSyncError(codes.invalidUsage, '--token-roles needs --token.');
+    return [];
+  }
+  const roles = tokenRoles ?? KEY_ROLES.filter((role) => algorithmOf(role) !== 'ml-dsa-87');
+  checkTokenSupport(token, roles.map(algorithmOf));
+  return roles;
+}
+
+function makeKeys(
+  paths: Workspace['paths'],
+  { passphrase, clock, token }: InitOptions,
+  tokenRoles: readonly KeyRole[],
+): readonly KeyRecord[] {
   const keys: KeyRecord[] = [];
   for (const role of KEY_ROLES) {
     for (let i = 0; i < shapeOf(role).keys; i++)
-      keys.push(makeKey({ paths }, role, keys, { passphrase, now: clock.now() }));
+      keys.push(
+        makeKey({ paths }, role, keys, {
+          passphrase,
+          now: clock.now(),
+          token: tokenRoles.includes(role) ? token : undefined,
+        }),
+      );
   }
   writeKeys({ paths }, keys);
   return keys;

@@ -13,6 +13,7 @@ import {
 } from '@hypersync/base';
 import { TIERS, type TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
+import { deferralOf, isOfflineRole } from './ceremony/deferral.ts';
 import { readBounded, syncDirectory, writeDurably } from './durable-files.ts';
 import { generateInToken, tokenSigner, type TokenKey } from './keys/token-keys.ts';
 import {
@@ -181,7 +182,7 @@ export function makeKey(
   workspace: Pick<Workspace, 'paths'>,
   role: KeyRole,
   taken: readonly KeyRecord[],
-  options: { passphrase: Secret; now: number; token?: string | undefined },
+  options: { passphrase: Secret; now: number; token?: string | undefined; spki?: string | undefined },
 ): KeyRecord {
   const used = new Set(taken.map((key) => key.id));
   const isTaken = (id: string): boolean => used.has(id) || existsSync(keyPath(workspace, id));
@@ -190,6 +191,8 @@ export function makeKey(
   const id = `${role}-${number}`;
   const created = new Date(options.now).toISOString();
   const record = { id, role, algorithm: algorithmOf(role), created, state: 'active', retired: null } as const;
+  // The holder of such a key has handed over only its public half.
+  if (options.spki !== undefined) return { ...record, spki: options.spki };
   if (options.token !== undefined) return { ...record, ...generateInToken(options.token, id, record.algorithm) };
   const privateKey = makePrivateKey(algorithmOf(role));
   const spki = Buffer.from(signerOf(id, algorithmOf(role), privateKey).publicKey).toString('base64');
@@ -220,9 +223,10 @@ export function openKeyring(
   const opened = new Map<string, Signer>();
   const activeOf = (role: KeyRole): readonly KeyRecord[] =>
     records.filter((key) => key.role === role && key.state === 'active');
+  const isDeferred = (role: KeyRole): boolean => isOfflineRole(role) && deferralOf(workspace) !== undefined;
   const missingOf = (role: KeyRole): readonly string[] =>
     activeOf(role)
-      .filter((key) => !isInToken(key))
+      .filter((key) => !isInToken(key) && !isDeferred(role))
       .map((key) => key.id)
       .filter((id) => !existsSync(keyPath(workspace, id)));
   const signer = (id: string): Signer => {
@@ -230,6 +234,7 @@ export function openKeyring(
     if (known === undefined) {
       const record = records.find((key) => key.id === id);
       if (record === undefined) throw new HyperSyncError(codes.keyFileUnreadable, `The workspace lists no key ${id}.`);
+      if (isDeferred(record.role)) return deferredSigner(record);
       if (record.token !== undefined) return tokenSigner(record, record.token);
       if (passphrase === null)
         throw new HyperSyncError(codes.passphraseRequired, `Signing with ${id} needs its passphrase.`);
@@ -249,6 +254,11 @@ export function openKeyring(
   return { records, signer, signersOf, missingOf };
 }
 
+/** Returns a signer that leaves an empty signature, which a key holder replaces in a ceremony. */
+function deferredSigner({ id, algorithm, spki }: KeyRecord): Signer {
+  return { id, algorithm, publicKey: Buffer.from(spki, 'base64'), sign: async () => new Uint8Array() };
+}
+
 /**
  * Creates the error for a missing key file. `ids` are all missing keys of the role, which one rotation must replace
  * together.
@@ -256,22 +266,15 @@ export function openKeyring(
 function missingKey(path: string, role: KeyRole, ids: readonly string[]): HyperSyncError {
   // Suggest --revoke only for TUF roles: existing licenses and packages remain valid if their key is merely lost.
   const replace = `hyper-publish keys rotate --role ${role}${isTufRole(role) ? ` --revoke ${ids.join(' ')}` : ''}`;
+  const ceremony = isOfflineRole(role) ? 'If its holder signs elsewhere, use hyper-publish keys ceremony start. ' : '';
   return new HyperSyncError(codes.keyFileUnreadable, `${path} is missing.`, {
-    hint: `Mount the storage that holds it, or restore it from a backup. If it is lost, replace it with: ${replace}.`,
+    hint: `${ceremony}Mount the storage that holds it, or restore it from a backup. If it is lost, replace it with: ${replace}.`,
   });
 }
 
 function openKey(workspace: Pick<Workspace, 'paths'>, record: KeyRecord, passphrase: Secret): Signer {
   const path = keyPath(workspace, record.id);
-  checkPrivate(path);
-  const pem = readBounded(path, LIMITS.keyFileBytes) ?? new Uint8Array();
-  let signer: Signer;
-  try {
-    signer = signerOf(record.id, record.algorithm, decryptPrivateKey(pem, passphrase));
-  } catch (cause) {
-    // OpenSSL's message is not helpful, so keep it only as the cause.
-    throw new HyperSyncError(codes.keyFileUnreadable, `${path} cannot be opened with this passphrase.`, { cause });
-  }
+  const signer = openKeyFile(path, record, passphrase);
   if (Buffer.from(signer.publicKey).toString('base64') !== record.spki) {
     throw new HyperSyncError(
       codes.keyFileUnreadable,
@@ -279,6 +282,32 @@ function openKey(workspace: Pick<Workspace, 'paths'>, record: KeyRecord, passphr
     );
   }
   return signer;
+}
+
+/** Decrypts a key file that only its owner can read. */
+export function openKeyFile(
+  path: string,
+  { id, algorithm }: Pick<Signer, 'id' | 'algorithm'>,
+  passphrase: Secret,
+): Signer {
+  const pem = readBounded(path, LIMITS.keyFileBytes);
+  if (pem === null) throw new HyperSyncError(codes.keyFileUnreadable, `${path} is missing.`);
+  checkPrivate(path);
+  try {
+    return signerOf(id, algorithm, decryptPrivateKey(pem, passphrase));
+  } catch (cause) {
+    // OpenSSL's message is not helpful, so keep it only as the cause.
+    throw new HyperSyncError(codes.keyFileUnreadable, `${path} cannot be opened with this passphrase.`, { cause });
+  }
+}
+
+/** Throws HS-1706 if a passphrase is too short to protect new keys. */
+export function checkPassphrase(passphrase: Secret): void {
+  if (passphrase.reveal().length >= 12) return;
+  throw new HyperSyncError(
+    codes.passphraseRequired,
+    'The passphrase must have at least 12 characters, because it protects all of the vendor’s keys.',
+  );
 }
 
 function checkPrivate(path: string): void {

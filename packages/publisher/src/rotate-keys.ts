@@ -8,6 +8,7 @@ import {
   type ChangeResult,
 } from './change-catalog.ts';
 import { isTufRole, KEY_ROLES, makeKey, openKeyring, shapeOf, type KeyRecord, type KeyRole } from './keyring.ts';
+import { readHolderKeys } from './keys/holder-keys.ts';
 import { reSign } from './re-sign.ts';
 import type { Signer } from './signer.ts';
 import type { Workspace } from './workspace.ts';
@@ -18,6 +19,10 @@ export interface RotateRequest {
   readonly revoke?: readonly string[];
   /** The URI of the PKCS#11 token for the new keys. Defaults to the place of the key that is replaced. */
   readonly token?: string | undefined;
+  /** Files with the public halves of new root or targets keys that their holders have created. */
+  readonly publicKeys?: readonly string[] | undefined;
+  /** The IDs of the active keys to retire, instead of the oldest. */
+  readonly retire?: readonly string[] | undefined;
 }
 
 export interface RotateResult extends ChangeResult {
@@ -82,7 +87,9 @@ function planRotation(
   }
   const active = own.filter((record) => record.state === 'active');
   // A revoked key that was already retired needs no replacement.
-  const leaving = revoke.size === 0 ? active.slice(0, 1) : active.filter((record) => revoke.has(record.id));
+  const named = new Set([...revoke, ...retiring(request, active)]);
+  const leaving = named.size === 0 ? active.slice(0, 1) : active.filter((record) => named.has(record.id));
+  const handedOver = readHolderKeys(workspace, request, keyring.records, leaving.length);
   const retired = new Date(now).toISOString();
   const changed: KeyRecord[] = [];
   const records = keyring.records.map((record) => {
@@ -102,9 +109,16 @@ function planRotation(
         passphrase,
         now,
         token: request.token ?? leaving[made.length]?.token?.uri,
+        spki: handedOver[made.length],
       }),
     );
   return { records: [...records, ...made], made, changed };
+}
+
+function retiring({ role, retire = [] }: RotateRequest, active: readonly KeyRecord[]): readonly string[] {
+  const unknown = retire.find((id) => !active.some((record) => record.id === id));
+  if (unknown === undefined) return retire;
+  throw new HyperSyncError(codes.keyNotRotatable, `${role} has no active key ${JSON.stringify(unknown.slice(0, 64))}.`);
 }
 
 /** Determines the TUF metadata to re-sign after a rotation, and the outgoing keys that must also sign it. */

@@ -3,6 +3,7 @@ import type { YankLevel } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import type { ChangeOptions, ChangeResult } from '../change-catalog.ts';
 import { expiryWarnings, formatExpiries } from '../expiry.ts';
+import { KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { formatPlan } from '../publication-plan.ts';
 import type { AddCommand, CommandContext } from './program.ts';
 
@@ -19,7 +20,7 @@ export function addCatalogCommands(program: Command, add: AddCommand): void {
 }
 
 function addInit(program: Command, add: AddCommand): void {
-  add<{ vendor: string; registry: string; builder?: string; source?: string }>(
+  add<{ vendor: string; registry: string; builder?: string; source?: string; token?: string; tokenRoles?: KeyRole[] }>(
     program,
     'init',
     'create a vendor workspace with keys for every role and the first TUF root',
@@ -28,7 +29,6 @@ function addInit(program: Command, add: AddCommand): void {
     ],
     async (context, flags) => {
       const { initWorkspace } = await import('../init.ts');
-      const { readKeys } = await import('../keyring.ts');
       const { vendor, registry, builder, source } = flags;
       const workspace = await initWorkspace({
         directory: flags.workspace,
@@ -36,6 +36,8 @@ function addInit(program: Command, add: AddCommand): void {
         registry,
         passphrase: await context.neededPassphrase(),
         clock: context.environment.clock,
+        token: flags.token,
+        tokenRoles: flags.tokenRoles,
         ...(builder === undefined ? {} : { builder }),
         ...(source === undefined ? {} : { source }),
       });
@@ -57,7 +59,13 @@ function addInit(program: Command, add: AddCommand): void {
     .requiredOption('--vendor <name>', 'name of the vendor')
     .requiredOption('--registry <url>', 'public URL of the registry; it is compiled into installers')
     .option('--builder <uri>', 'SLSA builder ID to record in provenance')
-    .option('--source <uri>', 'source repository to record in provenance');
+    .option('--source <uri>', 'source repository to record in provenance')
+    .option('--token <uri>', 'generate keys in this token: pkcs11:token=LABEL?module-path=PATH')
+    .addOption(
+      new Option('--token-roles <role...>', 'roles to keep in the token (default: all but the ML-DSA roles)').choices([
+        ...KEY_ROLES,
+      ]),
+    );
 }
 
 interface PublishFlags extends ChangeFlags {

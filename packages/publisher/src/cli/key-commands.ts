@@ -1,4 +1,5 @@
 import { Option, type Command } from 'commander';
+import { addCeremonyCommands } from '../ceremony/commands.ts';
 import { formatPlan } from '../publication-plan.ts';
 import { exportPublicKey, KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { report } from './catalog-commands.ts';
@@ -6,11 +7,19 @@ import type { AddCommand } from './program.ts';
 
 /** Adds the `keys list`, `keys export` and `keys rotate` commands. */
 export function addKeyCommands(program: Command, add: AddCommand): void {
-  const keys = program.command('keys').description('list, export and rotate keys');
+  const keys = program.command('keys').description('list, export and rotate keys, and hold signing ceremonies');
+  addCeremonyCommands(keys, add);
   add(keys, 'list', 'list the ID, role and state of every key', ['hyper-publish keys list'], async (context) => {
     const records = readKeys(await context.workspace({ readOnly: true }));
-    const lines = records.map(({ id, role, algorithm, state, created }) =>
-      [id.padEnd(22), role.padEnd(18), algorithm.padEnd(18), state.padEnd(9), created.slice(0, 10)].join(' '),
+    const lines = records.map(({ id, role, algorithm, state, created, token }) =>
+      [
+        id.padEnd(22),
+        role.padEnd(18),
+        algorithm.padEnd(18),
+        state.padEnd(9),
+        created.slice(0, 10),
+        ...(token ? ['in a token'] : []),
+      ].join(' '),
     );
     context.console.result({ kind: 'keys', keys: records }, lines.join('\n'));
   });
@@ -25,7 +34,7 @@ export function addKeyCommands(program: Command, add: AddCommand): void {
       context.console.result({ kind: 'public-key', id: key.id, role: key.role, state: key.state, pem }, pem.trimEnd());
     },
   );
-  add<{ role: KeyRole; revoke?: string[]; token?: string; dryRun?: boolean }>(
+  add<{ role: KeyRole; revoke?: string[]; retire?: string[]; token?: string; publicKey?: string[]; dryRun?: boolean }>(
     keys,
     'rotate',
     'replace a role’s key; existing signatures are renewed or remain accepted',
@@ -37,7 +46,13 @@ export function addKeyCommands(program: Command, add: AddCommand): void {
     ],
     async (context, flags) => {
       const { rotateKeys } = await import('../rotate-keys.ts');
-      const request = { role: flags.role, revoke: flags.revoke ?? [], token: flags.token };
+      const request = {
+        role: flags.role,
+        revoke: flags.revoke ?? [],
+        retire: flags.retire,
+        token: flags.token,
+        publicKeys: flags.publicKey,
+      };
       const onPlan = (plan: Parameters<typeof formatPlan>[0]): void => context.console.note(formatPlan(plan));
       const options = { dryRun: flags.dryRun ?? false, onPlan };
       const result = await rotateKeys(await context.workspace(), await context.neededPassphrase(), request, options);
@@ -51,6 +66,12 @@ export function addKeyCommands(program: Command, add: AddCommand): void {
     .option(
       '--revoke <id...>',
       'revoke and replace these keys instead of the oldest; their signatures become invalid, and packages are re-signed',
+    )
+    .option('--retire <id...>', 'replace these keys instead of the oldest, without revoking them')
+    .addOption(
+      new Option('--public-key <file...>', 'in a ceremony, the public half of a key that its holder created').conflicts(
+        'token',
+      ),
     )
     .option('--token <uri>', 'generate the new key in this token: pkcs11:token=LABEL?module-path=PATH')
     .option('--dry-run', 'show what each tier would contain, without writing anything');

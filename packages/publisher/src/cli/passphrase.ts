@@ -43,7 +43,8 @@ function readPassphraseFile(path: string): Uint8Array {
   }
 }
 
-async function readLine(stdin: AsyncIterable<Uint8Array | string>): Promise<Uint8Array> {
+/** Reads up to the end of the first non-blank line. */
+export async function readLine(stdin: AsyncIterable<Uint8Array | string>): Promise<Uint8Array> {
   let bytes = Buffer.alloc(0);
   for await (const chunk of stdin) {
     bytes = Buffer.concat([bytes, Buffer.from(chunk)]);

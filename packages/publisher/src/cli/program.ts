@@ -12,6 +12,8 @@ export interface CommonFlags {
   readonly output: OutputForm;
   readonly passphraseFile?: string;
   readonly passphraseStdin?: boolean;
+  readonly pinFile?: string;
+  readonly pinStdin?: boolean;
   readonly dryRun?: boolean;
 }
 
@@ -24,6 +26,8 @@ export interface CommandContext {
   /** Reads the passphrase, or returns null if none was given. `neededPassphrase` throws HS-1706 instead. */
   passphrase(): Promise<Secret | null>;
   neededPassphrase(): Promise<Secret>;
+  /** Runs another command with the given context, and throws its error. */
+  run(argv: readonly string[], context: CommandContext): Promise<void>;
 }
 
 export type Action<F> = (context: CommandContext, flags: F & CommonFlags, args: readonly string[]) => Promise<void>;
@@ -40,6 +44,32 @@ export type AddCommand = <F>(
 /** Runs `hyper-publish` and resolves to its exit code. Errors of a command are printed instead of thrown. */
 export async function runPublisher(argv: readonly string[], environment: PublisherEnvironment): Promise<number> {
   let exitCode = 0;
+  const program = await createProgram(environment, async (flags, action) => {
+    const console = createConsole(environment, flags.output);
+    try {
+      const [{ readPin }, { withPin }] = [await import('./pin.ts'), await import('../keys/token-pin.ts')];
+      await withPin(await readPin(environment, flags), () => action(contextFor(environment, console, flags)));
+    } catch (thrown) {
+      if (thrown instanceof CommanderError) throw thrown;
+      const error = errorFrom(thrown);
+      console.error(error);
+      exitCode = error.exitCode;
+    }
+  });
+  try {
+    await program.parseAsync([...argv], { from: 'user' });
+  } catch (thrown) {
+    if (!(thrown instanceof CommanderError)) throw thrown;
+    return thrown.exitCode === 0 ? 0 : 64;
+  }
+  return exitCode;
+}
+
+/** Builds the command tree. `execute` supplies the chosen command's action with its context. */
+async function createProgram(
+  environment: PublisherEnvironment,
+  execute: (flags: CommonFlags, action: (context: CommandContext) => Promise<void>) => Promise<void>,
+): Promise<Command> {
   const add: AddCommand = (parent, usage, summary, examples, action) => {
     const command = parent
       .command(usage)
@@ -52,21 +82,13 @@ export async function runPublisher(argv: readonly string[], environment: Publish
       .addOption(new Option('--output <form>', 'output format').choices(['text', 'json']).default('text'))
       .option('--passphrase-file <file>', 'file whose first line is the passphrase of the key files')
       .option('--passphrase-stdin', 'read the passphrase from standard input')
+      .option('--pin-file <file>', 'file whose first line is the PIN of the PKCS#11 token')
+      .option('--pin-stdin', 'read the PIN from standard input')
       .addHelpText('after', `\nExamples:\n${examples.map((example) => `  $ ${example}`).join('\n')}\n`);
     command.action(async () => {
       const flags = command.opts<Parameters<typeof action>[1]>();
-      const console = createConsole(environment, flags.output);
-      try {
-        await action(
-          contextFor(environment, console, flags),
-          flags,
-          command.processedArgs.flat().filter((arg) => typeof arg === 'string'),
-        );
-      } catch (thrown) {
-        const error = errorFrom(thrown);
-        console.error(error);
-        exitCode = error.exitCode;
-      }
+      const args = command.processedArgs.flat().filter((arg) => typeof arg === 'string');
+      await execute(flags, (context) => action(context, flags, args));
     });
     return command;
   };
@@ -85,15 +107,7 @@ export async function runPublisher(argv: readonly string[], environment: Publish
     .addHelpText('after', EXIT_CODES);
   const { addCommands } = await import('./commands.ts');
   addCommands(program, add);
-  for (const command of [program, ...program.commands, ...program.commands.flatMap((child) => child.commands)])
-    command.exitOverride();
-  try {
-    await program.parseAsync([...argv], { from: 'user' });
-  } catch (thrown) {
-    if (!(thrown instanceof CommanderError)) throw thrown;
-    return thrown.exitCode === 0 ? 0 : 64;
-  }
-  return exitCode;
+  return program;
 }
 
 /** Removes what commander quotes from a mistaken command line, such as `--passphrase=...` or an unquoted passphrase. */
@@ -106,7 +120,8 @@ function withoutSecrets(usageError: string): string {
 const EXIT_CODES = `
 Exit codes: 0 success, 64 invalid usage, 65 invalid data, 69 registry unreachable, 70 internal error, 73 disk full,
 75 tree is locked, 78 invalid configuration or keys.
-Secrets are read from files or standard input. Only the credentials of a bucket may be in the environment.
+Secrets are read from files or standard input. Only the credentials of a bucket and the PIN of a token
+(HYPERSYNC_PKCS11_PIN) may be in the environment.
 `;
 
 function contextFor(environment: PublisherEnvironment, console: Console, flags: CommonFlags): CommandContext {
@@ -116,6 +131,10 @@ function contextFor(environment: PublisherEnvironment, console: Console, flags: 
     environment,
     console,
     passphrase,
+    run: async (argv, context) => {
+      const program = await createProgram(environment, (_flags, action) => action(context));
+      await program.parseAsync([...argv], { from: 'user' });
+    },
     workspace: async ({ readOnly } = { readOnly: flags.dryRun ?? false }) => {
       const { openWorkspace } = await import('../workspace.ts');
       const onProgress = (event: { step: string; detail: string }): void =>

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { SignatureAlgorithm, Signer } from '../signer.ts';
-import { withToken } from './token-session.ts';
+import { withToken, type TokenSession } from './token-session.ts';
 import { tokenError } from './token-uri.ts';
 
 /** The location of a private key: the token's URI and the key's `CKA_ID` in hexadecimal. */
@@ -21,16 +21,30 @@ const CURVES = {
   },
 } as const;
 
+const CKK_EC_EDWARDS = 0x40;
+
 function curveOf(algorithm: SignatureAlgorithm) {
   if (algorithm === 'ml-dsa-87') throw tokenError('ML-DSA keys cannot be held in a token. Keep this role in a file.');
   return CURVES[algorithm];
 }
 
+/** Checks that a token can be opened and offers the algorithms, before any key is generated. */
+export function checkTokenSupport(uri: string, algorithms: readonly SignatureAlgorithm[]): void {
+  const curves = new Map(algorithms.map((algorithm) => [algorithm, curveOf(algorithm)]));
+  const offered = withToken(uri, ({ api, slot }) => api.C_GetMechanismList(slot));
+  for (const [algorithm, { generate, sign }] of curves) {
+    if (!offered.includes(generate) || !offered.includes(sign))
+      throw tokenError(`The token does not support ${algorithm}. Keep the roles that use it in files.`);
+  }
+}
+
 /** Generates a non-extractable key inside a token. */
 export function generateInToken(uri: string, label: string, algorithm: SignatureAlgorithm) {
   const curve = curveOf(algorithm);
+  checkTokenSupport(uri, [algorithm]);
   const id = randomBytes(16);
-  return withToken(uri, ({ ck, api, handle }) => {
+  return withToken(uri, (session) => {
+    const { ck, api, handle } = session;
     const common = [
       { type: ck.CKA_TOKEN, value: true },
       { type: ck.CKA_ID, value: id },
@@ -46,13 +60,45 @@ export function generateInToken(uri: string, label: string, algorithm: Signature
         { type: ck.CKA_EXTRACTABLE, value: false },
       ],
     );
-    const read = (key: Buffer, type: number) => api.C_GetAttributeValue(handle, key, [{ type }])[0]?.value as Buffer;
-    if (![ck.CKA_NEVER_EXTRACTABLE, ck.CKA_ALWAYS_SENSITIVE].every((type) => read(privateKey, type)[0] === 1))
+    if (
+      ![ck.CKA_NEVER_EXTRACTABLE, ck.CKA_ALWAYS_SENSITIVE].every(
+        (type) => attribute(session, privateKey, type)[0] === 1,
+      )
+    )
       throw tokenError(`The token does not protect ${label} from extraction.`);
-    const point = read(publicKey, ck.CKA_EC_POINT).subarray(-curve.pointBytes);
-    const spki = Buffer.concat([Buffer.from(curve.prefix, 'hex'), point]).toString('base64');
-    return { spki, token: { uri, objectId: id.toString('hex') } };
+    return { spki: spkiOf(session, publicKey, algorithm), token: { uri, objectId: id.toString('hex') } };
   });
+}
+
+/** Returns a signer for each Ed25519 key in a token. */
+export function tufSignersIn(uri: string): readonly Signer[] {
+  return withToken(uri, (session) => {
+    const { ck, api, handle } = session;
+    api.C_FindObjectsInit(handle, [
+      { type: ck.CKA_CLASS, value: ck.CKO_PUBLIC_KEY },
+      { type: ck.CKA_KEY_TYPE, value: CKK_EC_EDWARDS },
+    ]);
+    const keys: Buffer[] = [];
+    for (let key = api.C_FindObjects(handle); key !== null; key = api.C_FindObjects(handle)) keys.push(key);
+    api.C_FindObjectsFinal(handle);
+    return keys.map((key) => {
+      const objectId = attribute(session, key, ck.CKA_ID).toString('hex');
+      return tokenSigner(
+        { id: objectId, algorithm: 'ed25519', spki: spkiOf(session, key, 'ed25519') },
+        { uri, objectId },
+      );
+    });
+  });
+}
+
+function attribute({ api, handle }: TokenSession, object: Buffer, type: number): Buffer {
+  return api.C_GetAttributeValue(handle, object, [{ type }])[0]?.value as Buffer;
+}
+
+function spkiOf(session: TokenSession, publicKey: Buffer, algorithm: SignatureAlgorithm): string {
+  const { prefix, pointBytes } = curveOf(algorithm);
+  const point = attribute(session, publicKey, session.ck.CKA_EC_POINT).subarray(-pointBytes);
+  return Buffer.concat([Buffer.from(prefix, 'hex'), point]).toString('base64');
 }
 
 /** Returns a signer that signs inside the token. */

@@ -1,0 +1,93 @@
+/** @file The file that is passed between key holders. It contains public metadata only. */
+import {
+  codes,
+  HyperSyncError,
+  LIMITS,
+  readUserFile,
+  decodeUserText,
+  sha256Hex,
+  sha512Hex,
+  toUtf8,
+} from '@hypersync/base';
+import { Metadata, MetadataKind, type Root, type Targets } from '@tufjs/models';
+import { writeDurably } from '../durable-files.ts';
+import type { OfflineRole } from './deferral.ts';
+
+/** Documents are kept as text, so that their digests can be checked. */
+export interface CeremonyFile {
+  readonly schemaVersion: 1;
+  readonly kind: 'ceremony-file';
+  readonly id: string;
+  /** Every published root, oldest first. */
+  readonly roots: readonly string[];
+  /** The published targets metadata, or null before the first publication. */
+  readonly targets: string | null;
+  /** The contents of the published and the proposed top-level targets. */
+  readonly contents: readonly string[];
+  /** The metadata to sign, with the signatures that have been collected. */
+  readonly proposed: Readonly<Partial<Record<OfflineRole, string>>>;
+}
+
+/** A ceremony file whose published metadata has been verified, starting from its first root. */
+export interface Ceremony {
+  readonly file: CeremonyFile;
+  /** The SHA-256 of the first root, which identifies the vendor. */
+  readonly firstRoot: string;
+  readonly current: { readonly root: Metadata<Root>; readonly targets: Metadata<Targets> | undefined };
+  readonly proposed: { readonly root: Metadata<Root> | undefined; readonly targets: Metadata<Targets> | undefined };
+  /** The parsed contents of the targets, by SHA-512. */
+  readonly contents: ReadonlyMap<string, unknown>;
+}
+
+export function invalidCeremony(message: string, cause?: unknown): HyperSyncError {
+  return new HyperSyncError(codes.ceremonyInvalid, message, { cause });
+}
+
+/** Reads and verifies a ceremony file. */
+export function readCeremony(path: string): Ceremony {
+  try {
+    return openCeremony(JSON.parse(decodeUserText(readUserFile(path, LIMITS.ceremonyBytes), path)) as CeremonyFile);
+  } catch (cause) {
+    throw invalidCeremony(`${path} is not a valid ceremony file: ${(cause as Error).message}`, cause);
+  }
+}
+
+export function writeCeremony(path: string, file: CeremonyFile): void {
+  writeDurably(path, toUtf8(`${JSON.stringify(file, null, 2)}\n`));
+}
+
+/** Parses a ceremony's documents, and checks that the proposed ones directly succeed a valid chain of published ones. */
+export function openCeremony(file: CeremonyFile): Ceremony {
+  if (file.kind !== 'ceremony-file' || file.schemaVersion !== 1 || !/^[0-9a-f]{16}$/.test(file.id))
+    throw new Error('It has the wrong kind, version or ID.');
+  const root = file.roots.map(parseRoot).reduce((previous, next) => {
+    checkSuccessor(previous, next);
+    previous.verifyDelegate('root', next);
+    next.verifyDelegate('root', next);
+    return next;
+  });
+  const targets = file.targets === null ? undefined : parseTargets(file.targets);
+  if (targets !== undefined) root.verifyDelegate('targets', targets);
+  const proposed = {
+    root: file.proposed.root === undefined ? undefined : parseRoot(file.proposed.root),
+    targets: file.proposed.targets === undefined ? undefined : parseTargets(file.proposed.targets),
+  };
+  if (proposed.root !== undefined) checkSuccessor(root, proposed.root);
+  if (proposed.targets !== undefined) checkSuccessor(targets, proposed.targets);
+  const contents = new Map(file.contents.map((text) => [sha512Hex(toUtf8(text)), JSON.parse(text) as unknown]));
+  for (const document of [targets, proposed.targets]) {
+    for (const { path, hashes } of Object.values(document?.signed.targets ?? {})) {
+      if (!contents.has(hashes['sha512'] ?? '')) throw new Error(`The content of ${path} does not match its digest.`);
+    }
+  }
+  return { file, firstRoot: sha256Hex(toUtf8(file.roots[0] ?? '')), current: { root, targets }, proposed, contents };
+}
+
+function checkSuccessor(previous: Metadata<Root | Targets> | undefined, { signed }: Metadata<Root | Targets>): void {
+  const expected = (previous?.signed.version ?? 0) + 1;
+  if (signed.version !== expected) throw new Error(`The ${signed.type} version must be ${expected}.`);
+}
+
+type Json = Parameters<typeof Metadata.fromJSON>[1];
+const parseRoot = (text: string) => Metadata.fromJSON(MetadataKind.Root, JSON.parse(text) as Json);
+const parseTargets = (text: string) => Metadata.fromJSON(MetadataKind.Targets, JSON.parse(text) as Json);

@@ -1,0 +1,72 @@
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { codes, fromUtf8, HyperSyncError, LIMITS } from '@hypersync/base';
+import type { Secret } from '@hypersync/registry-client';
+import { Metadata, MetadataKind } from '@tufjs/models';
+import { changeCatalog } from '../change-catalog.ts';
+import { readBounded } from '../durable-files.ts';
+import type { KeyRecord } from '../keyring.ts';
+import { requirePublished } from '../publish.ts';
+import type { TreeFile } from '../tree-transaction.ts';
+import { readHeads } from '../tuf-author.ts';
+import type { Workspace } from '../workspace.ts';
+import { openCeremony, type Ceremony, type CeremonyFile } from './ceremony-file.ts';
+import { OFFLINE_ROLES, withDeferral } from './deferral.ts';
+import { baseDigest, roleOf, writePending, type PendingChange } from './pending-change.ts';
+
+/**
+ * Runs `change` without writing to the tree, and keeps its files in the workspace until they are signed.
+ * @throws HS-1002 if the change needs neither the root nor the targets keys.
+ */
+export async function startCeremony(
+  workspace: Workspace,
+  change: (deferred: Workspace) => Promise<unknown>,
+): Promise<Ceremony> {
+  let pending = null as PendingChange | null;
+  const stage = (files: readonly TreeFile[], keys: readonly KeyRecord[]): void => {
+    pending = { base: baseDigest(workspace), ceremony: ceremonyFor(workspace.paths.tree, files), keys, files };
+  };
+  await change(withDeferral(workspace, { stage }));
+  if (pending === null || Object.keys(pending.ceremony.proposed).length === 0) {
+    throw new HyperSyncError(codes.invalidUsage, 'This command needs no signature from the root or targets keys.', {
+      hint: 'Nothing was changed. Run the command without a ceremony.',
+    });
+  }
+  const ceremony = openCeremony(pending.ceremony);
+  writePending(workspace, pending);
+  return ceremony;
+}
+
+/** Renews the root and the targets metadata, whether or not they are due. */
+export async function renewOfflineRoles(workspace: Workspace, passphrase: Secret | null): Promise<void> {
+  await changeCatalog(workspace, passphrase, {}, async (state, { heads }) => {
+    requirePublished(heads);
+    const rootVersion = (heads.root?.document.signed.version ?? 0) + 1;
+    return { state, artifacts: [], renewal: true, rootVersion, resign: new Map([['targets', []]]) };
+  });
+}
+
+function ceremonyFor(tree: string, files: readonly TreeFile[]): CeremonyFile {
+  const text = (path: string): string => {
+    const bytes =
+      files.find((file) => file.path === path)?.bytes ?? readBounded(join(tree, path), LIMITS.tufTargetsBytes);
+    if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${join(tree, path)} is missing.`);
+    return fromUtf8(bytes);
+  };
+  const heads = readHeads(tree);
+  const length = heads.root?.document.signed.version ?? 0;
+  const roots = Array.from({ length }, (_, index) => text(`tuf/metadata/${index + 1}.root.json`));
+  const targets = heads.targets === null ? null : text(`tuf/metadata/${heads.targets.version}.targets.json`);
+  const proposed: Record<string, string> = {};
+  for (const role of OFFLINE_ROLES) {
+    const file = files.find((one) => roleOf(one) === role);
+    if (file !== undefined) proposed[role] = fromUtf8(file.bytes);
+  }
+  const contents = [targets, proposed['targets']]
+    .flatMap((json) =>
+      json ? Object.values(Metadata.fromJSON(MetadataKind.Targets, JSON.parse(json)).signed.targets) : [],
+    )
+    .map(({ path, hashes }) => text(`tuf/targets/${hashes['sha512']}.${path}`));
+  const id = randomBytes(8).toString('hex');
+  return { schemaVersion: 1, kind: 'ceremony-file', id, roots, targets, contents: [...new Set(contents)], proposed };
+}
