@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import type { LockFile, TierId } from '@hypersync/manifest';
+import { BUNDLE_KINDS, type LockFile, type TierId } from '@hypersync/manifest';
 import { bundleName, type GenerationContent, type TransactionEvent, type WriteSession } from '@hypersync/store';
 import { checkInterrupted, type Context } from './context.ts';
 import type { Obtained } from './fetch-artifacts.ts';
@@ -149,7 +149,14 @@ async function saveSharedFiles(context: Context, session: WriteSession, origin: 
 function contentOf(origin: Origin, plan: Plan, artifacts: readonly Obtained[]): GenerationContent {
   const { manifest: verified, catalog, license } = origin;
   const metadata = new Map(catalog.files());
-  for (const { content, bundle } of artifacts) metadata.set(bundleName(content.artifact.entry), bundle);
+  for (const { content, bundle, additionalBundles } of artifacts) {
+    const { entry } = content.artifact;
+    metadata.set(bundleName(entry), bundle);
+    for (const kind of BUNDLE_KINDS) {
+      const additional = additionalBundles[kind];
+      if (additional !== undefined) metadata.set(bundleName(entry, kind), additional);
+    }
+  }
   const runtime = artifacts.find((artifact) => artifact.id === 'runtime');
   if (runtime === undefined) throw new HyperSyncError(codes.unexpected, 'The plan has no runtime.');
   const plugins = artifacts.filter((artifact) => artifact.id !== 'runtime');

@@ -1,11 +1,13 @@
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex, type ErrorCode } from '@hypersync/base';
-import { yankOf, type ArtifactEntry, type LockedArtifact } from '@hypersync/manifest';
+import { demandedBundles, yankOf, type ArtifactEntry, type BundleKind, type LockedArtifact } from '@hypersync/manifest';
 import { bundleName, type GenerationArtifact, type WriteSession } from '@hypersync/store';
 import {
   verifyArtifact,
   verifyEvidence,
+  type AdditionalBundles,
   type AdmittedEvidence,
   type ArtifactRules,
+  type OfflineContents,
   type VerifiedArtifact,
 } from '@hypersync/trust';
 import { checkInterrupted, type Context } from './context.ts';
@@ -13,11 +15,12 @@ import type { Origin } from './origin.ts';
 import { entriesOf, type Change } from './plan.ts';
 import { unpackArtifact } from './unpack.ts';
 
-/** One artifact of the new generation, with the signature bundle to store in the generation's metadata. */
+/** One artifact of the new generation, with the signature bundles to store in the generation's metadata. */
 export interface Obtained {
   readonly id: string;
   readonly content: GenerationArtifact;
   readonly bundle: Uint8Array;
+  readonly additionalBundles: AdditionalBundles;
   readonly locked: LockedArtifact;
 }
 
@@ -32,8 +35,6 @@ export async function obtainArtifacts(
   { base, stage }: { readonly base: number | null; readonly stage: WriteSession['stage'] },
 ): Promise<readonly Obtained[]> {
   const { manifest } = origin.manifest;
-  const { policy, revocations } = origin.catalog;
-  const rules: ArtifactRules = { policy, revocations, evidence: manifest.evidence };
   const entries = entriesOf(manifest);
   const wanted = changes.flatMap(({ id, action }) => {
     const entry = entries.get(id);
@@ -41,35 +42,40 @@ export async function obtainArtifacts(
   });
   return checkAll(context, wanted, async ({ id, entry, keep }, hasFailed): Promise<Obtained> => {
     if (keep) {
-      const bundle = keptBundle(context, base, entry) ?? (await fetchBundle(origin, entry));
-      const evidence = verifyEvidence(entry, bundle, rules);
-      return { id, content: { artifact: { entry, evidence }, files: null }, bundle, locked: lockedAs(entry, evidence) };
+      const { evidence, ...bundles } = await verifyKept(context, origin, base, entry);
+      return {
+        id,
+        content: { artifact: { entry, evidence }, files: null },
+        ...bundles,
+        locked: lockedAs(entry, evidence),
+      };
     }
-    const { artifact, files } = await fetchArtifact(context, origin, entry, rules);
+    const { artifact, files, additionalBundles } = await fetchArtifact(context, origin, entry);
     // After a failure, only verify. Staging could otherwise still be writing when the lock is released.
     if (!hasFailed()) await stage(artifact, files);
     const { bundle, evidence } = artifact;
-    return { id, content: { artifact, files }, bundle, locked: lockedAs(entry, evidence) };
+    return { id, content: { artifact, files }, bundle, additionalBundles, locked: lockedAs(entry, evidence) };
   });
 }
 
 /** Downloads every artifact of a release and verifies it as an installation would. Returns the original bytes. */
-export async function fetchRelease(
-  context: Context,
-  origin: Origin,
-): Promise<readonly { readonly entry: ArtifactEntry; readonly tarball: Uint8Array; readonly bundle: Uint8Array }[]> {
+export async function fetchRelease(context: Context, origin: Origin): Promise<OfflineContents['artifacts']> {
   const { manifest } = origin.manifest;
-  const { policy, revocations } = origin.catalog;
+  const { revocations } = origin.catalog;
   // A registry does not serve a quarantined plugin, and an installation leaves it out.
   const plugins = manifest.plugins.filter(
     ({ name, version }) => yankOf(revocations, name, version)?.level !== 'quarantine',
   );
   const wanted = [manifest.runtime, ...plugins].map((entry) => ({ entry }));
   return checkAll(context, wanted, async ({ entry }) => {
-    const rules = { policy, revocations, evidence: manifest.evidence };
-    const { tarball, bundle } = (await fetchArtifact(context, origin, entry, rules)).artifact;
-    return { entry, tarball, bundle };
+    const { artifact, additionalBundles } = await fetchArtifact(context, origin, entry);
+    return { entry, tarball: artifact.tarball, bundle: artifact.bundle, additionalBundles };
   });
+}
+
+function rulesOf({ catalog, manifest, additional }: Origin): ArtifactRules {
+  const { policy, revocations } = catalog;
+  return { policy, revocations, evidence: manifest.manifest.evidence, additional };
 }
 
 /**
@@ -141,20 +147,24 @@ async function fetchArtifact(
   { report }: Context,
   origin: Origin,
   entry: ArtifactEntry,
-  rules: ArtifactRules,
-): Promise<{ readonly artifact: VerifiedArtifact; readonly files: ReadonlyMap<string, Uint8Array> }> {
+): Promise<{
+  readonly artifact: VerifiedArtifact;
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly additionalBundles: AdditionalBundles;
+}> {
   const { name, version } = entry;
   const { size, sha512 } = entry.tarball;
-  const [tarball, bundle] = await Promise.all([
+  const [tarball, bundle, additionalBundles] = await Promise.all([
     origin.artifacts.tarball({ name, version, size, sha512 }, (progress) =>
       report.progress({ event: 'download', ...progress }),
     ),
     fetchBundle(origin, entry),
+    fetchAdditionalBundles(origin, entry),
   ]);
-  const artifact = verifyArtifact({ entry, tarball, bundle }, rules);
+  const artifact = verifyArtifact({ entry, tarball, bundle, additionalBundles }, rulesOf(origin));
   const files = unpackArtifact(tarball, entry);
   report.progress({ event: 'verified', name, version });
-  return { artifact, files };
+  return { artifact, files, additionalBundles };
 }
 
 function lockedAs({ name, version, tarball }: ArtifactEntry, evidence: AdmittedEvidence): LockedArtifact {
@@ -165,13 +175,52 @@ function fetchBundle(origin: Origin, { name, version, bundle }: ArtifactEntry): 
   return origin.artifacts.bundle({ name, version, size: bundle.size });
 }
 
-/** Reads a stored signature bundle. Returns null if it is missing or damaged. */
-function keptBundle({ environment, store }: Context, base: number | null, entry: ArtifactEntry): Uint8Array | null {
+function fetchAdditionalBundles(origin: Origin, { name, version }: ArtifactEntry): Promise<AdditionalBundles> {
+  return collectDemanded(
+    origin,
+    async (kind) => (await origin.artifacts.additionalBundle?.({ name, version, kind })) ?? null,
+  );
+}
+
+/** Reads each additional bundle that the tier demands. A missing one is left out, and verification then refuses it. */
+async function collectDemanded(
+  { additional }: Origin,
+  read: (kind: BundleKind) => Promise<Uint8Array | null>,
+): Promise<AdditionalBundles> {
+  const kinds = additional === undefined ? [] : demandedBundles(additional.demand);
+  const found = await Promise.all(kinds.map(async (kind) => [kind, await read(kind)] as const));
+  return Object.fromEntries(found.filter(([, bytes]) => bytes !== null));
+}
+
+/** Verifies an installed artifact against its stored bundles, and fetches those that are missing, damaged or outdated. */
+async function verifyKept(
+  context: Context,
+  origin: Origin,
+  base: number | null,
+  entry: ArtifactEntry,
+): Promise<Pick<Obtained, 'bundle' | 'additionalBundles'> & { readonly evidence: AdmittedEvidence }> {
+  const kept = keptBundle(context, base, bundleName(entry));
+  const bundle = kept !== null && sha512Hex(kept) === entry.bundle.sha512 ? kept : await fetchBundle(origin, entry);
+  const verifyWith = (additionalBundles: AdditionalBundles) => {
+    const evidence = verifyEvidence(entry, bundle, rulesOf(origin), additionalBundles);
+    return { evidence, bundle, additionalBundles };
+  };
+  try {
+    return verifyWith(
+      await collectDemanded(origin, async (kind) => keptBundle(context, base, bundleName(entry, kind))),
+    );
+  } catch (thrown) {
+    // The manifest lists no digest of an additional bundle, so only verification shows that the vendor has replaced it.
+    if (!isHyperSyncError(thrown) || thrown.exitCode !== 80) throw thrown;
+    return verifyWith(await fetchAdditionalBundles(origin, entry));
+  }
+}
+
+/** Reads a stored signature bundle. Returns null if it is missing or unreadable. */
+function keptBundle({ environment, store }: Context, base: number | null, name: string): Uint8Array | null {
   if (base === null) return null;
   try {
-    const path = `${store.root}/generations/${base}/metadata/${bundleName(entry)}`;
-    const bytes = environment.fs.readFile(path, entry.bundle.size);
-    return sha512Hex(bytes) === entry.bundle.sha512 ? bytes : null;
+    return environment.fs.readFile(`${store.root}/generations/${base}/metadata/${name}`, LIMITS.bundleBytes);
   } catch {
     return null;
   }

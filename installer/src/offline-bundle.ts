@@ -1,5 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
+import { EVIDENCE_TARGET, type BundleKind } from '@hypersync/manifest';
 import type { Registry } from '@hypersync/registry-client';
 import { checkOfflineSize, OFFLINE_PATHS, offlineFiles, type OfflineContents } from '@hypersync/trust';
 import { Header } from 'tar';
@@ -54,6 +55,11 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
       if (bytes !== null && bytes.length > maxBytes) {
         throw new HyperSyncError(codes.limitExceeded, `${wanted} in ${path} is larger than ${maxBytes} bytes.`);
       }
+      if (bytes === null && wanted.endsWith(`.${EVIDENCE_TARGET}`)) {
+        throw new HyperSyncError(codes.invalidOfflineBundle, `${path} does not contain ${EVIDENCE_TARGET}.`, {
+          hint: 'Older installers leave this file out. Create the bundle again with this version of hyper-install.',
+        });
+      }
       // A missing next root is normal. A missing tier role or target means that the bundle is for another tier.
       if (bytes === null && /tier-|targets\//.test(wanted)) {
         throw new HyperSyncError(
@@ -76,6 +82,7 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
       return bytes;
     },
     bundle: async (wanted) => have(OFFLINE_PATHS.signatures(wanted)),
+    additionalBundle: async (wanted) => files.get(OFFLINE_PATHS.signatures(wanted, wanted.kind as BundleKind)) ?? null,
     close: async () => {},
   };
 }

@@ -15,6 +15,7 @@ import {
   memoryMetadataStore,
   OFFLINE_PERMIT,
   openTrustedCatalog,
+  type AdditionalRules,
   type MetadataStore,
   type TrustAnchor,
   type TrustedCatalog,
@@ -30,6 +31,8 @@ export interface Origin {
   readonly registry: string;
   readonly catalog: TrustedCatalog;
   readonly manifest: VerifiedTierManifest;
+  /** What the tier demands beyond its manifest, if the vendor publishes an evidence policy. */
+  readonly additional?: AdditionalRules | undefined;
   readonly license: License | null;
   readonly decision: Decision;
   /** The license token in use, if any. */
@@ -47,8 +50,8 @@ export type Recorder = (path: string, bytes: Uint8Array) => void;
 
 /**
  * Connects to the registry and verifies, in order: that a license is present if required; the TUF metadata; that the
- * license is authentic, is not superseded and covers the tier; and the tier manifest. On a host without an
- * installation, a failure leaves nothing on disk.
+ * license is authentic, is not superseded and covers the tier; the tier manifest; and the evidence policy. On a
+ * host without an installation, a failure leaves nothing on disk.
  * @param record If set, this host's stored trust metadata is neither read nor updated.
  */
 export async function openOrigin(
@@ -85,11 +88,14 @@ export async function openOrigin(
     const now = environment.clock.now();
     const decision = decideOrRefuse({ license, tier, action, now, latestSignedTime, hasToken: false });
     const manifest = await catalog.tierManifest(tier, { floor: license?.floor ?? 0 });
+    const weaker = settings.allowWeakerEvidence === true ? 'allow' : 'refuse';
+    const additional = await catalog.additionalRules?.(tier, { weaker });
     checkInterrupted(context);
     return {
       registry: registries.open.address,
       catalog,
       manifest,
+      additional,
       license,
       decision,
       token,

@@ -33,6 +33,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
     const { verbose, yes: _yes, ...rest } = options;
     const flags: Record<string, string> = {};
     for (const [name, value] of Object.entries(rest)) if (typeof value === 'string') flags[name] = value;
+    if (options['allowWeakerEvidence'] === true) flags['allowWeakerEvidence'] = 'true';
     found = { request, flags, verbose: verbose === true };
   });
   for (const command of [program, ...program.commands]) {
@@ -62,7 +63,7 @@ function build(choose: Choose): Command {
     .showSuggestionAfterError()
     .showHelpAfterError('(run hyper-install --help to see all commands)')
     .addHelpText('after', EXAMPLES);
-  common(vendor(yes(program), true))
+  common(vendor(consent(program), true))
     .usage('[options] [command]')
     .argument('[command]')
     .action((command: string | undefined, options: Options) => {
@@ -78,6 +79,7 @@ function build(choose: Choose): Command {
 
 function addChanging(program: Command, choose: Choose): void {
   common(vendor(program.command('plan').description('show what would change, without changing anything')))
+    .addOption(allowWeakerEvidence())
     .option('--out <file>', 'save the plan to a file for "apply <file>"')
     .option('--detailed-exitcode', 'exit with code 2 if there are changes to apply')
     .action(({ out, detailedExitcode, ...options }: Options) =>
@@ -85,7 +87,7 @@ function addChanging(program: Command, choose: Choose): void {
     );
   common(
     vendor(
-      yes(program.command('apply').description('apply a saved plan exactly, or install the tier given by --tier')),
+      consent(program.command('apply').description('apply a saved plan exactly, or install the tier given by --tier')),
     ),
   )
     .argument('[file]', 'a plan saved with "plan --out"')
@@ -93,7 +95,7 @@ function addChanging(program: Command, choose: Choose): void {
       choose({ command: 'apply', file: file ?? null, yes: options['yes'] === true }, options),
     );
   common(
-    vendor(yes(program.command('upgrade').description('install the latest release of the installed tier')), false),
+    vendor(consent(program.command('upgrade').description('install the latest release of the installed tier')), false),
   ).action((options: Options) => choose({ command: 'upgrade', yes: options['yes'] === true }, options));
   common(waiting(program.command('rollback').description('activate the previous generation, or the one given by --to')))
     .option('--to <generation>', 'generation to activate, as listed by "generations"')
@@ -171,8 +173,13 @@ const wait = (): Option =>
 const selfTestTimeout = (): Option =>
   new Option('--self-test-timeout <seconds>', 'timeout for the self-test (default: 120)');
 
-function yes(command: Command): Command {
-  return command.option('--yes', 'remove or downgrade plugins without asking for confirmation');
+const allowWeakerEvidence = (): Option =>
+  new Option('--allow-weaker-evidence', 'accept a release that demands less evidence than an earlier one');
+
+function consent(command: Command): Command {
+  return command
+    .option('--yes', 'remove or downgrade plugins without asking for confirmation')
+    .addOption(allowWeakerEvidence());
 }
 
 function text(value: string | boolean | undefined): string | null {

@@ -20,6 +20,8 @@ export interface Settings {
   readonly waitMs: number;
   readonly selfTestTimeoutMs: number;
   readonly network: NetworkSettings;
+  /** Consent to a dropped demand for evidence. It is only a flag, so that it cannot be left on for later releases. */
+  readonly allowWeakerEvidence?: boolean;
 }
 
 /** The limits of requests to the registry. Null selects the registry client's default. */
@@ -87,6 +89,7 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
   return {
     root: withoutTrailingSlash(path('root') ?? defaultRoot(environment)),
     tier: text('tier'),
+    ...(flags['allowWeakerEvidence'] !== undefined && { allowWeakerEvidence: true }),
     registry: text('registry'),
     registryKind: oneOf(find('registryKind'), ['auto', 'hypersync', 'npm'], 'auto'),
     offline: path('offline'),

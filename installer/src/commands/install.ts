@@ -71,6 +71,11 @@ async function applyTier(context: Context, tier: TierId, options: Parameters<typ
   const origin = await openOrigin(context, tier, licenseAction(context, tier));
   try {
     const applied = await apply(context, origin, options);
+    if (context.settings.allowWeakerEvidence === true) {
+      // The dropped demands are forgotten only now, so that a plan or a failed upgrade does not count as consent.
+      await origin.catalog.additionalRules?.(tier, { weaker: 'accept' });
+      await origin.keepMetadata();
+    }
     const noexec = noexecProblem(context);
     if (noexec !== null) context.report.progress({ event: 'warning', message: noexec });
     const { plan, changed, generation, previous, selfTest } = applied;

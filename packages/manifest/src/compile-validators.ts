@@ -12,7 +12,14 @@ import { fileURLToPath } from 'node:url';
 const SUFFIX = '.schema.json';
 
 /** The schemas that the installer and host need at every start. They get their own module to keep startup fast. */
-const INSTALLATION = new Set(['lock', 'revocations', 'signer-policy', 'tier-manifest']);
+const INSTALLATION = new Set([
+  'evidence-policy',
+  'lock',
+  'revocations',
+  'signed-evidence',
+  'signer-policy',
+  'tier-manifest',
+]);
 /** The schema of the node configuration file. */
 const NODE = new Set(['node-configuration']);
 /** The schema of `bridge.runtime.yaml`, which only the federation commands load. */

@@ -1,3 +1,5 @@
+import type { EvidencePolicy } from './evidence/policy.ts';
+import type { SignedEvidence } from './evidence/signed.ts';
 import type { MeasuredCost, MechanismCapabilities, TierSource } from './catalog.ts';
 import type { CatalogEntry } from './catalog-entry.ts';
 import type { LockFile } from './lock-file.ts';
@@ -26,6 +28,8 @@ interface LicenseKeys extends Head<'license-keys'> {
 /** The documents in an installation. The installer and host read no others. */
 export interface InstallationDocuments {
   readonly 'tier-manifest': TierManifest;
+  readonly 'evidence-policy': EvidencePolicy;
+  readonly 'signed-evidence': SignedEvidence;
   readonly 'signer-policy': SignerPolicy;
   readonly revocations: RevocationList;
   readonly lock: LockFile;

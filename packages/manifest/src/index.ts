@@ -76,6 +76,7 @@ export {
   BUNDLE_KINDS,
   bundleExtension,
   demandedBundles,
+  parseEvidencePolicy,
   type AdditionalDemand,
   type BundleKind,
   type EvidencePolicy,
@@ -84,6 +85,7 @@ export {
 export {
   anchorStatement,
   EVIDENCE_TARGET,
+  parseSignedEvidence,
   policyStatement,
   SIGSTORE_ROOT_TARGET,
   type EvidenceAnchor,

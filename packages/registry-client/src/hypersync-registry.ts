@@ -1,4 +1,4 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { appendPath, checkMetadataPath, checkVersion, splitName } from './address.ts';
 import { fetchBytes, type Connection } from './connection.ts';
 import { downloadExactly } from './download.ts';
@@ -7,17 +7,18 @@ import type { Registry } from './registry.ts';
 /** Creates a client for a HyperSync registry, which serves TUF metadata and signature bundles under `/-/hypersync/`. */
 export function hypersyncRegistry(connection: Connection, partials: string | null): Registry {
   const { base } = connection;
+  const fetchIfPresent = async (path: string, maxBytes: number): Promise<Uint8Array | null> => {
+    try {
+      return await fetchBytes(connection, appendPath(base, `-/hypersync/${path}`), maxBytes);
+    } catch (error) {
+      if (error instanceof HyperSyncError && error.code === codes.registryNotFound) return null;
+      throw error;
+    }
+  };
   return {
     address: base.href.replace(/\/$/, ''),
     kind: 'hypersync',
-    async metadata(path, maxBytes) {
-      try {
-        return await fetchBytes(connection, appendPath(base, `-/hypersync/tuf/${checkMetadataPath(path)}`), maxBytes);
-      } catch (error) {
-        if (error instanceof HyperSyncError && error.code === codes.registryNotFound) return null;
-        throw error;
-      }
-    },
+    metadata: async (path, maxBytes) => fetchIfPresent(`tuf/${checkMetadataPath(path)}`, maxBytes),
     async tarball(wanted, onProgress) {
       const name = splitName(wanted.name);
       const file = `${name.base}-${checkVersion(wanted.version)}.tgz`;
@@ -25,12 +26,19 @@ export function hypersyncRegistry(connection: Connection, partials: string | nul
       return downloadExactly(connection, wanted, { url, partials }, onProgress);
     },
     async bundle(wanted) {
-      const file = `${splitName(wanted.name).base}-${checkVersion(wanted.version)}.sigstore.json`;
+      const file = bundleFile(wanted);
       const bytes = await fetchBytes(connection, appendPath(base, `-/hypersync/bundles/${file}`), wanted.size);
       return checkSize(bytes, wanted.size, file);
     },
+    additionalBundle: async (wanted) => fetchIfPresent(`bundles/${bundleFile(wanted)}`, LIMITS.bundleBytes),
     close: async () => connection.transport.close(),
   };
+}
+
+/** Returns the file name of a package's main bundle, or of its additional bundle of the given kind. */
+export function bundleFile({ name, version, kind }: { name: string; version: string; kind?: string }): string {
+  const infix = kind === undefined ? '' : `.${encodeURIComponent(kind)}`;
+  return `${splitName(name).base}-${checkVersion(version)}${infix}.sigstore.json`;
 }
 
 /** Rejects a signature bundle of the wrong size early. Its digest is checked during verification. */

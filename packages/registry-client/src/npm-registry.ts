@@ -1,9 +1,9 @@
 import { codes, HyperSyncError, type JsonObject } from '@hypersync/base';
-import { checkMetadataPath, checkVersion, splitName } from './address.ts';
+import { checkMetadataPath, checkVersion } from './address.ts';
 import type { Connection } from './connection.ts';
 import { downloadExactly, downloadUnsigned } from './download.ts';
 import { displayUrl } from './failures.ts';
-import { checkSize } from './hypersync-registry.ts';
+import { bundleFile, checkSize } from './hypersync-registry.ts';
 import { distOf, fetchPackument, isObject, matchesDist, notPackument, packumentUrl, tarballUrl } from './packument.ts';
 import type { Registry } from './registry.ts';
 import { isGzip } from './response.ts';
@@ -61,11 +61,12 @@ export function npmRegistry(connection: Connection, partials: string | null, unp
       return downloadExactly(connection, wanted, { url, partials }, onProgress);
     },
     async bundle(wanted) {
-      const file = `bundles/${splitName(wanted.name).base}-${checkVersion(wanted.version)}.sigstore.json`;
+      const file = `bundles/${bundleFile(wanted)}`;
       const bytes = (await files()).get(file);
       if (bytes === undefined) throw missing(`${METADATA_PACKAGE} on ${base.host} does not contain ${file}.`);
       return checkSize(bytes, wanted.size, file);
     },
+    additionalBundle: async (wanted) => (await files()).get(`bundles/${bundleFile(wanted)}`) ?? null,
     close: async () => connection.transport.close(),
   };
 }

@@ -31,6 +31,8 @@ export interface Registry {
     onProgress?: (progress: DownloadProgress) => void,
   ): Promise<Uint8Array>;
   bundle(wanted: { name: string; version: string; size: number }): Promise<Uint8Array>;
+  /** Fetches an additional bundle, such as the one of the kind `ml-dsa`. Returns null if it does not exist. */
+  additionalBundle?(wanted: { name: string; version: string; kind: string }): Promise<Uint8Array | null>;
   close(): Promise<void>;
 }
 

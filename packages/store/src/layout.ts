@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError, isSha512Hex, type Sha512Hex } from '@hypersync/base';
+import { bundleExtension, type BundleKind } from '@hypersync/manifest';
 import { codeOf, isAbsent, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 
@@ -74,8 +75,8 @@ export const pluginLink = (sha512: Sha512Hex): string => `../../../store/${treeN
 export const runtimeLink = (sha512: Sha512Hex): string => `../../store/${treeName(sha512)}`;
 
 /** Returns the file name of an artifact's signature bundle, such as `mechanism-raft-1.2.3.sigstore.json`. */
-export function bundleName(entry: { readonly name: string; readonly version: string }): string {
-  return `${entry.name.slice(entry.name.indexOf('/') + 1)}-${entry.version}.sigstore.json`;
+export function bundleName(entry: { readonly name: string; readonly version: string }, kind?: BundleKind): string {
+  return `${entry.name.slice(entry.name.indexOf('/') + 1)}-${entry.version}.${bundleExtension(kind)}`;
 }
 
 /**

@@ -1,5 +1,8 @@
 import { bytesEqual, codes, HyperSyncError, LIMITS, sha512Hex, isHyperSyncError } from '@hypersync/base';
 import {
+  BUNDLE_KINDS,
+  bundleExtension,
+  EVIDENCE_TARGET,
   parseLockFile,
   yankOf,
   type ArtifactEntry,
@@ -11,17 +14,20 @@ import {
 } from '@hypersync/manifest';
 import {
   openStoredCatalog,
-  verifyEvidence,
+  verifyBundles,
+  type AdditionalEvidence,
   type AdmittedEvidence,
   type ArtifactRules,
   type TrustAnchor,
   type TrustedCatalog,
+  type VerifiedArtifact,
   type VerifiedTierManifest,
 } from '@hypersync/trust';
 import { codeOf, isAbsent, isReplaced, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { bundleName, generationIds, layoutOf, pluginLink, readCurrent, runtimeLink, type Layout } from './layout.ts';
 import { readLicense } from './license.ts';
+import { fileMetadataStore } from './metadata-files.ts';
 import { newestCatalog } from './newest-catalog.ts';
 import { parseChecksums, MAX_CHECKSUM_BYTES } from './checksum-manifest.ts';
 import { readTree } from './tree.ts';
@@ -30,6 +36,8 @@ import { readTree } from './tree.ts';
 export interface VerifiedPlugin {
   readonly entry: PluginEntry;
   readonly evidence: AdmittedEvidence;
+  /** What the additional bundles have proven. Absent if the generation has no evidence policy. */
+  readonly additionalEvidence?: AdditionalEvidence;
   /** The exact bytes that were hashed. */
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
@@ -41,6 +49,8 @@ export interface VerifiedGeneration {
   readonly manifest: TierManifest;
   readonly plugins: ReadonlyMap<string, VerifiedPlugin>;
   readonly runtimeFiles: ReadonlyMap<string, Uint8Array>;
+  /** What the runtime's additional bundles have proven. Absent if the generation has no evidence policy. */
+  readonly runtimeAdditionalEvidence?: AdditionalEvidence;
   /** The newest signed license keys on this host, because the saved license may be newer than the generation. */
   readonly licenseKeys: Uint8Array;
   /** The saved license token. Null if there is none or this user cannot read it. */
@@ -79,7 +89,7 @@ export async function loadGeneration(options: {
   const kept = readChecksummedFiles(fs, layout.generation(id));
   const lock = readLock(kept, layout, id);
   const { bundles, metadata } = split(kept);
-  const catalog = await openStoredCatalog({ anchor, files: metadata });
+  const catalog = await openStoredCatalog({ anchor, files: metadata, store: fileMetadataStore(layout.trust, fs) });
   const verified = await catalog.tierManifest(lock.tier);
   checkLock(lock, verified, kept.get('manifest.json'), layout.generation(id));
   const { manifest } = verified;
@@ -88,15 +98,16 @@ export async function loadGeneration(options: {
     policy: catalog.policy,
     evidence: manifest.evidence,
     revocations: catalog.revocations,
+    additional: await catalog.additionalRules?.(lock.tier),
   };
-  const admit = (entry: ArtifactEntry, locked: LockedArtifact | undefined): AdmittedEvidence =>
-    admitted(entry, locked, bundles.get(bundleName(entry)), rules);
+  if (rules.additional === undefined && [...bundles.keys()].some(isAdditionalBundle))
+    throw changed(layout.generation(id), `metadata/${EVIDENCE_TARGET}`, 'is missing');
 
   checkLinks(fs, layout, id, { ...manifest, plugins: installed });
-  admit(manifest.runtime, lock.runtime);
+  const { additionalEvidence } = admitted(manifest.runtime, lock.runtime, bundles, rules);
   const plugins = installed.map((entry): [string, VerifiedPlugin] => {
-    const evidence = admit(entry, lock.plugins[entry.mechanism.id]);
-    return [entry.mechanism.id, { entry, evidence, files: readTree(fs, layout.tree(entry.tarball.sha512), entry) }];
+    const proven = admitted(entry, lock.plugins[entry.mechanism.id], bundles, rules);
+    return [entry.mechanism.id, { entry, ...proven, files: readTree(fs, layout.tree(entry.tarball.sha512), entry) }];
   });
   const { runtime } = manifest;
   const newest = await newestSince(options, catalog);
@@ -106,6 +117,7 @@ export async function loadGeneration(options: {
     manifest,
     plugins: new Map(plugins),
     runtimeFiles: readTree(fs, layout.tree(runtime.tarball.sha512), runtime),
+    ...(additionalEvidence && { runtimeAdditionalEvidence: additionalEvidence }),
     licenseKeys: newest.licenseKeys,
     license: readableLicense(fs, layout),
     latestSignedTime: catalog.latestSignedTime,
@@ -179,6 +191,10 @@ function split(kept: ReadonlyMap<string, Uint8Array>): {
   return { bundles, metadata };
 }
 
+function isAdditionalBundle(name: string): boolean {
+  return BUNDLE_KINDS.some((kind) => name.endsWith(`.${bundleExtension(kind)}`));
+}
+
 /** Checks the lock file, which is unsigned, against the signed manifest. */
 function checkLock(lock: LockFile, verified: VerifiedTierManifest, kept: Uint8Array | undefined, folder: string): void {
   const { manifest, bytes } = verified;
@@ -215,25 +231,27 @@ function installedPlugins(
 function admitted(
   entry: ArtifactEntry,
   locked: LockedArtifact | undefined,
-  bundle: Uint8Array | undefined,
+  bundles: ReadonlyMap<string, Uint8Array>,
   rules: ArtifactRules,
-): AdmittedEvidence {
+): Pick<VerifiedArtifact, 'evidence' | 'additionalEvidence'> {
+  const bundle = bundles.get(bundleName(entry));
   const what = `${entry.name} ${entry.version}`;
   if (bundle === undefined)
     throw new HyperSyncError(codes.generationRecordModified, `The signature bundle of ${what} is missing.`);
-  const evidence = verifyEvidence(entry, bundle, rules);
+  const additional = Object.fromEntries(BUNDLE_KINDS.map((kind) => [kind, bundles.get(bundleName(entry, kind))]));
+  const proven = verifyBundles(entry, bundle, rules, additional);
   const agrees =
     locked !== undefined &&
     locked.name === entry.name &&
     locked.version === entry.version &&
     locked.sha512 === entry.tarball.sha512 &&
-    JSON.stringify(sorted(locked.evidence)) === JSON.stringify(sorted(evidence));
+    JSON.stringify(sorted(locked.evidence)) === JSON.stringify(sorted(proven.evidence));
   if (!agrees)
     throw new HyperSyncError(
       codes.generationRecordModified,
       `The lock file entry for ${what} does not match its signatures.`,
     );
-  return evidence;
+  return proven;
 }
 
 function sorted({ keys, mode, provenance }: AdmittedEvidence): unknown {

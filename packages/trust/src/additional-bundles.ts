@@ -14,7 +14,7 @@ import { openEnvelope } from './envelope.ts';
 export interface AdditionalRules {
   readonly demand: AdditionalDemand;
   readonly policy: EvidencePolicy;
-  /** Verifies a `witnessed` bundle. It is injected so that the Sigstore code is loaded only when it is needed. */
+  /** Verifies a `witnessed` bundle. It is present only if the tier demands one. */
   readonly verifyWitnessed?: (
     bundle: Uint8Array,
     rule: PackageRule,

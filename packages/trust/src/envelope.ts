@@ -69,7 +69,8 @@ function isEnvelope(bundle: Bundle): bundle is BundleWithDsseEnvelope {
   return bundle.content.$case === 'dsseEnvelope';
 }
 
-function signerKey(hint: string, rule: PackageRule, policy: SignerPolicy, name: string): KeyObject {
+/** Returns the key that a bundle names. Throws HS-1214 unless it may sign the package. */
+export function signerKey(hint: string, rule: PackageRule, policy: SignerPolicy, name: string): KeyObject {
   const refuse = (problem: string) =>
     new HyperSyncError(
       codes.signerNotAllowed,

@@ -15,12 +15,14 @@ export {
 export {
   checkQuarantine,
   verifyArtifact,
+  verifyBundles,
   verifyEvidence,
   type AdmittedEvidence,
   type ArtifactClaim,
   type ArtifactRules,
   type VerifiedArtifact,
 } from './verify-artifact.ts';
+export type { WeakerEvidence } from './evidence/tier-rules.ts';
 export { packageUrl, PREDICATE_TYPE, STATEMENT_TYPE } from './statement.ts';
 export { bundleBytes } from './envelope.ts';
 export { checkOfflineSize, OFFLINE_PATHS, offlineFiles, type OfflineContents } from './offline-layout.ts';

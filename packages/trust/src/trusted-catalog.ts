@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, LIMITS, sha512Hex, type Clock } from '@hypersync/base';
 import {
+  EVIDENCE_TARGET,
   parseRevocationList,
   parseSignerPolicy,
   parseTierManifest,
@@ -11,8 +12,10 @@ import {
   type TierManifest,
 } from '@hypersync/manifest';
 import type { Metadata, Root, Targets } from '@tufjs/models';
+import type { AdditionalRules } from './additional-bundles.ts';
 import type { TrustAnchor } from './anchor.ts';
 import { loadTargets, runWorkflow, type Accepted, type TrustedState } from './client-workflow.ts';
+import { refreshedRules, storedRules, type TopTargets, type WeakerEvidence } from './evidence/tier-rules.ts';
 import { readHighWaterMarks, writeHighWaterMarks, type HighWaterMarks } from './high-water-marks.ts';
 import type { MetadataSource, MetadataStore } from './metadata-store.ts';
 import { checkPermittedManifest, permittedFetcher, verifyPermit, type OfflinePermit } from './offline-permit.ts';
@@ -52,6 +55,12 @@ export interface TrustedCatalog {
    * @throws HS-1209 if the tier is not published, HS-1219 if the release is too old, or another HS-12xx code.
    */
   tierManifest(tier: TierId, options?: { readonly floor?: number }): Promise<VerifiedTierManifest>;
+  /**
+   * Fetches and verifies `evidence.json`, and returns what a tier demands beyond its manifest. Returns undefined if the
+   * vendor has never published the file, or if a stored catalog does not include it.
+   * @throws HS-1221 if the policy is not trusted, HS-1222 if it drops a demand, or another HS-12xx code.
+   */
+  additionalRules?(tier: TierId, options?: { readonly weaker?: WeakerEvidence }): Promise<AdditionalRules | undefined>;
   /**
    * Returns all metadata and target files loaded so far, by local name. A generation stores them for later
    * verification.
@@ -111,6 +120,7 @@ export async function openTrustedCatalog(options: {
     permit,
     signedTime,
     marks: () => marks,
+    additionalRules: (targets, tier, weaker) => refreshedRules({ anchor, targets, store }, tier, weaker),
     recordRelease: async (tier, release, keys) => {
       marks = { ...marks, releases: { ...marks.releases, [tier]: { release, keys } } };
       await writeHighWaterMarks(store, marks);
@@ -122,19 +132,25 @@ export async function openTrustedCatalog(options: {
 export async function openStoredCatalog(options: {
   anchor: TrustAnchor;
   files: ReadonlyMap<string, Uint8Array>;
+  /** The host's trust metadata, which records the ML-DSA anchor keys that it has accepted. */
+  store?: Pick<MetadataStore, 'read'>;
 }): Promise<TrustedCatalog> {
-  const fetcher = storedFetcher(options.files);
-  const chain = await replayRoots(options.anchor, fetcher.nextRoot);
+  const { anchor, files, store } = options;
+  const fetcher = storedFetcher(files);
+  const chain = await replayRoots(anchor, fetcher.nextRoot);
   const state = await runWorkflow(chain, fetcher, async () => ({ timestamp: null, snapshot: null }), null);
   const signedTime = signedTimeOf(state);
   return catalogOf({
-    anchor: options.anchor,
+    anchor,
     state,
     fetcher,
     reference: null,
     permit: null,
     signedTime,
     marks: () => null,
+    // Older installers do not store the file, even if the catalog lists it.
+    additionalRules: async (targets, tier) =>
+      files.has(EVIDENCE_TARGET) ? storedRules({ anchor, targets, store }, tier) : undefined,
     recordRelease: async () => {},
   });
 }
@@ -147,6 +163,11 @@ interface CatalogDeps {
   readonly permit: OfflinePermit | null;
   readonly signedTime: number;
   readonly marks: () => HighWaterMarks | null;
+  readonly additionalRules: (
+    targets: TopTargets,
+    tier: TierId,
+    weaker: WeakerEvidence,
+  ) => Promise<AdditionalRules | undefined>;
   readonly recordRelease: (tier: TierId, release: number, keys: readonly string[]) => Promise<void>;
 }
 
@@ -157,10 +178,14 @@ async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
     await fetcher.keep(name, bytes);
     files.set(name, bytes);
   }
+  const top: TopTargets = {
+    has: (name) => Object.hasOwn(targets.signed.targets, name),
+    load: (name, maxBytes) => loadTarget(targets, name, name, maxBytes, fetcher, files),
+  };
   const [policy, licenseKeys, revocations] = await Promise.all([
-    loadTarget(targets, 'policy.json', 'policy.json', LIMITS.policyBytes, fetcher, files),
-    loadTarget(targets, 'license-keys.json', 'license-keys.json', LIMITS.policyBytes, fetcher, files),
-    loadTarget(targets, 'revocations.json', 'revocations.json', LIMITS.manifestBytes, fetcher, files),
+    top.load('policy.json', LIMITS.policyBytes),
+    top.load('license-keys.json', LIMITS.policyBytes),
+    top.load('revocations.json', LIMITS.manifestBytes),
   ]);
   const roles = targets.signed.delegations?.roles ?? {};
   return {
@@ -173,6 +198,7 @@ async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
     latestSignedTime: signedTime,
     tiers: TIERS.filter((tier) => Object.hasOwn(roles, `tier-${tier}`)),
     tierManifest: (tier, options) => loadTierManifest(deps, tier, options?.floor ?? 0),
+    additionalRules: (tier, options) => deps.additionalRules(top, tier, options?.weaker ?? 'refuse'),
     files: () => new Map(files),
     expiries: () => expiriesOf(deps),
   };

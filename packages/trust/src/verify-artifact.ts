@@ -49,7 +49,7 @@ export interface ArtifactRules {
   readonly policy: SignerPolicy;
   readonly evidence: EvidenceDemand;
   readonly revocations: RevocationList;
-  readonly additional?: AdditionalRules;
+  readonly additional?: AdditionalRules | undefined;
 }
 
 /**
@@ -77,7 +77,8 @@ export function verifyEvidence(
   return verifyBundles(entry, bundle, rules, additionalBundles).evidence;
 }
 
-function verifyBundles(
+/** Like {@link verifyEvidence}, but also returns what the additional bundles have proven. */
+export function verifyBundles(
   entry: ArtifactEntry,
   bundle: Uint8Array,
   rules: ArtifactRules,

@@ -26,6 +26,8 @@ export interface AdmittedPlugin {
   readonly signedDescriptor: string;
   /** The signatures and other evidence with which the plugin was verified. */
   readonly evidence: VerifiedPlugin['evidence'];
+  /** What the plugin's additional bundles have proven, if its generation has an evidence policy. */
+  readonly additionalEvidence?: VerifiedPlugin['additionalEvidence'];
   /** Throws HS-1212 if the plugin has been quarantined. It must be called before each evaluation of `module`. */
   readonly assertLoadable?: () => Promise<void>;
 }
@@ -42,7 +44,7 @@ const DESCRIPTOR = 'descriptor.json';
  * @throws HS-2006 if it contradicts the manifest.
  */
 export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): AdmittedPlugin {
-  const { entry, evidence } = verified;
+  const { entry, evidence, additionalEvidence } = verified;
   const source = `${entry.name} ${entry.version}`;
   const module = hashedFile(verified, MODULE);
   const signed = hashedFile(verified, DESCRIPTOR);
@@ -57,7 +59,15 @@ export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): A
   }
   const { descriptor, canonical } = readDescriptor(signed, `${source}, ${DESCRIPTOR}`);
   checkAgainstManifest(descriptor, entry);
-  return { id: entry.mechanism.id, entry, module, descriptor, signedDescriptor: canonical, evidence };
+  return {
+    id: entry.mechanism.id,
+    entry,
+    module,
+    descriptor,
+    signedDescriptor: canonical,
+    evidence,
+    additionalEvidence,
+  };
 }
 
 /**

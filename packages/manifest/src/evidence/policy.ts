@@ -1,4 +1,5 @@
 /** @file The evidence that a package can carry in addition to its main signature bundle. */
+import { readInstallationDocument } from '../read-installation-document.ts';
 import type { SignerKey } from '../signer-policy.ts';
 import type { TierId } from '../tier.ts';
 
@@ -34,6 +35,10 @@ export interface EvidencePolicy {
   readonly keyless: KeylessIdentity | null;
   /** IDs of the signer policy's keys that the vendor states it holds in an HSM. A host cannot verify the statement. */
   readonly hsmKeys: readonly string[];
+}
+
+export function parseEvidencePolicy(bytes: Uint8Array, source: string): EvidencePolicy {
+  return readInstallationDocument('evidence-policy', bytes, source);
 }
 
 /** Returns the kinds of additional bundle that a package needs to meet a demand. */

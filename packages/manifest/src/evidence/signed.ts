@@ -1,5 +1,6 @@
 /** @file The TUF target `evidence.json`: an evidence policy that a chain of ML-DSA-87 anchor keys signs. */
 import { toUtf8 } from '@hypersync/base';
+import { readInstallationDocument } from '../read-installation-document.ts';
 
 /** The name of the top-level TUF target that holds a {@link SignedEvidence}. */
 export const EVIDENCE_TARGET = 'evidence.json';
@@ -25,6 +26,11 @@ export interface SignedEvidence {
   readonly policy: string;
   /** The last anchor key's signature over {@link policyStatement}, in base64. */
   readonly signature: string;
+}
+
+/** Parses `evidence.json` without verifying its signatures. */
+export function parseSignedEvidence(bytes: Uint8Array, source: string): SignedEvidence {
+  return readInstallationDocument('signed-evidence', bytes, source);
 }
 
 /** Returns the bytes that endorse `key` as the anchor key at `index`, which counts from 0. */

@@ -154,6 +154,21 @@ export const TRUST_ERRORS = {
     exit: 80,
     http: 502,
   },
+  'HS-1221': {
+    title: 'Evidence policy is not trusted',
+    cause:
+      "evidence.json is missing, is older than one that this host has accepted, or is not signed through the vendor's ML-DSA anchor key.",
+    hint: "Nothing was changed. Use the vendor's own registry or a current offline bundle. If the error persists, notify the vendor that its signing keys may be compromised.",
+    exit: 80,
+    http: 502,
+  },
+  'HS-1222': {
+    title: 'Release demands weaker evidence',
+    cause: 'The vendor no longer demands a kind of evidence that this host has seen it demand for the tier.',
+    hint: 'Ask the vendor why. To accept the change, run the command again with --allow-weaker-evidence.',
+    exit: 80,
+    http: 502,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -178,4 +193,6 @@ export const TRUST_CODES = {
   metadataMissing: 'HS-1218',
   releaseTooOld: 'HS-1219',
   metadataTooLarge: 'HS-1220',
+  untrustedEvidencePolicy: 'HS-1221',
+  weakerEvidence: 'HS-1222',
 } as const satisfies Record<string, keyof typeof TRUST_ERRORS>;
