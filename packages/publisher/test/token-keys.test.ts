@@ -46,7 +46,8 @@ describe.runIf(IS_STRICT)('with SoftHSM', { timeout: 120_000 }, () => {
     await succeed('publish');
     vendor.clock.set(vendor.clock.now() + 31 * DAY);
     expect(await runCli(vendor, ['publish', '--renew', '--pin-stdin'], `${PIN}\n`)).toMatchObject({ code: 0 });
-    expect((await (await vendor.client()).tierManifest('core')).manifest.release).toBe(2);
+    const { manifest } = await (await vendor.client()).tierManifest('core');
+    expect(manifest.plugins.find(({ mechanism }) => mechanism.id === 'gossip')?.version).toBe('1.1.0');
     expect((await run('keys', 'list', '--output', 'json')).json()['keys']).toHaveLength(24);
   });
 
