@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
-import { EVIDENCE_TARGET, type BundleKind } from '@hypersync/manifest';
+import { EVIDENCE_TARGET } from '@hypersync/manifest';
 import type { Registry } from '@hypersync/registry-client';
 import { checkOfflineSize, OFFLINE_PATHS, offlineFiles, type OfflineContents } from '@hypersync/trust';
 import { Header } from 'tar';
@@ -82,7 +82,7 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
       return bytes;
     },
     bundle: async (wanted) => have(OFFLINE_PATHS.signatures(wanted)),
-    additionalBundle: async (wanted) => files.get(OFFLINE_PATHS.signatures(wanted, wanted.kind as BundleKind)) ?? null,
+    additionalBundle: async (wanted) => files.get(OFFLINE_PATHS.signatures(wanted, wanted.kind)) ?? null,
     close: async () => {},
   };
 }

@@ -4,6 +4,7 @@ import { ARCHIVE_ROWS } from './archive-rows.ts';
 import { ARTIFACT_ROWS } from './artifact-rows.ts';
 import { Bench, outcomeOf, type AttackRow } from './fixture.ts';
 import { CRASH_ROWS } from './crash-rows.ts';
+import { EVIDENCE_ROWS } from './evidence-rows.ts';
 import { LICENSE_ROWS } from './license-rows.ts';
 import { NETWORK_ROWS } from './network-rows.ts';
 import { NOT_COVERED } from './not-covered.ts';
@@ -18,6 +19,7 @@ const ROWS: readonly AttackRow[] = [
   ...REPLAY_ROWS,
   ...TUF_ROWS,
   ...SIGSTORE_ROWS,
+  ...EVIDENCE_ROWS,
   ...ARTIFACT_ROWS,
   ...REGISTRY_ROWS,
   ...NETWORK_ROWS,
@@ -27,7 +29,7 @@ const ROWS: readonly AttackRow[] = [
 ];
 
 /** The attack catalog: the number of attacks for each prefix. */
-const LIST = { T: 33, N: 33, X: 19, L: 10, C: 8, S: 4 };
+const LIST = { T: 33, N: 33, X: 19, L: 10, C: 8, S: 4, E: 6 };
 
 let carriedOut = 0;
 

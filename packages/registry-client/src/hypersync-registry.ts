@@ -37,7 +37,7 @@ export function hypersyncRegistry(connection: Connection, partials: string | nul
 
 /** Returns the file name of a package's main bundle, or of its additional bundle of the given kind. */
 export function bundleFile({ name, version, kind }: { name: string; version: string; kind?: string }): string {
-  const infix = kind === undefined ? '' : `.${encodeURIComponent(kind)}`;
+  const infix = kind === undefined ? '' : `.${kind}`;
   return `${splitName(name).base}-${checkVersion(version)}${infix}.sigstore.json`;
 }
 

@@ -31,8 +31,12 @@ export interface Registry {
     onProgress?: (progress: DownloadProgress) => void,
   ): Promise<Uint8Array>;
   bundle(wanted: { name: string; version: string; size: number }): Promise<Uint8Array>;
-  /** Fetches an additional bundle, such as the one of the kind `ml-dsa`. Returns null if it does not exist. */
-  additionalBundle?(wanted: { name: string; version: string; kind: string }): Promise<Uint8Array | null>;
+  /** Fetches one of a package's additional bundles. Returns null if it does not exist. */
+  additionalBundle?(wanted: {
+    name: string;
+    version: string;
+    kind: 'ml-dsa' | 'witnessed';
+  }): Promise<Uint8Array | null>;
   close(): Promise<void>;
 }
 
