@@ -192,7 +192,7 @@ async function collectDemanded(
   return Object.fromEntries(found.filter(([, bytes]) => bytes !== null));
 }
 
-/** Verifies an installed artifact against its stored bundles, and fetches those that are missing, damaged or outdated. */
+/** Verifies an installed artifact against its stored bundles. Fetches those that are missing or invalid. */
 async function verifyKept(
   context: Context,
   origin: Origin,

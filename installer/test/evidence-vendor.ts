@@ -10,9 +10,8 @@ import {
   type SignedEvidence,
 } from '@hypersync/manifest';
 import { bundleName } from '@hypersync/store';
-import { fakeRegistry, fakeSigningKey, type FakeArtifact, type FakeSigningKey } from '@hypersync/testkit';
-import { bundleBytes, IN_TOTO_PAYLOAD_TYPE, parseSigstoreRoot } from '@hypersync/trust';
-import { DSSEBundleBuilder } from '@sigstore/sign';
+import { fakeRegistry, fakeSigningKey, makeArtifact, type FakeArtifact, type FakeSigningKey } from '@hypersync/testkit';
+import { parseSigstoreRoot } from '@hypersync/trust';
 import { signerOf } from '../../packages/publisher/src/signer.ts';
 import { signWitnessed } from '../../packages/publisher/src/sigstore/sign-witnessed.ts';
 import { IDENTITY, ISSUER, startSigstoreServices } from '../../packages/publisher/test/sigstore-services.ts';
@@ -47,14 +46,12 @@ export class EvidenceVendor {
   }
 
   async signPackages(key = this.packageKey): Promise<void> {
-    const sign = async (data: Buffer) => ({
-      signature: Buffer.from(key.sign(data)),
-      key: { $case: 'publicKey' as const, publicKey: '', hint: key.id },
-    });
-    const builder = new DSSEBundleBuilder({ signer: { sign }, witnesses: [] });
-    for (const artifact of this.host.vendor.offered.values()) {
-      const bundle = await builder.create({ data: statementOf(artifact), type: IN_TOTO_PAYLOAD_TYPE });
-      this.bundles.set(bundleName(artifact.entry, 'ml-dsa'), bundleBytes(bundle));
+    const { offered, policy } = this.host.vendor;
+    const { builder, source } = policy.rules[0]!;
+    for (const { entry, files, tarball } of offered.values()) {
+      const { name, version } = entry;
+      const { bundle } = await makeArtifact({ name, version, files, tarball, key, builder, source });
+      this.bundles.set(bundleName(entry, 'ml-dsa'), bundle);
     }
   }
 

@@ -28,6 +28,7 @@ describe('additional evidence', () => {
     host.registry = () => expect.unreachable();
     expect(await outcome(...pro, '--offline', '/tmp/pro.tgz')).toBe('ok');
     const expected = {
+      algorithm: 'ecdsa-p256-sha256',
       mlDsaKey: 'plugins-ml-dsa-1',
       hsm: false,
       timestamps: [{ time: expect.any(String) }],

@@ -36,6 +36,8 @@ export interface Witnesses {
 
 /** What a package's additional bundles have proven. */
 export interface AdditionalEvidence extends Witnesses {
+  /** The algorithm of the key that signed the main bundle. */
+  readonly algorithm: string;
   readonly mlDsaKey: string | null;
   /** Whether the vendor states that the key of the main bundle is in an HSM. */
   readonly hsm: boolean;
@@ -75,6 +77,7 @@ export function verifyAdditionalBundles(
     const message = `${rule.package} is signed by the key ${main.keyId}, which the vendor does not hold in an HSM.`;
     throw new HyperSyncError(codes.signerNotAllowed, message);
   }
+  const { algorithm } = signers.keys.find(({ id }) => id === main.keyId)!;
   let mlDsaKey: string | null = null;
   if (demand.mlDsa) {
     const keys = policy.mlDsaKeys;
@@ -84,10 +87,10 @@ export function verifyAdditionalBundles(
     mlDsaKey = opened.keyId;
   }
   if (!demandedBundles(demand).includes('witnessed'))
-    return { mlDsaKey, hsm, timestamps: [], logEntries: [], identity: null };
+    return { algorithm, mlDsaKey, hsm, timestamps: [], logEntries: [], identity: null };
   const bundle = required('witnessed');
   if (verifyWitnessed === undefined) throw refuse('witnessed', 'cannot be verified without a Sigstore trusted root');
   const { statement, ...witnesses } = verifyWitnessed(bundle, rule, signers);
   checkStatement('witnessed', statement);
-  return { mlDsaKey, hsm, ...witnesses };
+  return { algorithm, mlDsaKey, hsm, ...witnesses };
 }
