@@ -113,6 +113,8 @@ async function run({ scheme, command, variables, directory, endpoint, ...launch 
     try {
       await launch.createBucket();
       await store.put('ready', randomBytes(4096));
+      // A new SeaweedFS accepts a first write at once, but holds back others for about 15 seconds.
+      await store.put('nested/ready', randomBytes(4096));
       return server;
     } catch (cause) {
       if (child.exitCode === null && performance.now() < deadline) continue;

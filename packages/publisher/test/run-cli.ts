@@ -12,7 +12,7 @@ export async function runCli(vendor: VendorBox, args: readonly string[], stdin =
     stdin: (async function* () {
       yield stdin;
     })(),
-    env: { HYPERSYNC_WORKSPACE: vendor.workspace.directory },
+    env: { ...vendor.workspace.env, HYPERSYNC_WORKSPACE: vendor.workspace.directory },
   });
   const json = (): Record<string, never> => {
     const value = JSON.parse(stdout) as Record<string, never>;
