@@ -3,6 +3,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { ARCHIVE_ROWS } from './archive-rows.ts';
 import { ARTIFACT_ROWS } from './artifact-rows.ts';
 import { Bench, outcomeOf, type AttackRow } from './fixture.ts';
+import { CEREMONY_ROWS } from './ceremony-rows.ts';
 import { CRASH_ROWS } from './crash-rows.ts';
 import { EVIDENCE_ROWS } from './evidence-rows.ts';
 import { LICENSE_ROWS } from './license-rows.ts';
@@ -20,6 +21,7 @@ const ROWS: readonly AttackRow[] = [
   ...TUF_ROWS,
   ...SIGSTORE_ROWS,
   ...EVIDENCE_ROWS,
+  ...CEREMONY_ROWS,
   ...ARTIFACT_ROWS,
   ...REGISTRY_ROWS,
   ...NETWORK_ROWS,
@@ -29,7 +31,7 @@ const ROWS: readonly AttackRow[] = [
 ];
 
 /** The attack catalog: the number of attacks for each prefix. */
-const LIST = { T: 33, N: 33, X: 19, L: 10, C: 8, S: 4, E: 6 };
+const LIST = { T: 33, N: 33, X: 19, L: 10, C: 8, K: 3, S: 4, E: 6 };
 
 let carriedOut = 0;
 
