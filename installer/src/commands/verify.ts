@@ -2,6 +2,7 @@ import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { tierName } from '@hypersync/manifest';
 import { loadGeneration, type Store, type VerifiedGeneration } from '@hypersync/store';
 import { anchorOf, notePending, type Context } from '../context.ts';
+import { evidenceLines } from '../evidence-text.ts';
 import { refuseQuarantined } from '../quarantine.ts';
 import { newestRevocations } from '../revocations.ts';
 import { runSelfTest } from '../self-test.ts';
@@ -14,7 +15,7 @@ export async function verify(context: Context, generation: number | null): Promi
   notePending(context);
   const verified = await verifyGeneration(context, generation);
   const { lock, manifest } = verified;
-  const plugins = [...verified.plugins].map(([id, { entry, evidence, files }]) => ({
+  const plugins = [...verified.plugins].map(([id, { entry, evidence, additionalEvidence, files }]) => ({
     id,
     name: entry.name,
     version: entry.version,
@@ -22,12 +23,14 @@ export async function verify(context: Context, generation: number | null): Promi
     files: files.size,
     interfaceVersion: entry.interfaceVersion,
     evidence,
+    ...(additionalEvidence && { additionalEvidence }),
   }));
   const runtime = {
     name: lock.runtime.name,
     version: lock.runtime.version,
     sha512: lock.runtime.sha512,
     evidence: lock.runtime.evidence,
+    ...(verified.runtimeAdditionalEvidence && { additionalEvidence: verified.runtimeAdditionalEvidence }),
   };
   const result = {
     schemaVersion: 1,
@@ -40,13 +43,11 @@ export async function verify(context: Context, generation: number | null): Promi
     runtime,
     plugins,
   } as const;
-  const lines = plugins.map(
-    ({ name, version, evidence }) =>
-      `  ${name} ${version}: key ${evidence.keys.join(', ')}${evidence.provenance === null ? '' : `, built by ${evidence.provenance.builder} from ${evidence.provenance.source}`}`,
-  );
   const head = `Generation ${verified.id} matches the signed ${tierName(lock.tier)} release ${lock.manifest.release} (role ${lock.manifest.role}, version ${lock.manifest.roleVersion}). Every file was hashed.`;
-  const last = `  ${runtime.name} ${runtime.version}: key ${runtime.evidence.keys.join(', ')}`;
-  context.report.result(result, [head, ...lines, last].join('\n'));
+  const lines = [head, ...[...plugins, runtime].flatMap(evidenceLines)];
+  if (verified.runtimeAdditionalEvidence === undefined)
+    lines.push('This generation has no evidence policy, so only the main signatures were checked.');
+  context.report.result(result, lines.join('\n'));
   return 0;
 }
 

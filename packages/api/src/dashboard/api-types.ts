@@ -148,6 +148,14 @@ export interface Installation {
     readonly keys: readonly string[];
     readonly mode: string;
     readonly provenance: { readonly builder: string; readonly source: string } | null;
+    readonly additionalEvidence: {
+      readonly algorithm: string;
+      readonly hsm: boolean;
+      readonly mlDsaKey: string | null;
+      readonly timestamps: readonly { readonly time: string; readonly authority: string }[];
+      readonly logEntries: readonly { readonly log: string; readonly index: string }[];
+      readonly identity: { readonly issuer: string; readonly identity: string } | null;
+    } | null;
   }[];
   readonly audit: { readonly number: number; readonly hash: string } | null;
 }

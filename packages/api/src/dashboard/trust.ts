@@ -7,7 +7,7 @@ import type { FeedState } from './feed.ts';
 export function trust({ installation }: FeedState): Child {
   if (installation === null) return quiet('The installation details have not loaded yet.');
   const { plugins, generation, release, issued, runtime, audit } = installation;
-  const keys = [...new Set(plugins.flatMap((plugin) => plugin.keys))];
+  const keys = [...new Set(plugins.flatMap((plugin) => plugin.keys.concat(plugin.additionalEvidence?.mlDsaKey ?? [])))];
   const rows = plugins.map(({ mechanism, version, keys: signers, provenance, sha512 }) => [
     mechanism,
     version,
@@ -30,6 +30,7 @@ export function trust({ installation }: FeedState): Child {
       'Each plugin was verified before it was loaded.',
     ),
     table('Verified plugins', ['Mechanism', 'Version', 'Signed by', 'Built by', 'SHA-512'], rows),
+    evidenceSection(plugins),
     section(
       'Installation',
       facts([
@@ -44,5 +45,33 @@ export function trust({ installation }: FeedState): Child {
     ),
   ];
 }
+
+/** Lists the algorithms and witnesses of each plugin. An installation without an evidence policy has none. */
+function evidenceSection(plugins: NonNullable<FeedState['installation']>['plugins']): Child {
+  const rows = plugins.flatMap(({ mechanism, keys, additionalEvidence }) => {
+    if (!additionalEvidence) return [];
+    const { algorithm, hsm, mlDsaKey, timestamps, logEntries, identity } = additionalEvidence;
+    const signatures = [`${algorithm}, key ${keys.join(', ')}${hsm ? ' (HSM)' : ''}`];
+    if (mlDsaKey !== null) signatures.push(`ml-dsa-87, key ${mlDsaKey}`);
+    const cells = [
+      signatures,
+      timestamps.map(({ time, authority }) => `${time} from ${authority}`),
+      logEntries.map(({ index, log }) => `${index} in ${log}`),
+      identity === null ? [] : [`${identity.identity}, issued by ${identity.issuer}`],
+    ];
+    return [[mechanism, ...cells.map(lines)]];
+  });
+  if (rows.length === 0) return null;
+  return section(
+    'Evidence',
+    table('Evidence of each plugin', ['Mechanism', 'Signatures', 'Timestamp', 'Log entry', 'Identity'], rows),
+    plugins.some((plugin) => plugin.additionalEvidence?.hsm)
+      ? quiet('“HSM” is the vendor’s signed statement. A host cannot verify where a key is held.')
+      : null,
+  );
+}
+
+const lines = (texts: readonly string[]): Child =>
+  texts.length === 0 ? 'not required' : texts.map((text) => h('div', {}, text));
 
 const short = (text: string): string => (text.length > 16 ? `${text.slice(0, 12)}…` : text);

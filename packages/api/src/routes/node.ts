@@ -87,8 +87,8 @@ function cachedDocument(make: () => unknown): Handler {
 
 function pluginsOf(host: Host): readonly object[] {
   return host.mechanisms.map(({ id, version }) => {
-    const { entry, evidence } = host.plugin(id);
+    const { entry, evidence, additionalEvidence = null } = host.plugin(id);
     const { keys, mode, provenance } = evidence;
-    return { mechanism: id, version, sha512: entry.tarball.sha512, keys, mode, provenance };
+    return { mechanism: id, version, sha512: entry.tarball.sha512, keys, mode, provenance, additionalEvidence };
   });
 }

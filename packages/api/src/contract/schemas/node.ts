@@ -1,5 +1,5 @@
 import type { Schema } from '../operation.ts';
-import { choice, count, list, moment, object, orNull, ref, refOrNull, TIER, text } from '../schema.ts';
+import { choice, count, flag, list, moment, object, orNull, ref, refOrNull, TIER, text } from '../schema.ts';
 
 /** Schemas for a node's installation, health and errors. */
 export const NODE_SCHEMAS: Readonly<Record<string, Schema>> = {
@@ -61,6 +61,34 @@ export const NODE_SCHEMAS: Readonly<Record<string, Schema>> = {
       type: 'object',
       description: 'Builder and source of the plugin; null if there is no provenance.',
     }),
+    additionalEvidence: refOrNull('AdditionalEvidence', 'Null if the installation has no evidence policy.'),
+  }),
+  AdditionalEvidence: object('What was verified under the vendor’s evidence policy.', {
+    algorithm: text('Algorithm of the main signature.'),
+    hsm: flag('Whether the vendor states that the key of the main signature is in an HSM.'),
+    mlDsaKey: orNull(text('ID of the ML-DSA-87 key; null if the tier demands no such signature.')),
+    timestamps: list(
+      object('An RFC 3161 timestamp.', {
+        time: text('Signed time, in ISO 8601 format.'),
+        authority: text('Timestamp authority.'),
+      }),
+      'Verified timestamps.',
+    ),
+    logEntries: list(
+      object('An entry of a transparency log.', {
+        log: text('URL of the log.'),
+        logId: text('ID of the log.'),
+        index: text('Index of the entry, in decimal.'),
+        time: orNull(text('Time of inclusion, in ISO 8601 format; null if the log did not sign one.')),
+      }),
+      'Verified log entries.',
+    ),
+    identity: orNull(
+      object('The holder of the keyless certificate; null if there is none.', {
+        issuer: text('OIDC issuer.'),
+        identity: text('Certified identity.'),
+      }),
+    ),
   }),
   AuditHead: object('The last entry of the audit log. Record it elsewhere to detect truncation later.', {
     number: count('Entry number.'),
