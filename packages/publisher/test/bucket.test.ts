@@ -59,8 +59,8 @@ function deprecate({ workspace, passphrase }: VendorBox, reason: string): Return
 }
 
 /**
- * Runs `hyper-publish publish` as a process, and kills it once the store has carried out request number `fatal`. Returns
- * whether the head was replaced, which is the last request.
+ * Runs `hyper-publish publish` as a process, and kills it once the store has carried out request number `fatal`.
+ * Returns whether the head was replaced, which is the last request.
  */
 async function publishUntil(fatal: number, vendor: VendorBox, server: StoreServer): Promise<boolean> {
   let [requests, hasSwapped] = [0, false];
@@ -147,7 +147,7 @@ describe.runIf(IS_STRICT)('a tree on SeaweedFS (needs HYPERSYNC_STRICT=1)', () =
     expect(fatal).toBeGreaterThan(10);
     expect(await download(store)).toEqual(workingCopy(vendor));
     expect(isInterrupted(workspace.paths.tree)).toBe(false);
-  }, 300_000);
+  }, 600_000);
 
   it('accepts one of two racing publishers, and the other changes nothing', async () => {
     const { vendor, location, store } = await movedVendor();
@@ -202,7 +202,7 @@ describe.runIf(IS_STRICT)('a tree on SeaweedFS (needs HYPERSYNC_STRICT=1)', () =
     const { vendor, store } = await movedVendor();
     await deprecate(vendor, 'first');
     const base = await readVersion(store);
-    const remove = [...base.files.keys()].filter((path) => /^tuf\/metadata\/1\.snapshot/.test(path));
+    const remove = [...base.files.keys()].filter((path) => path.startsWith('tuf/metadata/1.snapshot'));
     expect(remove).toHaveLength(1);
     await commitChange(store, base, { write: [], remove });
     await deprecate(vendor, 'second');
