@@ -56,10 +56,10 @@ export function writeCeremony(path: string, file: CeremonyFile): void {
   writeDurably(path, toUtf8(`${JSON.stringify(file, null, 2)}\n`));
 }
 
-/** Parses a ceremony's documents, and checks that the proposed ones directly succeed a valid chain of published ones. */
+/** Parses a ceremony's documents, and checks that the proposed ones succeed a valid chain of published ones. */
 export function openCeremony(file: CeremonyFile): Ceremony {
   if (file.kind !== 'ceremony-file' || file.schemaVersion !== 1 || !/^[0-9a-f]{16}$/.test(file.id))
-    throw new Error('It has the wrong kind, version or ID.');
+    throw invalidCeremony('It has the wrong kind, version or ID.');
   const root = file.roots.map(parseRoot).reduce((previous, next) => {
     checkSuccessor(previous, next);
     previous.verifyDelegate('root', next);
@@ -77,7 +77,8 @@ export function openCeremony(file: CeremonyFile): Ceremony {
   const contents = new Map(file.contents.map((text) => [sha512Hex(toUtf8(text)), JSON.parse(text) as unknown]));
   for (const document of [targets, proposed.targets]) {
     for (const { path, hashes } of Object.values(document?.signed.targets ?? {})) {
-      if (!contents.has(hashes['sha512'] ?? '')) throw new Error(`The content of ${path} does not match its digest.`);
+      if (!contents.has(hashes['sha512'] ?? ''))
+        throw invalidCeremony(`The content of ${path} does not match its digest.`);
     }
   }
   return { file, firstRoot: sha256Hex(toUtf8(file.roots[0] ?? '')), current: { root, targets }, proposed, contents };
@@ -85,7 +86,7 @@ export function openCeremony(file: CeremonyFile): Ceremony {
 
 function checkSuccessor(previous: Metadata<Root | Targets> | undefined, { signed }: Metadata<Root | Targets>): void {
   const expected = (previous?.signed.version ?? 0) + 1;
-  if (signed.version !== expected) throw new Error(`The ${signed.type} version must be ${expected}.`);
+  if (signed.version !== expected) throw invalidCeremony(`The ${signed.type} version must be ${expected}.`);
 }
 
 type Json = Parameters<typeof Metadata.fromJSON>[1];
