@@ -1,6 +1,6 @@
 import { codes, errorFrom, isHyperSyncError, LIMITS, sha512Hex, type Clock, type JsonObject } from '@hypersync/base';
-import { yankOf, type ArtifactEntry } from '@hypersync/manifest';
-import type { TrustedCatalog } from '@hypersync/trust';
+import { demandedBundles, yankOf, type ArtifactEntry, type TierManifest } from '@hypersync/manifest';
+import { verifyEvidence, type TrustedCatalog } from '@hypersync/trust';
 import { createHash, createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { expiriesOf, type Expiry } from './expiry.ts';
 import { openSignedState } from './signed-state.ts';
@@ -234,6 +234,44 @@ async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { ti
     }
     for (const entry of [verified.manifest.runtime, ...verified.manifest.plugins])
       await checkEntry(tree, tier, entry, fault);
+    await checkAdditionalBundles(tree, catalog as TrustedCatalog, verified.manifest, fault);
+  }
+}
+
+/** Verifies the additional bundles that a tier demands, as its hosts do. */
+async function checkAdditionalBundles(
+  tree: Tree,
+  catalog: TrustedCatalog,
+  { tier, runtime, plugins, evidence }: TierManifest,
+  fault: Report,
+): Promise<void> {
+  const additional = await attempt(
+    async () => catalog.additionalRules?.(tier),
+    (message) => fault('refused', 'tuf/targets', `for ${tier}: ${message}`),
+  );
+  if (additional === null || additional === undefined) return;
+  const { policy, revocations } = catalog;
+  for (const entry of [runtime, ...plugins]) {
+    const { name, version } = entry;
+    const main = tree.bundles.get(bundlePath(name, version));
+    // `checkEntry` and `checkVersion` report a main bundle that is changed or missing.
+    if (main === undefined || sha512Hex(main) !== entry.bundle.sha512) continue;
+    if (yankOf(revocations, name, version)?.level === 'quarantine') continue;
+    for (const kind of demandedBundles(additional.demand)) {
+      const path = bundlePath(name, version, kind);
+      const bytes = tree.bundles.get(path);
+      if (bytes === undefined) {
+        fault('missing', path, `is missing, but ${tier} demands it`);
+        continue;
+      }
+      const others = kind === 'ml-dsa' ? { timestamp: false, log: false, keyless: false } : { mlDsa: false };
+      const demand = { ...additional.demand, ...others };
+      const rules = { policy, revocations, evidence, additional: { ...additional, demand } };
+      await attempt(
+        async () => verifyEvidence(entry, main, rules, { [kind]: bytes }),
+        (message) => fault('unsigned', path, `for ${tier}: ${message}`),
+      );
+    }
   }
 }
 

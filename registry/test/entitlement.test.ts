@@ -176,6 +176,7 @@ const ODD = [
   '/registry.json',
   '/.publish/journal',
   '/packages/@hypersync/mechanism-paxos/packument.json',
+  '/-/hypersync/bundles/mechanism-paxos-1.0.0.other.sigstore.json',
   '/-/hypersync/bundles/..%2fmechanism-paxos-1.0.0.sigstore.json',
   '/-/hypersync/tuf/targets/../../access.json',
   '/-/hypersync/tuf/metadata/..%2f..%2faccess.json',

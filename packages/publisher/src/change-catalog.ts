@@ -154,7 +154,7 @@ async function writeChange(
   if (files.length === 0 || deferral !== undefined) return { plan, written: false, files: 0 };
   if (!isKeysOnly) {
     workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
-    await verifyAsClient(tree, workspace, files, now);
+    await verifyAsClient(tree, workspace, files, { records: ring.records, now });
   }
   workspace.onProgress({ step: 'write', detail: `${files.length} files` });
   if (wanted.keyring !== undefined) writeKeys(workspace, ring.records, true);

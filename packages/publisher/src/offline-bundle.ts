@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import { codes, HyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
-import { yankOf, type ArtifactEntry, type TierId } from '@hypersync/manifest';
+import { demandedBundles, yankOf, type ArtifactEntry, type TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import {
   checkOfflineSize,
@@ -11,11 +11,13 @@ import {
   openTrustedCatalog,
   signablePermit,
   verifyArtifact,
+  type AdditionalRules,
   type OfflineContents,
   type OfflinePermit,
   type TrustedCatalog,
   type VerifiedTierManifest,
 } from '@hypersync/trust';
+import { additionalBundlesOf, bundlesIn } from './additional-evidence/bundle-files.ts';
 import { packTarball } from './build/tarball.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
 import { openKeyring } from './keyring.ts';
@@ -111,7 +113,8 @@ async function readRelease(workspace: Workspace, tier: TierId): Promise<Verified
     const { clock } = workspace;
     const catalog = await openTrustedCatalog({ anchor, source: { fetch }, store: memoryMetadataStore(), clock });
     const manifest = await catalog.tierManifest(tier);
-    return { catalog, manifest, metadata, artifacts: readArtifacts(workspace, catalog, manifest) };
+    const additional = await catalog.additionalRules?.(tier);
+    return { catalog, manifest, metadata, artifacts: readArtifacts(workspace, catalog, manifest, additional) };
   } catch (cause) {
     if (!(cause instanceof HyperSyncError) || cause.code !== codes.metadataExpired) throw cause;
     throw new HyperSyncError(cause.code, cause.message, { hint: RENEW_FIRST, details: cause.details, cause });
@@ -125,6 +128,7 @@ function readArtifacts(
   workspace: Workspace,
   { policy, revocations }: TrustedCatalog,
   { manifest }: VerifiedTierManifest,
+  additional: AdditionalRules | undefined,
 ): OfflineContents['artifacts'] {
   const plugins = manifest.plugins.filter(({ name, version }) => {
     if (yankOf(revocations, name, version)?.level !== 'quarantine') return true;
@@ -137,8 +141,12 @@ function readArtifacts(
     if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${path} is missing.`);
     return bytes;
   };
-  const rules = { policy, revocations, evidence: manifest.evidence };
-  return [manifest.runtime, ...plugins].map((entry) =>
-    verifyArtifact({ entry, tarball: read(entry, 'tgz'), bundle: read(entry, 'sigstore.json') }, rules),
-  );
+  const rules = { policy, revocations, evidence: manifest.evidence, additional };
+  const kinds = additional === undefined ? [] : demandedBundles(additional.demand);
+  return [manifest.runtime, ...plugins].map((entry) => {
+    const additionalBundles = additionalBundlesOf(bundlesIn(workspace.paths.tree), entry, kinds);
+    const claim = { entry, tarball: read(entry, 'tgz'), bundle: read(entry, 'sigstore.json'), additionalBundles };
+    verifyArtifact(claim, rules);
+    return claim;
+  });
 }

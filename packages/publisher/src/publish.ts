@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
-import type { Revocation, YankLevel } from '@hypersync/manifest';
+import { BUNDLE_KINDS, type Revocation, type YankLevel } from '@hypersync/manifest';
 import { evidencePolicy, unconfiguredEvidence } from './additional-evidence/policy.ts';
 import { readBuilds, type StoredBuild } from './builds.ts';
 import {
@@ -49,7 +49,8 @@ export async function publish(
     const stage = options.stage ?? 'stable';
     const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
     const fresh = builds.filter((build) => isNew(build, builds, before, note));
-    for (const { name, mechanism } of fresh) {
+    for (const { name, version, mechanism } of fresh) {
+      checkFileNames(name, version);
       if (mechanism === null || catalog.mechanisms.some(({ id }) => id === mechanism)) continue;
       note(`${name} is in no tier, because manifests/tier-mapping.json does not list ${mechanism}`);
     }
@@ -226,6 +227,19 @@ function isNew(
     );
   note(`skipping the rebuilt ${id}, which is already published; ${later.version} supersedes it`);
   return false;
+}
+
+/** Refuses a version whose main bundle would have the file name of another version's additional bundle. */
+function checkFileNames(name: string, version: string): void {
+  const kind = BUNDLE_KINDS.find((suffix) => version.endsWith(`.${suffix}`));
+  if (kind === undefined) return;
+  throw new HyperSyncError(
+    codes.versionStampFailed,
+    `${name}@${version} ends in .${kind}, which names a kind of bundle.`,
+    {
+      hint: 'Delete its files from builds/, and build it with another --version.',
+    },
+  );
 }
 
 /** Describes a build as a published artifact with empty signatures, for planning. */

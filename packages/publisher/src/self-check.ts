@@ -8,7 +8,9 @@ import {
   type MetadataSource,
   type TrustAnchor,
 } from '@hypersync/trust';
+import { additionalBundlesOf, bundlesIn } from './additional-evidence/bundle-files.ts';
 import { readBounded } from './durable-files.ts';
+import type { KeyRecord } from './keyring.ts';
 import { packagePath } from './npm-metadata.ts';
 import type { TreeFile } from './tree-transaction.ts';
 import type { VendorFacts } from './workspace.ts';
@@ -26,19 +28,21 @@ export function anchorFrom(tree: string, vendor: VendorFacts, rootVersion: numbe
 
 /**
  * Verifies the tree with `files` applied, as a client that started from the first root would. It accepts the current
- * state first, and then verifies the new one with every tier and artifact.
+ * state first, and then verifies the new one with every tier, artifact and additional bundle.
  * @throws HS-1718 with the client's error as its cause.
  */
 export async function verifyAsClient(
   tree: string,
   vendor: VendorFacts,
   files: readonly TreeFile[],
-  now: number,
+  { records, now }: { readonly records: readonly KeyRecord[]; readonly now: number },
 ): Promise<void> {
   const overlay = new Map(files.map(({ path, bytes }) => [path, bytes]));
   const present = sourceOf(tree, new Map());
   const store = memoryMetadataStore();
-  const anchor = anchorFrom(tree, vendor, 1, 0);
+  const mlDsaKey = records.find(({ role }) => role === 'root-ml-dsa')?.spki;
+  const anchor = { ...anchorFrom(tree, vendor, 1, 0), ...(mlDsaKey === undefined ? {} : { mlDsaKey }) };
+  const readBundle = bundlesIn(tree, files);
   const options = { anchor, store, clock: fixedClock(now) };
   if ((await present.fetch('metadata/timestamp.json', 1024 * 1024)) !== null) {
     // Expired current metadata must not block the next publication.
@@ -49,6 +53,12 @@ export async function verifyAsClient(
     const { policy, revocations } = catalog;
     for (const tier of catalog.tiers) {
       const { manifest } = await catalog.tierManifest(tier);
+      const rules = {
+        policy,
+        evidence: manifest.evidence,
+        revocations,
+        additional: await catalog.additionalRules?.(tier),
+      };
       for (const entry of [manifest.runtime, ...manifest.plugins]) {
         // A manifest lists a quarantined version if there is no other. Installers leave it out, and its key may be
         // revoked.
@@ -58,7 +68,7 @@ export async function verifyAsClient(
           return overlay.get(path) ?? readBounded(join(tree, path), 64 * 1024 * 1024) ?? new Uint8Array();
         });
         const claim = { entry, tarball: tarball ?? new Uint8Array(), bundle: bundle ?? new Uint8Array() };
-        verifyArtifact(claim, { policy, evidence: manifest.evidence, revocations });
+        verifyArtifact({ ...claim, additionalBundles: additionalBundlesOf(readBundle, entry) }, rules);
       }
     }
   } catch (cause) {

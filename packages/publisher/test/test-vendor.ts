@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fixedClock } from '@hypersync/base';
+import { loadCatalog } from '@hypersync/manifest';
 import { secretOf, type Secret } from '@hypersync/registry-client';
 import {
   memoryMetadataStore,
@@ -19,9 +20,12 @@ import {
   type Workspace,
 } from '../src/index.ts';
 import { readBounded } from '../src/durable-files.ts';
+import { ownCheckout } from '../src/own-checkout.ts';
 import { anchorFrom } from '../src/self-check.ts';
 
 export const CORE = ['crdt', 'gossip', 'merkle-tree', 'simple-bft', 'vector-clock'];
+/** Every mechanism in the catalog, so that all tiers are complete. */
+export const ALL = loadCatalog(join(ownCheckout(), 'manifests')).mechanisms.map(({ id }) => id);
 export const NOW = Date.parse('2030-01-01T00:00:00Z');
 
 /** A vendor in a temporary folder, with a small checkout to build from. */
@@ -58,10 +62,12 @@ export async function makeVendorBox(mechanisms: readonly string[] = CORE): Promi
   return openBox(box);
 }
 
+type Template = 'built' | 'published' | 'built every tier' | 'published every tier';
+
 const templates = new Map<string, Promise<VendorBox>>();
 
 /** Creates a separate vendor for one test by copying a template that is built once per file. */
-export async function vendorThat(has: 'built' | 'published'): Promise<VendorBox> {
+export async function vendorThat(has: Template): Promise<VendorBox> {
   const making = templates.get(has) ?? make(has);
   templates.set(has, making);
   const template = await making;
@@ -75,10 +81,10 @@ export function removeTemplates(): void {
   templates.clear();
 }
 
-async function make(has: 'built' | 'published'): Promise<VendorBox> {
-  const vendor = await makeVendorBox();
+async function make(has: Template): Promise<VendorBox> {
+  const vendor = await makeVendorBox(has.endsWith('every tier') ? ALL : CORE);
   await vendor.build();
-  if (has === 'published') await publish(vendor.workspace, vendor.passphrase);
+  if (has.startsWith('published')) await publish(vendor.workspace, vendor.passphrase);
   return vendor;
 }
 

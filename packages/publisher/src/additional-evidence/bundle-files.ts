@@ -18,8 +18,12 @@ export function bundlesIn(tree: string, pending: readonly TreeFile[] = []): Bund
   };
 }
 
-/** Reads the additional bundles that a version has. */
-export function additionalBundlesOf(read: BundleReader, entry: ArtifactEntry): AdditionalBundles {
-  const found = BUNDLE_KINDS.map((kind) => [kind, read(entry, kind)] as const);
+/** Reads the additional bundles that a version has, of the given kinds. */
+export function additionalBundlesOf(
+  read: BundleReader,
+  entry: ArtifactEntry,
+  kinds: readonly BundleKind[] = BUNDLE_KINDS,
+): AdditionalBundles {
+  const found = kinds.map((kind) => [kind, read(entry, kind)] as const);
   return Object.fromEntries(found.filter(([, bytes]) => bytes !== null));
 }

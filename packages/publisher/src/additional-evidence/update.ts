@@ -3,8 +3,9 @@ import { fromUtf8 } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import type { CatalogState } from '../catalog-state.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
-import { ML_DSA_ROLES, openKeyring, type Keyring } from '../keyring.ts';
+import { ML_DSA_ROLES, openKeyring, type KeyRole, type Keyring } from '../keyring.ts';
 import { addMlDsaKeys } from '../keys/ml-dsa.ts';
+import type { Signer } from '../signer.ts';
 import { readSigstore } from '../sigstore/settings.ts';
 import type { TreeFile } from '../tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
@@ -17,6 +18,7 @@ interface Change {
   readonly state: CatalogState;
   readonly artifacts: readonly TreeFile[];
   readonly keyring?: Keyring;
+  readonly resign?: ReadonlyMap<KeyRole, readonly Signer[]>;
   readonly renewal?: boolean;
   readonly signed?: readonly TreeFile[];
 }
@@ -51,11 +53,15 @@ export async function withEvidence<T extends Change>(
   const isFirstMlDsaKey = !context.keyring.records.some(({ role }) => role === 'plugins-ml-dsa');
   const signing = { workspace, keyring, policy: policyIn(signed), sigstore, isFirstMlDsaKey };
   const evidence = { signed, trustedRoot: sigstore === null ? null : fromUtf8(sigstore.trustedRoot) };
+  const bundles = await signAdditionalBundles(state, artifacts, signing);
+  // Mirrors keep a version of the metadata package forever, and only a new timestamp gives it a new version.
+  const isResigned = bundles.length > 0 && artifacts.length === 0;
   return {
     ...change,
+    ...(isResigned ? { resign: new Map([['timestamp', []], ...(change.resign ?? [])]) } : {}),
     ...(keyring === current ? {} : { keyring }),
     state: { ...state, evidence },
-    artifacts: [...artifacts, ...(await signAdditionalBundles(state, artifacts, signing))],
+    artifacts: [...artifacts, ...bundles],
   };
 }
 
