@@ -16,7 +16,7 @@ import { makeOfflineBundle } from '../src/offline-bundle.ts';
 import { renew } from '../src/publish.ts';
 import { runCli, runSigning } from './run-cli.ts';
 import { IDENTITY, ISSUER, startSigstoreServices } from './sigstore-services.ts';
-import { removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import { NOW, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 const RAFT = '@hypersync/mechanism-raft';
 const DAY = 86_400_000;
@@ -82,7 +82,7 @@ test('a release, a yank and a renewal do not need the ML-DSA anchor key', async 
   expect((await publish(workspace, null)).written).toBe(false);
   mount();
   await yank(workspace, passphrase, { package: 'raft@1.0.0', level: 'warn', reason: 'slow', replacement: null });
-  vendor.clock.advance(100 * DAY);
+  vendor.clock.set(NOW + 100 * DAY);
   expect((await renew(workspace, passphrase)).written).toBe(true);
   expect(await admit(vendor, 'qm-venture')).toMatchObject({ version: 1, mlDsaKey: 'plugins-ml-dsa-1' });
 });
