@@ -201,14 +201,14 @@ test.runIf(IS_STRICT)('earlier versions get the evidence of Sigstore services th
 
 test.runIf(IS_STRICT)('moving the package key to SoftHSM re-signs earlier versions for QM Imperium', async () => {
   const vendor = await open();
-  const { workspace, passphrase, box } = vendor;
+  const { box } = vendor;
   onTestFinished(() => void vi.unstubAllEnvs());
   writeFileSync(join(box, 'softhsm.conf'), `directories.tokendir = ${box}\n`);
   vi.stubEnv('SOFTHSM2_CONF', join(box, 'softhsm.conf'));
-  vi.stubEnv('HYPERSYNC_PKCS11_PIN', '1234');
+  writeFileSync(join(box, 'pin'), '1234\n', { mode: 0o600 });
   execFileSync('softhsm2-util', ['--init-token', '--free', '--label', 'acme', '--pin', '1234', '--so-pin', '5678']);
   const token = 'pkcs11:token=acme?module-path=/usr/lib/softhsm/libsofthsm2.so';
-  await rotateKeys(workspace, passphrase, { role: 'plugins', token });
+  await runSigning(vendor, 'keys', 'rotate', '--role', 'plugins', '--token', token, '--pin-file', join(box, 'pin'));
   expect(await admit(vendor, 'qm-imperium')).toMatchObject({ demand: { hsm: true }, hsm: true });
   expect(await admit(vendor, 'qm-campaign')).toMatchObject({ demand: { hsm: false } });
 });

@@ -126,3 +126,10 @@ it('follows with the next release', async () => {
   expect(await installable(registry)).toContain('@hypersync/mechanism-gossip@1.1.0');
   await registry.close();
 });
+
+it('mirrors evidence.json and the additional bundles', async () => {
+  await publishToNpm(vendor.workspace, { address, token: null });
+  const tar = gunzipSync(await (await fetch(`${address}/@hypersync/metadata/-/metadata-1.1.0.tgz`)).arrayBuffer());
+  expect(tar.includes('package/tuf/targets/evidence.json')).toBe(true);
+  expect(tar.includes('package/bundles/mechanism-gossip-1.0.0.ml-dsa.sigstore.json')).toBe(true);
+});
