@@ -90,13 +90,18 @@ test('a release, a yank and a renewal do not need the ML-DSA anchor key', async 
 /** Reissues the tree as release 0.1.0 wrote it: without ML-DSA keys, their bundles or `evidence.json`. */
 async function stripEvidence({ workspace, passphrase }: VendorBox): Promise<void> {
   const records = readKeys(workspace).filter(({ algorithm }) => algorithm !== 'ml-dsa-87');
-  await changeCatalog(workspace, passphrase, {}, async ({ evidence: _, ...state }) => ({
-    state,
-    artifacts: [],
-    renewal: true,
-    resign: new Map([['targets', []]]),
-    keyring: openKeyring(workspace, passphrase, records),
-  }));
+  await changeCatalog(
+    workspace,
+    passphrase,
+    {},
+    async ({ schemaVersion, kind, vendor, release, packages, yanked, revokedSerials, keys }) => ({
+      state: { schemaVersion, kind, vendor, release, packages, yanked, revokedSerials, keys },
+      artifacts: [],
+      renewal: true,
+      resign: new Map([['targets', []]]),
+      keyring: openKeyring(workspace, passphrase, records),
+    }),
+  );
   for (const path of globSync('**/*ml-dsa*', { cwd: workspace.directory })) rmSync(join(workspace.directory, path));
 }
 
