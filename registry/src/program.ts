@@ -78,7 +78,7 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
     .option(
       '--rate-limit <rate>',
       'requests per second for each customer, or CUSTOMER=RATE for one; repeatable (default: no limit)',
-      (value: string, before: readonly string[] = []) => [...before, value],
+      (value: string, before: readonly string[] | undefined) => [...(before ?? []), value],
     )
     .option('--signed-url-seconds <number>', 'with an object store: how long a download URL is valid', '120')
     .option('--usage-metrics <host:port>', 'serve the download metrics of each customer at this private address')
