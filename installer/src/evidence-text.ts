@@ -21,7 +21,7 @@ export function evidenceLines({
   const details = [
     `signature  ${more.algorithm}, key ${keys.join(', ')}${more.hsm ? ', in an HSM as stated by the vendor' : ''}`,
     ...(more.mlDsaKey === null ? [] : [`signature  ml-dsa-87, key ${more.mlDsaKey}`]),
-    ...more.timestamps.map(({ time, authority }) => `timestamp  ${time} from ${authority}`),
+    ...more.timestamps.map(({ time, authority }) => `timestamp  ${time}, certificate ${authority}`),
     ...more.logEntries.map(
       ({ index, log, time }) => `log entry  ${index} in ${log}${time === null ? '' : ` at ${time}`}`,
     ),

@@ -8,7 +8,7 @@ const additionalEvidence = {
   algorithm: 'ecdsa-p256-sha256',
   hsm: true,
   mlDsaKey: 'plugins-ml-dsa-1',
-  timestamps: [{ time: '2030-01-01T00:00:00.000Z', authority: 'https://tsa.example' }],
+  timestamps: [{ time: '2030-01-01T00:00:00.000Z', authority: '7df2' }],
   logEntries: [{ log: 'https://log.example', logId: 'ab', index: '7', time: null }],
   identity: { issuer: 'https://ci.example', identity: '<b>release.yml</b>' },
 };
@@ -28,7 +28,7 @@ it.runIf(IS_STRICT && executablePath !== undefined)(
     expect(await row.locator('div').allTextContents()).toEqual([
       'ecdsa-p256-sha256, key key (HSM)',
       'ml-dsa-87, key plugins-ml-dsa-1',
-      '2030-01-01T00:00:00.000Z from https://tsa.example',
+      '2030-01-01T00:00:00.000Z, certificate 7df2',
       '7 in https://log.example',
       '<b>release.yml</b>, issued by https://ci.example',
     ]);

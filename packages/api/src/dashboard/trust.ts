@@ -55,7 +55,7 @@ function evidenceSection(plugins: NonNullable<FeedState['installation']>['plugin
     if (mlDsaKey !== null) signatures.push(`ml-dsa-87, key ${mlDsaKey}`);
     const cells = [
       signatures,
-      timestamps.map(({ time, authority }) => `${time} from ${authority}`),
+      timestamps.map(({ time, authority }) => `${time}, certificate ${authority}`),
       logEntries.map(({ index, log }) => `${index} in ${log}`),
       identity === null ? [] : [`${identity.identity}, issued by ${identity.issuer}`],
     ];

@@ -70,7 +70,7 @@ export const NODE_SCHEMAS: Readonly<Record<string, Schema>> = {
     timestamps: list(
       object('An RFC 3161 timestamp.', {
         time: text('Signed time, in ISO 8601 format.'),
-        authority: text('Timestamp authority.'),
+        authority: text('Serial number of the authority’s certificate, in hex.'),
       }),
       'Verified timestamps.',
     ),

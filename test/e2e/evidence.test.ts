@@ -1,0 +1,102 @@
+/** @file QM Imperium with all of its evidence, from a vendor's HSM through an object store to a host. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { freePort } from '../../packages/network/src/primitives/free-port.ts';
+import { startSeaweed } from '../../packages/object-store/test/servers.ts';
+import { checkOutput } from '../../packages/publisher/test/output-schema.ts';
+import { IDENTITY, ISSUER, startSigstoreServices } from '../../packages/publisher/test/sigstore-services.ts';
+import { makeToken, PIN } from '../../packages/publisher/test/softhsm.ts';
+import { IS_STRICT } from '../strict.ts';
+import { removeTree } from './shared.ts';
+import { run, type Run } from './vendor.ts';
+
+const CHECKOUT = join(import.meta.dirname, '..', '..');
+
+const EVIDENCE = {
+  algorithm: 'ecdsa-p256-sha256',
+  hsm: true,
+  mlDsaKey: 'plugins-ml-dsa-1',
+  timestamps: [{ time: expect.any(String), authority: expect.stringMatching(/^[0-9a-f]+$/) }],
+  logEntries: [expect.objectContaining({ log: expect.stringContaining('127.0.0.1') })],
+  identity: { issuer: ISSUER, identity: IDENTITY },
+};
+
+async function succeed(args: readonly string[], env: Record<string, string> = {}): Promise<Run> {
+  const done = await run(process.execPath, args, env);
+  expect(done.code, `${args.join(' ')}\n${done.stderr}`).toBe(0);
+  return done;
+}
+
+async function startRegistry(location: string, port: number, env: Record<string, string>): Promise<AsyncDisposable> {
+  const args = ['serve', '--tree', location, '--port', String(port), '--log-level', 'silent'];
+  const server = spawn(process.execPath, [join(CHECKOUT, 'registry/src/main.ts'), ...args], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+    env,
+  });
+  const closed = once(server, 'close');
+  const [first] = await Promise.race([once(server.stdout, 'data'), closed]);
+  if (!Buffer.isBuffer(first)) throw new Error(`hyper-registry ended with ${first}`);
+  return {
+    async [Symbol.asyncDispose]() {
+      server.kill();
+      await closed;
+    },
+  };
+}
+
+/** Runs the vendor's services, publishes, and calls `use`. No service is running when it returns. */
+async function withVendor(folder: string, use: () => Promise<void>): Promise<void> {
+  const path = (name: string): string => join(folder, name);
+  await using store = await startSeaweed();
+  const sigstore = await startSigstoreServices();
+  await using _sigstore = { [Symbol.asyncDispose]: () => sigstore.close() };
+  const [token, port, location] = [makeToken(folder), await freePort(), store.newLocation()];
+  writeFileSync(path('pass'), 'a passphrase for one test run\n');
+  const env = { ...store.env, ...token.env, HYPERSYNC_PKCS11_PIN: PIN, HYPERSYNC_WORKSPACE: path('vendor') };
+  const publisher = (...args: readonly string[]) =>
+    succeed([join(CHECKOUT, 'packages/publisher/src/main.ts'), ...args, '--passphrase-file', path('pass')], env);
+  await publisher('init', '--vendor', 'Acme', '--registry', `http://127.0.0.1:${port}`, '--token', token.uri);
+  await publisher(...sigstore.configure, ...sigstore.keyless);
+  await publisher('tree', 'move', '--to', location);
+  await publisher('build');
+  await publisher('publish');
+  await publisher('installer', '--out', folder);
+  await publisher('license', 'issue', '--customer', 'Globex', '--tier', 'QM Imperium', '--out', path('license.jwt'));
+  await publisher('bundle', '--tier', 'QM Imperium', '--out', path('bundle.tgz'));
+  rmSync(path('vendor'), { recursive: true });
+  await using _registry = await startRegistry(location, port, store.env);
+  await use();
+}
+
+it.runIf(IS_STRICT)(
+  'installs QM Imperium online and offline, and shows its evidence',
+  { timeout: 600_000 },
+  async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'hypersync-evidence-'));
+    using _folder = { [Symbol.dispose]: () => removeTree(folder) };
+    const installer = (root: string, ...args: readonly string[]) =>
+      succeed([join(folder, 'hyper-install/hyper-install.mjs'), ...args, '--root', join(folder, root)]);
+    const tier = ['--tier', 'QM Imperium', '--license', join(folder, 'license.jwt')];
+    await withVendor(folder, async () => void (await installer('online', ...tier)));
+    await installer('offline', ...tier, '--offline', join(folder, 'bundle.tgz'));
+
+    for (const root of ['online', 'offline']) {
+      const { json } = await installer(root, 'verify', '--output', 'json');
+      checkOutput(json);
+      expect(json.tier).toBe('qm-imperium');
+      expect(json.plugins).toHaveLength(14);
+      for (const { additionalEvidence } of [json.runtime, ...json.plugins])
+        expect(additionalEvidence).toEqual(EVIDENCE);
+    }
+    const { stdout } = await installer('offline', 'verify');
+    for (const text of ['in an HSM as stated', 'ml-dsa-87', ' timestamp ', ' log entry ', `${IDENTITY}, issued by`])
+      expect(
+        stdout.split('\n').filter((line) => line.includes(text)),
+        text,
+      ).toHaveLength(15);
+  },
+);
