@@ -68,7 +68,8 @@ describe.runIf(IS_STRICT && executablePath !== undefined)('keys in a browser (ne
   it('lets an EventSource follow a prefix across a broken connection', async () => {
     await page.evaluate(`
       globalThis.seen = [];
-            source.addEventListener('put', ({ data }) => seen.push(JSON.parse(data).key));
+      const source = new EventSource('/v1/watch?prefix=live/');
+      source.addEventListener('put', ({ data }) => seen.push(JSON.parse(data).key));
       new Promise((resolve) => source.addEventListener('progress', () => resolve()));
     `);
     await put('live/1', '');
