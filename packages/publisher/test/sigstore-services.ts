@@ -62,7 +62,26 @@ function loadMock(): Promise<typeof import('@sigstore/mock')> {
   (requireFromMock('@peculiar/webcrypto') as { Crypto: unknown }).Crypto = function () {
     return { subtle, getRandomValues: crypto.getRandomValues.bind(crypto) };
   };
+  loadWithOwnContainer(requireFromMock);
   return import('@sigstore/mock');
+}
+
+/**
+ * Loads the mock's version of `@peculiar/x509` with a private instance of `tsyringe`. The runtime uses another major
+ * version, and in one process both would register their algorithms in the same global container.
+ */
+function loadWithOwnContainer(require: NodeJS.Require): void {
+  const evict = () => {
+    const entries = Object.entries(require.cache).filter(([path]) => path.includes('/node_modules/tsyringe/'));
+    for (const [path] of entries) Reflect.deleteProperty(require.cache, path);
+    return Object.fromEntries(entries);
+  };
+  require('reflect-metadata');
+  require('tsyringe');
+  const shared = evict();
+  require('@peculiar/x509');
+  evict();
+  Object.assign(require.cache, shared);
 }
 
 /** Starts the services. It needs `openssl` on the PATH. */
