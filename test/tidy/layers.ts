@@ -86,12 +86,13 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(4, 'packages/federation', 'base web client', 'fastify jose @prometheus-io/client'),
   rules(3, 'packages/compliance', 'base manifest network', 'casbin'),
   rules(4, 'packages/agents', 'base', '@nats-io/transport-node @nats-io/jetstream'),
+  rules(5, 'packages/etcd-api', 'base network host', '@grpc/grpc-js @bufbuild/protobuf'),
   rules(5, 'packages/api', 'base interface schemas manifest web compliance network host', 'fastify ajv'),
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
   rules(
     6,
     'packages/cli',
-    'base interface consensus-kit governance manifest docs network client host api federation compliance agents',
+    'base interface consensus-kit governance manifest docs network client host api etcd-api federation compliance agents',
     'commander',
   ),
   rules(1, 'packages/docs', 'base'),
