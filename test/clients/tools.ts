@@ -27,5 +27,13 @@ export function stockTools(): Tools {
   };
 }
 
+/** Returns the directory whose node_modules has the npm package etcd3. */
+export function etcdClientHome(): string {
+  return installedOnDemand(cache, readFileSync(join(folder, 'etcd/package.json')));
+}
+
 // `npm test` runs this at its start, so that a new checkout has them before the first test asks.
-if (import.meta.main) stockTools();
+if (import.meta.main) {
+  stockTools();
+  etcdClientHome();
+}

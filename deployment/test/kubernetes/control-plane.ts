@@ -24,10 +24,12 @@ export async function eventually<T>(body: () => T | Promise<T>): Promise<T> {
 export class ControlPlane {
   address = '';
   readonly certificate: string;
+  /** The administrator's bearer token. */
+  readonly token = randomUUID();
   readonly #folder: string;
   readonly #servers = new Map<string, ChildProcess>();
   readonly #stopped = new AbortController();
-  #etcd = '';
+  #storage: readonly string[] = [];
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -35,15 +37,13 @@ export class ControlPlane {
   }
 
   async start(): Promise<void> {
-    this.address = `https://127.0.0.1:${await freePort()}`;
-    this.#etcd = `http://127.0.0.1:${await freePort()}`;
-    this.#writeCredentials();
+    const etcd = `http://127.0.0.1:${await freePort()}`;
     this.#serve('etcd', [
-      `--listen-client-urls=${this.#etcd}`,
-      `--advertise-client-urls=${this.#etcd}`,
+      `--listen-client-urls=${etcd}`,
+      `--advertise-client-urls=${etcd}`,
       `--listen-peer-urls=http://127.0.0.1:${await freePort()}`,
     ]);
-    await this.startApi();
+    await this.startApiOn([`--etcd-servers=${etcd}`]);
     this.#serve('kube-controller-manager', [
       '--kubeconfig=kubeconfig',
       '--secure-port=0',
@@ -52,9 +52,17 @@ export class ControlPlane {
     ]);
   }
 
+  /** Starts kube-apiserver for the first time. `storage` has the flags that say where its etcd API is. */
+  async startApiOn(storage: readonly string[]): Promise<void> {
+    this.address = `https://127.0.0.1:${await freePort()}`;
+    this.#storage = storage;
+    this.#writeCredentials();
+    await this.startApi();
+  }
+
   async startApi(): Promise<void> {
     this.#serve('kube-apiserver', [
-      `--etcd-servers=${this.#etcd}`,
+      ...this.#storage,
       `--secure-port=${new URL(this.address).port}`,
       '--bind-address=127.0.0.1',
       '--advertise-address=127.0.0.1',
@@ -96,7 +104,7 @@ export class ControlPlane {
   #writeCredentials(): void {
     const write = (name: string, text: string | Buffer): void =>
       writeFileSync(join(this.#folder, name), text, { mode: 0o600 });
-    const token = randomUUID();
+    const { token } = this;
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     write('accounts.key', privateKey.export({ type: 'sec1', format: 'pem' }));
     write('tokens.csv', `${token},admin,admin,system:masters\n`);
