@@ -18,6 +18,7 @@ interface Access {
 interface Listeners {
   readonly node?: Pick<NewNode, 'reload'>;
   readonly clients?: Pick<ClientService, 'reload' | 'changeTokens'> | null;
+  readonly etcd?: Pick<ClientService, 'reload' | 'changeTokens'> | null;
   readonly api?: Pick<Api, 'reload' | 'changeTokens'> | null;
 }
 
@@ -133,13 +134,14 @@ export class AccessReloader {
     log.info({ event: 'access.read' }, 'The node reloaded its certificates and tokens.');
   }
 
-  #apply({ node, clients, api }: Listeners, { credentials, tokens }: Access): void {
+  #apply({ node, clients, etcd, api }: Listeners, { credentials, tokens }: Access): void {
     if (credentials !== null) {
       node?.reload(credentials);
       clients?.reload(credentials);
+      etcd?.reload(credentials);
       if (isApiGuarded(this.#configuration)) api?.reload(credentials);
     }
-    if (tokens !== null) for (const service of [clients, api]) service?.changeTokens(tokens);
+    if (tokens !== null) for (const service of [clients, etcd, api]) service?.changeTokens(tokens);
   }
 
   #logRefusal(thrown: unknown): void {

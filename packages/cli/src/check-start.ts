@@ -18,7 +18,7 @@ import { publicKeyOf } from './signing-key.ts';
  * anything else, and `validate` runs it too.
  */
 export function checkStart(configuration: NodeConfiguration): void {
-  const { bindAddress, clientAddress, apiAddress } = configuration;
+  const { bindAddress, clientAddress, apiAddress, etcdAddress } = configuration;
   const credentials = readCredentials(configuration);
   checkTls(configuration, credentials, systemClock.now());
   checkSigningKey(configuration);
@@ -27,6 +27,7 @@ export function checkStart(configuration: NodeConfiguration): void {
   checkPorts([
     { key: 'bind_address', ...listenAddress(bindAddress, hasTls) },
     ...(clientAddress === null ? [] : [{ key: 'client_address', ...listenAddress(clientAddress, hasTls) }]),
+    ...(etcdAddress === undefined ? [] : [{ key: 'etcd_address', ...listenAddress(etcdAddress, hasTls) }]),
     ...(apiAddress === null
       ? []
       : [{ key: 'api_address', ...safeListenAddress(apiAddress, { hasTokens: isApiGuarded(configuration), hasTls }) }]),

@@ -1,5 +1,6 @@
 import { openApi, type Api, type Selection } from '@hypersync/api';
 import type { ErrorCode } from '@hypersync/base';
+import type { EtcdApi } from '@hypersync/etcd-api';
 import {
   clientHandler,
   reportRefusals,
@@ -112,6 +113,28 @@ export async function serveClients(
     roster: () => rosterOf(configuration, node.peers),
     policy,
     handler: clientHandler(node, audit),
+    ...(credentials === null ? { insecure: true } : { credentials }),
+  });
+}
+
+/** Opens the etcd v3 API; null if it is not configured. It accepts the same clients as the client service. */
+export async function serveEtcd(
+  node: Node,
+  configuration: NodeConfiguration,
+  { current: { credentials, tokens }, audit, policy }: Pick<ApiDeps, 'current' | 'audit' | 'policy'>,
+): Promise<EtcdApi | null> {
+  const { etcdAddress: listen, clusterName, advertisedAddress } = configuration;
+  if (listen === undefined) return null;
+  const { openEtcdApi } = await import('@hypersync/etcd-api');
+  return openEtcdApi({
+    node,
+    listen,
+    clusterName,
+    tokens,
+    roster: () => rosterOf(configuration, node.peers),
+    policy,
+    audit,
+    ...(advertisedAddress == null ? {} : { peerAddress: advertisedAddress }),
     ...(credentials === null ? { insecure: true } : { credentials }),
   });
 }

@@ -1,2 +1,2 @@
 /** @file The etcd v3 gRPC services, over the store of a node. */
-export {};
+export { openEtcdApi, type EtcdApi, type EtcdApiOptions } from './server.ts';

@@ -64,7 +64,7 @@ export type { Decided } from './replay/invariants.ts';
 export * from './deprecated.ts';
 export { runningQuarantines } from './metrics/running-quarantines.ts';
 export { describeQuarantine, type Quarantine, type Quarantines } from './plugins/quarantines.ts';
-export type { NodeStore, StoreOptions, StoreStatus } from './node/node-store.ts';
+export type { NodeStore, StoreOptions, StoreStatus, StoreWatch } from './node/node-store.ts';
 export { FEATURE_VERSION } from './epoch/epoch.ts';
 export { featureVersionOf, storeSettingsOf } from './epoch/features.ts';
 export type { StoreSettings } from './store/settings.ts';

@@ -19,6 +19,7 @@ export interface NodeConfigurationFile {
     readonly bind_address: string;
     readonly client_address?: string;
     readonly api_address?: string;
+    readonly etcd_address?: string;
     readonly data_dir?: string;
     readonly log_level: LogLevel;
     readonly traces_endpoint?: string;
@@ -79,6 +80,8 @@ export interface NodeConfiguration {
   readonly bindAddress: string;
   readonly clientAddress: string | null;
   readonly apiAddress: string | null;
+  /** Where to serve the etcd v3 API. Absent if it is off. */
+  readonly etcdAddress?: string;
   /** The settings that were left out and got a default derived from the others. */
   readonly derived?: readonly DerivedSetting[];
   /** This node's address according to the member list. */
@@ -182,6 +185,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     bindAddress: consensus.bind_address,
     clientAddress: serviceAddress(settings, 'client_address'),
     apiAddress: serviceAddress(settings, 'api_address'),
+    ...etcdAddressOf(consensus.etcd_address),
     derived: [
       ...(['client_address', 'api_address'] as const).filter((key) => consensus[key] === undefined),
       ...(protocol.type === undefined && type !== null ? (['protocol.type'] as const) : []),
@@ -248,14 +252,23 @@ function auditOf(settings: NodeSettings): AuditConfiguration {
   };
 }
 
-/** The value of `client_address` or `api_address` that disables the service. */
+/** The value of a service's address that disables the service. */
 const DISABLED = 'off';
+
+function etcdAddressOf(given = DISABLED): Pick<NodeConfiguration, 'etcdAddress'> {
+  return given === DISABLED ? {} : { etcdAddress: given };
+}
 
 function serviceAddress({ document: { consensus } }: NodeSettings, key: ServiceKey): string | null {
   const given = consensus[key];
   if (given !== undefined) return given === DISABLED ? null : given;
   const localPeers = consensus.peers.flatMap(({ address = '' }) => (isLoopback(address) ? [address] : []));
-  const taken = [consensus.client_address ?? '', consensus.api_address ?? '', ...localPeers];
+  const taken = [
+    consensus.client_address ?? '',
+    consensus.api_address ?? '',
+    consensus.etcd_address ?? '',
+    ...localPeers,
+  ];
   return loopbackBeside(consensus.bind_address, PORT_OFFSETS[key], taken);
 }
 

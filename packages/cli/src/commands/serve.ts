@@ -14,7 +14,7 @@ import {
   type Node,
 } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
-import { podApi, type ClientService, type DiscoverySource } from '@hypersync/network';
+import { podApi, type DiscoverySource } from '@hypersync/network';
 import { AccessReloader } from '../access-reloader.ts';
 import { checkMechanism } from '../check-mechanism.ts';
 import { checkCompliance, checkHandshake, checkStart } from '../check-start.ts';
@@ -24,7 +24,7 @@ import { dataDirOf } from '../data-directory.ts';
 import type { Environment } from '../environment.ts';
 import { openEventLog } from '../event-log.ts';
 import { withInstallation } from '../installation.ts';
-import { serveClients, startApi, logRefusals, openCompliance } from '../node-services.ts';
+import { serveClients, serveEtcd, startApi, logRefusals, openCompliance } from '../node-services.ts';
 import { withPeerNames } from '../peer-names.ts';
 import { logQuarantines } from '../quarantine-log.ts';
 import { quotedList } from '../report.ts';
@@ -86,11 +86,13 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     api?.attach(node);
     const clients = await listening('client_address', () => serveClients(node, configuration, access, audit, policy));
     if (clients !== null) opened.defer(() => clients.close());
-    access.attach({ clients });
+    const etcd = await serveEtcd(node, configuration, { current: access, audit, policy });
+    if (etcd !== null) opened.defer(() => etcd.close());
+    access.attach({ clients, etcd });
     warnIfSmall(node, log);
-    opened.defer(logRefusals({ peers: made, clients, api }, { audit, log }));
+    opened.defer(logRefusals({ peers: made, clients, etcd, api }, { audit, log }));
     opened.defer(logQuarantines(host, node, log));
-    await announce(context, node, configuration, { api, clients });
+    await announce(context, node, configuration, { api, clients, etcd });
     await aborted(environment.interrupted);
     log.info({ event: 'node.stopping' }, 'The node is stopping: transferring leadership and answering open requests.');
     await notifySystemd(environment, 'stopping', 'Transferring leadership');
@@ -222,7 +224,7 @@ async function announce(
   context: Context,
   node: Node,
   configuration: NodeConfiguration,
-  services: { readonly api: Api | null; readonly clients: ClientService | null },
+  services: Readonly<Record<'api' | 'clients' | 'etcd', { readonly address: string } | null>>,
 ): Promise<void> {
   const { bindAddress: peers, clusterName: cluster } = configuration;
   const api = services.api?.address ?? null;
@@ -235,6 +237,7 @@ async function announce(
       : `Node "${node.id}" is running ${mechanism.id} ${mechanism.version}, epoch ${epoch}, members ${quotedList(members)}`,
     `peers at ${peers}`,
     ...(clients === null ? [] : [`clients at ${clients}`]),
+    ...(services.etcd === null ? [] : [`etcd API at ${services.etcd.address}`]),
     ...(api === null ? [] : [`API at ${api}`]),
   ].join('; ');
   context.report.item(

@@ -30,6 +30,11 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     this.#deps = deps;
   }
 
+  /** Whether `next` has returned every change up to the node's current revision. */
+  get isSynced(): boolean {
+    return !this.#isEnded && this.#watcher?.isBehind === false;
+  }
+
   [Symbol.asyncIterator](): this {
     return this;
   }

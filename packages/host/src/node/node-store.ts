@@ -42,6 +42,12 @@ export interface StoreStatus {
   readonly watches: number;
 }
 
+/** The changes to a range of keys. */
+export interface StoreWatch extends AsyncIterableIterator<KeyWatchBatch> {
+  /** Whether `next` has returned every change up to the node's current revision. */
+  readonly isSynced: boolean;
+}
+
 /** Keys counted per turn of the event loop. */
 const COUNT_SLICE = 10_000;
 
@@ -98,7 +104,7 @@ export class NodeStore {
    * - HS-2019 if the store is not available, or no longer after a migration;
    * - the errors of `execute` for a query.
    */
-  watch(request: KeyWatchRequest, options: CallOptions = {}): AsyncIterableIterator<KeyWatchBatch> {
+  watch(request: KeyWatchRequest, options: CallOptions = {}): StoreWatch {
     const watch: KeyWatch = new KeyWatch(request, {
       store: () => this.#store(),
       // Without the barrier, a node that lags would start too early or take a valid revision for a future one.

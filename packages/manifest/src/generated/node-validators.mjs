@@ -3,19 +3,19 @@
 // oxfmt-ignore
 export const NODE_VALIDATORS = (() => {
 
-const schema32 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"multi_signatures":{"type":"object","required":["key_file","members_file"],"properties":{"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's ML-DSA-87 key, from hypersync multisig keygen; takes effect at a restart"},"members_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file with the ML-DSA-87 public key of every member; new lines are read without a restart, and another path takes effect at a restart"}},"additionalProperties":false,"description":"post-quantum certificates of epochs and checkpoints, on the QM tiers"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":2,"description":"the cluster feature version (default: the newest); it must match on all members, and 1 lets nodes of release 0.1.0 take part; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"audit":{"description":"retention, signed checkpoints and the full-disk policy of the audit log","type":"object","properties":{"retention_days":{"type":"integer","minimum":1,"maximum":36500,"description":"a number of days from 1 to 36500, after which audit files are removed unless a legal hold is in force; by default they are kept; takes effect at a restart"},"when_full":{"enum":["continue","refuse-writes","refuse-all"],"description":"continue (the default), refuse-writes or refuse-all: what the node does with requests while its audit log cannot be written; takes effect at a restart"},"checkpoint_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the Ed25519 key that signs checkpoints of the audit log; takes effect at a restart"},"checkpoint_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory for signed checkpoints, preferably on another host; takes effect at a restart"},"checkpoint_interval":{"type":"string","pattern":"^[1-9][0-9]{0,5}(s|m|h)$","description":"a duration such as 30s, 10m (the default) or 1h: the interval between checkpoints; takes effect at a restart"}},"additionalProperties":false},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"access_policy_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of roles and rules that decide what each client may do; without it, the role of the token or certificate decides; reloaded on SIGHUP"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
+const schema32 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"etcd_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the etcd v3 API, or off (default: off); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"multi_signatures":{"type":"object","required":["key_file","members_file"],"properties":{"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's ML-DSA-87 key, from hypersync multisig keygen; takes effect at a restart"},"members_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file with the ML-DSA-87 public key of every member; new lines are read without a restart, and another path takes effect at a restart"}},"additionalProperties":false,"description":"post-quantum certificates of epochs and checkpoints, on the QM tiers"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":2,"description":"the cluster feature version (default: the newest); it must match on all members, and 1 lets nodes of release 0.1.0 take part; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"audit":{"description":"retention, signed checkpoints and the full-disk policy of the audit log","type":"object","properties":{"retention_days":{"type":"integer","minimum":1,"maximum":36500,"description":"a number of days from 1 to 36500, after which audit files are removed unless a legal hold is in force; by default they are kept; takes effect at a restart"},"when_full":{"enum":["continue","refuse-writes","refuse-all"],"description":"continue (the default), refuse-writes or refuse-all: what the node does with requests while its audit log cannot be written; takes effect at a restart"},"checkpoint_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the Ed25519 key that signs checkpoints of the audit log; takes effect at a restart"},"checkpoint_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory for signed checkpoints, preferably on another host; takes effect at a restart"},"checkpoint_interval":{"type":"string","pattern":"^[1-9][0-9]{0,5}(s|m|h)$","description":"a duration such as 30s, 10m (the default) or 1h: the interval between checkpoints; takes effect at a restart"}},"additionalProperties":false},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"access_policy_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of roles and rules that decide what each client may do; without it, the role of the token or certificate decides; reloaded on SIGHUP"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
 const func1 = Object.prototype.hasOwnProperty;
 const pattern32 = new RegExp("^[a-z0-9._-]{1,64}$", "u");
 const pattern33 = new RegExp("^[A-Za-z0-9._-]{1,64}$", "u");
 const pattern34 = new RegExp("^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$", "u");
 const pattern35 = new RegExp("^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$", "u");
-const pattern39 = new RegExp("^[0-9a-f]{64}$", "u");
-const pattern40 = new RegExp("^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$", "u");
-const pattern41 = new RegExp("^https?://[^\\s]{1,2000}$", "u");
+const pattern40 = new RegExp("^[0-9a-f]{64}$", "u");
+const pattern41 = new RegExp("^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$", "u");
+const pattern42 = new RegExp("^https?://[^\\s]{1,2000}$", "u");
 const pattern10 = new RegExp("^[a-z][a-z0-9-]{0,63}$", "u");
-const pattern43 = new RegExp("^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$", "u");
-const pattern44 = new RegExp("^[a-z][A-Za-z0-9_]{0,63}$", "u");
-const pattern45 = new RegExp("^[1-9][0-9]{0,5}(s|m|h)$", "u");
+const pattern44 = new RegExp("^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$", "u");
+const pattern45 = new RegExp("^[a-z][A-Za-z0-9_]{0,63}$", "u");
+const pattern46 = new RegExp("^[1-9][0-9]{0,5}(s|m|h)$", "u");
 
 function validate84(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/node-configuration.schema.json" */;
@@ -187,24 +187,18 @@ else {
 var valid1 = true;
 }
 if(valid1){
-if(data0.data_dir !== undefined){
-let data6 = data0.data_dir;
+if(data0.etcd_address !== undefined){
+let data6 = data0.etcd_address;
 const _errs15 = errors;
 if(errors === _errs15){
 if(typeof data6 === "string"){
-if(data6.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.data_dir,data:data6}];
-return false;
-}
-else {
-if(data6.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.data_dir,data:data6}];
+if(!pattern35.test(data6)){
+validate84.errors = [{instancePath:instancePath+"/consensus/etcd_address",schemaPath:"#/properties/consensus/properties/etcd_address/pattern",keyword:"pattern",params:{pattern: "^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"},message:"must match pattern \""+"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"+"\"",schema:"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$",parentSchema:schema32.properties.consensus.properties.etcd_address,data:data6}];
 return false;
 }
 }
-}
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.data_dir.type,parentSchema:schema32.properties.consensus.properties.data_dir,data:data6}];
+validate84.errors = [{instancePath:instancePath+"/consensus/etcd_address",schemaPath:"#/properties/consensus/properties/etcd_address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.etcd_address.type,parentSchema:schema32.properties.consensus.properties.etcd_address,data:data6}];
 return false;
 }
 }
@@ -214,67 +208,73 @@ else {
 var valid1 = true;
 }
 if(valid1){
-let data7 = data0.peers;
+if(data0.data_dir !== undefined){
+let data7 = data0.data_dir;
 const _errs17 = errors;
 if(errors === _errs17){
-if(Array.isArray(data7)){
-if(data7.length > 1024){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers",schemaPath:"#/properties/consensus/properties/peers/maxItems",keyword:"maxItems",params:{limit: 1024},message:"must NOT have more than 1024 items",schema:1024,parentSchema:schema32.properties.consensus.properties.peers,data:data7}];
+if(typeof data7 === "string"){
+if(data7.length > 4096){
+validate84.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.data_dir,data:data7}];
+return false;
+}
+else {
+if(data7.length < 1){
+validate84.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.data_dir,data:data7}];
+return false;
+}
+}
+}
+else {
+validate84.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.data_dir.type,parentSchema:schema32.properties.consensus.properties.data_dir,data:data7}];
+return false;
+}
+}
+var valid1 = _errs17 === errors;
+}
+else {
+var valid1 = true;
+}
+if(valid1){
+let data8 = data0.peers;
+const _errs19 = errors;
+if(errors === _errs19){
+if(Array.isArray(data8)){
+if(data8.length > 1024){
+validate84.errors = [{instancePath:instancePath+"/consensus/peers",schemaPath:"#/properties/consensus/properties/peers/maxItems",keyword:"maxItems",params:{limit: 1024},message:"must NOT have more than 1024 items",schema:1024,parentSchema:schema32.properties.consensus.properties.peers,data:data8}];
 return false;
 }
 else {
 var valid2 = true;
-const len0 = data7.length;
+const len0 = data8.length;
 for(let i0=0; i0<len0; i0++){
-let data8 = data7[i0];
-const _errs19 = errors;
-if(errors === _errs19){
-if(data8 && typeof data8 == "object" && !Array.isArray(data8)){
-if(data8.weight === undefined){
-data8.weight = 1;
-}
+let data9 = data8[i0];
 const _errs21 = errors;
-for(const key2 in data8){
+if(errors === _errs21){
+if(data9 && typeof data9 == "object" && !Array.isArray(data9)){
+if(data9.weight === undefined){
+data9.weight = 1;
+}
+const _errs23 = errors;
+for(const key2 in data9){
 if(!((((key2 === "address") || (key2 === "id")) || (key2 === "weight")) || (key2 === "public_key"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0,schemaPath:"#/properties/consensus/properties/peers/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key2},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.peers.items,data:data8}];
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0,schemaPath:"#/properties/consensus/properties/peers/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key2},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.peers.items,data:data9}];
 return false;
 break;
 }
 }
-if(_errs21 === errors){
-if(data8.address !== undefined){
-let data9 = data8.address;
-const _errs22 = errors;
-if(errors === _errs22){
-if(typeof data9 === "string"){
-if(!pattern34.test(data9)){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/address",schemaPath:"#/properties/consensus/properties/peers/items/properties/address/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$",parentSchema:schema32.properties.consensus.properties.peers.items.properties.address,data:data9}];
-return false;
-}
-}
-else {
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/address",schemaPath:"#/properties/consensus/properties/peers/items/properties/address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.peers.items.properties.address.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.address,data:data9}];
-return false;
-}
-}
-var valid3 = _errs22 === errors;
-}
-else {
-var valid3 = true;
-}
-if(valid3){
-if(data8.id !== undefined){
-let data10 = data8.id;
+if(_errs23 === errors){
+if(data9.address !== undefined){
+let data10 = data9.address;
 const _errs24 = errors;
 if(errors === _errs24){
 if(typeof data10 === "string"){
-if(!pattern32.test(data10)){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/id",schemaPath:"#/properties/consensus/properties/peers/items/properties/id/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9._-]{1,64}$"},message:"must match pattern \""+"^[a-z0-9._-]{1,64}$"+"\"",schema:"^[a-z0-9._-]{1,64}$",parentSchema:schema32.properties.consensus.properties.peers.items.properties.id,data:data10}];
+if(!pattern34.test(data10)){
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/address",schemaPath:"#/properties/consensus/properties/peers/items/properties/address/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$",parentSchema:schema32.properties.consensus.properties.peers.items.properties.address,data:data10}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/id",schemaPath:"#/properties/consensus/properties/peers/items/properties/id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.peers.items.properties.id.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.id,data:data10}];
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/address",schemaPath:"#/properties/consensus/properties/peers/items/properties/address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.peers.items.properties.address.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.address,data:data10}];
 return false;
 }
 }
@@ -284,44 +284,65 @@ else {
 var valid3 = true;
 }
 if(valid3){
-let data11 = data8.weight;
+if(data9.id !== undefined){
+let data11 = data9.id;
 const _errs26 = errors;
-if(!(((typeof data11 == "number") && (!(data11 % 1) && !isNaN(data11))) && (isFinite(data11)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.peers.items.properties.weight.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.weight,data:data11}];
+if(errors === _errs26){
+if(typeof data11 === "string"){
+if(!pattern32.test(data11)){
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/id",schemaPath:"#/properties/consensus/properties/peers/items/properties/id/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9._-]{1,64}$"},message:"must match pattern \""+"^[a-z0-9._-]{1,64}$"+"\"",schema:"^[a-z0-9._-]{1,64}$",parentSchema:schema32.properties.consensus.properties.peers.items.properties.id,data:data11}];
 return false;
 }
-if(errors === _errs26){
-if((typeof data11 == "number") && (isFinite(data11))){
-if(data11 > 4294967296 || isNaN(data11)){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/maximum",keyword:"maximum",params:{comparison: "<=", limit: 4294967296},message:"must be <= 4294967296",schema:4294967296,parentSchema:schema32.properties.consensus.properties.peers.items.properties.weight,data:data11}];
-return false;
 }
 else {
-if(data11 < 1 || isNaN(data11)){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.peers.items.properties.weight,data:data11}];
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/id",schemaPath:"#/properties/consensus/properties/peers/items/properties/id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.peers.items.properties.id.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.id,data:data11}];
 return false;
-}
-}
 }
 }
 var valid3 = _errs26 === errors;
+}
+else {
+var valid3 = true;
+}
 if(valid3){
-if(data8.public_key !== undefined){
-let data12 = data8.public_key;
+let data12 = data9.weight;
 const _errs28 = errors;
+if(!(((typeof data12 == "number") && (!(data12 % 1) && !isNaN(data12))) && (isFinite(data12)))){
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.peers.items.properties.weight.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.weight,data:data12}];
+return false;
+}
 if(errors === _errs28){
-if(typeof data12 === "string"){
-if(!pattern39.test(data12)){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/public_key",schemaPath:"#/properties/consensus/properties/peers/items/properties/public_key/pattern",keyword:"pattern",params:{pattern: "^[0-9a-f]{64}$"},message:"must match pattern \""+"^[0-9a-f]{64}$"+"\"",schema:"^[0-9a-f]{64}$",parentSchema:schema32.properties.consensus.properties.peers.items.properties.public_key,data:data12}];
+if((typeof data12 == "number") && (isFinite(data12))){
+if(data12 > 4294967296 || isNaN(data12)){
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/maximum",keyword:"maximum",params:{comparison: "<=", limit: 4294967296},message:"must be <= 4294967296",schema:4294967296,parentSchema:schema32.properties.consensus.properties.peers.items.properties.weight,data:data12}];
+return false;
+}
+else {
+if(data12 < 1 || isNaN(data12)){
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.peers.items.properties.weight,data:data12}];
+return false;
+}
+}
+}
+}
+var valid3 = _errs28 === errors;
+if(valid3){
+if(data9.public_key !== undefined){
+let data13 = data9.public_key;
+const _errs30 = errors;
+if(errors === _errs30){
+if(typeof data13 === "string"){
+if(!pattern40.test(data13)){
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/public_key",schemaPath:"#/properties/consensus/properties/peers/items/properties/public_key/pattern",keyword:"pattern",params:{pattern: "^[0-9a-f]{64}$"},message:"must match pattern \""+"^[0-9a-f]{64}$"+"\"",schema:"^[0-9a-f]{64}$",parentSchema:schema32.properties.consensus.properties.peers.items.properties.public_key,data:data13}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/public_key",schemaPath:"#/properties/consensus/properties/peers/items/properties/public_key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.peers.items.properties.public_key.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.public_key,data:data12}];
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/public_key",schemaPath:"#/properties/consensus/properties/peers/items/properties/public_key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.peers.items.properties.public_key.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.public_key,data:data13}];
 return false;
 }
 }
-var valid3 = _errs28 === errors;
+var valid3 = _errs30 === errors;
 }
 else {
 var valid3 = true;
@@ -332,11 +353,11 @@ var valid3 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0,schemaPath:"#/properties/consensus/properties/peers/items/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.peers.items.type,parentSchema:schema32.properties.consensus.properties.peers.items,data:data8}];
+validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0,schemaPath:"#/properties/consensus/properties/peers/items/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.peers.items.type,parentSchema:schema32.properties.consensus.properties.peers.items,data:data9}];
 return false;
 }
 }
-var valid2 = _errs19 === errors;
+var valid2 = _errs21 === errors;
 if(!valid2){
 break;
 }
@@ -344,144 +365,117 @@ break;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/peers",schemaPath:"#/properties/consensus/properties/peers/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema32.properties.consensus.properties.peers.type,parentSchema:schema32.properties.consensus.properties.peers,data:data7}];
+validate84.errors = [{instancePath:instancePath+"/consensus/peers",schemaPath:"#/properties/consensus/properties/peers/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema32.properties.consensus.properties.peers.type,parentSchema:schema32.properties.consensus.properties.peers,data:data8}];
 return false;
 }
 }
-var valid1 = _errs17 === errors;
+var valid1 = _errs19 === errors;
 if(valid1){
 if(data0.personal_data !== undefined){
-let data13 = data0.personal_data;
-const _errs30 = errors;
-if(errors === _errs30){
-if(data13 && typeof data13 == "object" && !Array.isArray(data13)){
+let data14 = data0.personal_data;
 const _errs32 = errors;
-for(const key3 in data13){
+if(errors === _errs32){
+if(data14 && typeof data14 == "object" && !Array.isArray(data14)){
+const _errs34 = errors;
+for(const key3 in data14){
 if(!((key3 === "enabled") || (key3 === "key_dir"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data",schemaPath:"#/properties/consensus/properties/personal_data/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key3},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.personal_data,data:data13}];
+validate84.errors = [{instancePath:instancePath+"/consensus/personal_data",schemaPath:"#/properties/consensus/properties/personal_data/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key3},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.personal_data,data:data14}];
 return false;
 break;
 }
 }
-if(_errs32 === errors){
-if(data13.enabled !== undefined){
-let data14 = data13.enabled;
-const _errs33 = errors;
-if(typeof data14 !== "boolean"){
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/enabled",schemaPath:"#/properties/consensus/properties/personal_data/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.personal_data.properties.enabled.type,parentSchema:schema32.properties.consensus.properties.personal_data.properties.enabled,data:data14}];
-return false;
-}
-var valid4 = _errs33 === errors;
-}
-else {
-var valid4 = true;
-}
-if(valid4){
-if(data13.key_dir !== undefined){
-let data15 = data13.key_dir;
+if(_errs34 === errors){
+if(data14.enabled !== undefined){
+let data15 = data14.enabled;
 const _errs35 = errors;
-if(errors === _errs35){
-if(typeof data15 === "string"){
-if(data15.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.personal_data.properties.key_dir,data:data15}];
+if(typeof data15 !== "boolean"){
+validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/enabled",schemaPath:"#/properties/consensus/properties/personal_data/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.personal_data.properties.enabled.type,parentSchema:schema32.properties.consensus.properties.personal_data.properties.enabled,data:data15}];
 return false;
-}
-else {
-if(data15.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.personal_data.properties.key_dir,data:data15}];
-return false;
-}
-}
-}
-else {
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.personal_data.properties.key_dir.type,parentSchema:schema32.properties.consensus.properties.personal_data.properties.key_dir,data:data15}];
-return false;
-}
 }
 var valid4 = _errs35 === errors;
 }
 else {
 var valid4 = true;
 }
+if(valid4){
+if(data14.key_dir !== undefined){
+let data16 = data14.key_dir;
+const _errs37 = errors;
+if(errors === _errs37){
+if(typeof data16 === "string"){
+if(data16.length > 4096){
+validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.personal_data.properties.key_dir,data:data16}];
+return false;
+}
+else {
+if(data16.length < 1){
+validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.personal_data.properties.key_dir,data:data16}];
+return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data",schemaPath:"#/properties/consensus/properties/personal_data/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.personal_data.type,parentSchema:schema32.properties.consensus.properties.personal_data,data:data13}];
+validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.personal_data.properties.key_dir.type,parentSchema:schema32.properties.consensus.properties.personal_data.properties.key_dir,data:data16}];
 return false;
 }
 }
-var valid1 = _errs30 === errors;
+var valid4 = _errs37 === errors;
+}
+else {
+var valid4 = true;
+}
+}
+}
+}
+else {
+validate84.errors = [{instancePath:instancePath+"/consensus/personal_data",schemaPath:"#/properties/consensus/properties/personal_data/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.personal_data.type,parentSchema:schema32.properties.consensus.properties.personal_data,data:data14}];
+return false;
+}
+}
+var valid1 = _errs32 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
 if(data0.multi_signatures !== undefined){
-let data16 = data0.multi_signatures;
-const _errs37 = errors;
-if(errors === _errs37){
-if(data16 && typeof data16 == "object" && !Array.isArray(data16)){
+let data17 = data0.multi_signatures;
+const _errs39 = errors;
+if(errors === _errs39){
+if(data17 && typeof data17 == "object" && !Array.isArray(data17)){
 let missing2;
-if(((data16.key_file === undefined) && (missing2 = "key_file")) || ((data16.members_file === undefined) && (missing2 = "members_file"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/required",keyword:"required",params:{missingProperty: missing2},message:"must have required property '"+missing2+"'",schema:schema32.properties.consensus.properties.multi_signatures.required,parentSchema:schema32.properties.consensus.properties.multi_signatures,data:data16}];
+if(((data17.key_file === undefined) && (missing2 = "key_file")) || ((data17.members_file === undefined) && (missing2 = "members_file"))){
+validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/required",keyword:"required",params:{missingProperty: missing2},message:"must have required property '"+missing2+"'",schema:schema32.properties.consensus.properties.multi_signatures.required,parentSchema:schema32.properties.consensus.properties.multi_signatures,data:data17}];
 return false;
 }
 else {
-const _errs39 = errors;
-for(const key4 in data16){
+const _errs41 = errors;
+for(const key4 in data17){
 if(!((key4 === "key_file") || (key4 === "members_file"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.multi_signatures,data:data16}];
+validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.multi_signatures,data:data17}];
 return false;
 break;
 }
 }
-if(_errs39 === errors){
-if(data16.key_file !== undefined){
-let data17 = data16.key_file;
-const _errs40 = errors;
-if(errors === _errs40){
-if(typeof data17 === "string"){
-if(data17.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.key_file,data:data17}];
-return false;
-}
-else {
-if(data17.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.key_file,data:data17}];
-return false;
-}
-}
-}
-else {
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.multi_signatures.properties.key_file.type,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.key_file,data:data17}];
-return false;
-}
-}
-var valid5 = _errs40 === errors;
-}
-else {
-var valid5 = true;
-}
-if(valid5){
-if(data16.members_file !== undefined){
-let data18 = data16.members_file;
+if(_errs41 === errors){
+if(data17.key_file !== undefined){
+let data18 = data17.key_file;
 const _errs42 = errors;
 if(errors === _errs42){
 if(typeof data18 === "string"){
 if(data18.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.members_file,data:data18}];
+validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.key_file,data:data18}];
 return false;
 }
 else {
 if(data18.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.members_file,data:data18}];
+validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.key_file,data:data18}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.multi_signatures.properties.members_file.type,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.members_file,data:data18}];
+validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.multi_signatures.properties.key_file.type,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.key_file,data:data18}];
 return false;
 }
 }
@@ -490,161 +484,161 @@ var valid5 = _errs42 === errors;
 else {
 var valid5 = true;
 }
+if(valid5){
+if(data17.members_file !== undefined){
+let data19 = data17.members_file;
+const _errs44 = errors;
+if(errors === _errs44){
+if(typeof data19 === "string"){
+if(data19.length > 4096){
+validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.members_file,data:data19}];
+return false;
+}
+else {
+if(data19.length < 1){
+validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.members_file,data:data19}];
+return false;
+}
+}
+}
+else {
+validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.multi_signatures.properties.members_file.type,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.members_file,data:data19}];
+return false;
+}
+}
+var valid5 = _errs44 === errors;
+}
+else {
+var valid5 = true;
+}
 }
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.multi_signatures.type,parentSchema:schema32.properties.consensus.properties.multi_signatures,data:data16}];
+validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.multi_signatures.type,parentSchema:schema32.properties.consensus.properties.multi_signatures,data:data17}];
 return false;
 }
 }
-var valid1 = _errs37 === errors;
+var valid1 = _errs39 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
 if(data0.discovery !== undefined){
-let data19 = data0.discovery;
-const _errs44 = errors;
-if(errors === _errs44){
-if(typeof data19 === "string"){
-if(!pattern40.test(data19)){
-validate84.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/pattern",keyword:"pattern",params:{pattern: "^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"},message:"must match pattern \""+"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"+"\"",schema:"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$",parentSchema:schema32.properties.consensus.properties.discovery,data:data19}];
-return false;
-}
-}
-else {
-validate84.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.discovery.type,parentSchema:schema32.properties.consensus.properties.discovery,data:data19}];
-return false;
-}
-}
-var valid1 = _errs44 === errors;
-}
-else {
-var valid1 = true;
-}
-if(valid1){
-let data20 = data0.log_level;
+let data20 = data0.discovery;
 const _errs46 = errors;
-if(!((((data20 === "debug") || (data20 === "info")) || (data20 === "warn")) || (data20 === "error"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/log_level",schemaPath:"#/properties/consensus/properties/log_level/enum",keyword:"enum",params:{allowedValues: schema32.properties.consensus.properties.log_level.enum},message:"must be equal to one of the allowed values",schema:schema32.properties.consensus.properties.log_level.enum,parentSchema:schema32.properties.consensus.properties.log_level,data:data20}];
+if(errors === _errs46){
+if(typeof data20 === "string"){
+if(!pattern41.test(data20)){
+validate84.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/pattern",keyword:"pattern",params:{pattern: "^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"},message:"must match pattern \""+"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"+"\"",schema:"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$",parentSchema:schema32.properties.consensus.properties.discovery,data:data20}];
 return false;
+}
+}
+else {
+validate84.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.discovery.type,parentSchema:schema32.properties.consensus.properties.discovery,data:data20}];
+return false;
+}
 }
 var valid1 = _errs46 === errors;
-if(valid1){
-if(data0.traces_endpoint !== undefined){
-let data21 = data0.traces_endpoint;
-const _errs47 = errors;
-if(errors === _errs47){
-if(typeof data21 === "string"){
-if(!pattern41.test(data21)){
-validate84.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/pattern",keyword:"pattern",params:{pattern: "^https?://[^\\s]{1,2000}$"},message:"must match pattern \""+"^https?://[^\\s]{1,2000}$"+"\"",schema:"^https?://[^\\s]{1,2000}$",parentSchema:schema32.properties.consensus.properties.traces_endpoint,data:data21}];
-return false;
-}
-}
-else {
-validate84.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.traces_endpoint.type,parentSchema:schema32.properties.consensus.properties.traces_endpoint,data:data21}];
-return false;
-}
-}
-var valid1 = _errs47 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
-let data22 = data0.record;
-const _errs49 = errors;
-if(typeof data22 !== "boolean"){
-validate84.errors = [{instancePath:instancePath+"/consensus/record",schemaPath:"#/properties/consensus/properties/record/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.record.type,parentSchema:schema32.properties.consensus.properties.record,data:data22}];
+let data21 = data0.log_level;
+const _errs48 = errors;
+if(!((((data21 === "debug") || (data21 === "info")) || (data21 === "warn")) || (data21 === "error"))){
+validate84.errors = [{instancePath:instancePath+"/consensus/log_level",schemaPath:"#/properties/consensus/properties/log_level/enum",keyword:"enum",params:{allowedValues: schema32.properties.consensus.properties.log_level.enum},message:"must be equal to one of the allowed values",schema:schema32.properties.consensus.properties.log_level.enum,parentSchema:schema32.properties.consensus.properties.log_level,data:data21}];
 return false;
 }
-var valid1 = _errs49 === errors;
+var valid1 = _errs48 === errors;
 if(valid1){
-let data23 = data0.join;
+if(data0.traces_endpoint !== undefined){
+let data22 = data0.traces_endpoint;
+const _errs49 = errors;
+if(errors === _errs49){
+if(typeof data22 === "string"){
+if(!pattern42.test(data22)){
+validate84.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/pattern",keyword:"pattern",params:{pattern: "^https?://[^\\s]{1,2000}$"},message:"must match pattern \""+"^https?://[^\\s]{1,2000}$"+"\"",schema:"^https?://[^\\s]{1,2000}$",parentSchema:schema32.properties.consensus.properties.traces_endpoint,data:data22}];
+return false;
+}
+}
+else {
+validate84.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.traces_endpoint.type,parentSchema:schema32.properties.consensus.properties.traces_endpoint,data:data22}];
+return false;
+}
+}
+var valid1 = _errs49 === errors;
+}
+else {
+var valid1 = true;
+}
+if(valid1){
+let data23 = data0.record;
 const _errs51 = errors;
 if(typeof data23 !== "boolean"){
-validate84.errors = [{instancePath:instancePath+"/consensus/join",schemaPath:"#/properties/consensus/properties/join/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.join.type,parentSchema:schema32.properties.consensus.properties.join,data:data23}];
+validate84.errors = [{instancePath:instancePath+"/consensus/record",schemaPath:"#/properties/consensus/properties/record/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.record.type,parentSchema:schema32.properties.consensus.properties.record,data:data23}];
 return false;
 }
 var valid1 = _errs51 === errors;
 if(valid1){
-if(data0.feature_version !== undefined){
-let data24 = data0.feature_version;
+let data24 = data0.join;
 const _errs53 = errors;
-if(!(((typeof data24 == "number") && (!(data24 % 1) && !isNaN(data24))) && (isFinite(data24)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.feature_version.type,parentSchema:schema32.properties.consensus.properties.feature_version,data:data24}];
+if(typeof data24 !== "boolean"){
+validate84.errors = [{instancePath:instancePath+"/consensus/join",schemaPath:"#/properties/consensus/properties/join/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.join.type,parentSchema:schema32.properties.consensus.properties.join,data:data24}];
 return false;
 }
-if(errors === _errs53){
-if((typeof data24 == "number") && (isFinite(data24))){
-if(data24 > 2 || isNaN(data24)){
-validate84.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/maximum",keyword:"maximum",params:{comparison: "<=", limit: 2},message:"must be <= 2",schema:2,parentSchema:schema32.properties.consensus.properties.feature_version,data:data24}];
+var valid1 = _errs53 === errors;
+if(valid1){
+if(data0.feature_version !== undefined){
+let data25 = data0.feature_version;
+const _errs55 = errors;
+if(!(((typeof data25 == "number") && (!(data25 % 1) && !isNaN(data25))) && (isFinite(data25)))){
+validate84.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.feature_version.type,parentSchema:schema32.properties.consensus.properties.feature_version,data:data25}];
+return false;
+}
+if(errors === _errs55){
+if((typeof data25 == "number") && (isFinite(data25))){
+if(data25 > 2 || isNaN(data25)){
+validate84.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/maximum",keyword:"maximum",params:{comparison: "<=", limit: 2},message:"must be <= 2",schema:2,parentSchema:schema32.properties.consensus.properties.feature_version,data:data25}];
 return false;
 }
 else {
-if(data24 < 1 || isNaN(data24)){
-validate84.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.feature_version,data:data24}];
+if(data25 < 1 || isNaN(data25)){
+validate84.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.feature_version,data:data25}];
 return false;
 }
 }
 }
 }
-var valid1 = _errs53 === errors;
+var valid1 = _errs55 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
 if(data0.governance !== undefined){
-let data25 = data0.governance;
-const _errs55 = errors;
-if(errors === _errs55){
-if(data25 && typeof data25 == "object" && !Array.isArray(data25)){
+let data26 = data0.governance;
 const _errs57 = errors;
-for(const key5 in data25){
+if(errors === _errs57){
+if(data26 && typeof data26 == "object" && !Array.isArray(data26)){
+const _errs59 = errors;
+for(const key5 in data26){
 if(!((((key5 === "enabled") || (key5 === "minimum_stake")) || (key5 === "slash_percent")) || (key5 === "epoch_seconds"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.governance,data:data25}];
+validate84.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.governance,data:data26}];
 return false;
 break;
 }
 }
-if(_errs57 === errors){
-if(data25.enabled !== undefined){
-let data26 = data25.enabled;
-const _errs58 = errors;
-if(typeof data26 !== "boolean"){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/enabled",schemaPath:"#/properties/consensus/properties/governance/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.governance.properties.enabled.type,parentSchema:schema32.properties.consensus.properties.governance.properties.enabled,data:data26}];
-return false;
-}
-var valid6 = _errs58 === errors;
-}
-else {
-var valid6 = true;
-}
-if(valid6){
-if(data25.minimum_stake !== undefined){
-let data27 = data25.minimum_stake;
+if(_errs59 === errors){
+if(data26.enabled !== undefined){
+let data27 = data26.enabled;
 const _errs60 = errors;
-if(!(((typeof data27 == "number") && (!(data27 % 1) && !isNaN(data27))) && (isFinite(data27)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.governance.properties.minimum_stake.type,parentSchema:schema32.properties.consensus.properties.governance.properties.minimum_stake,data:data27}];
+if(typeof data27 !== "boolean"){
+validate84.errors = [{instancePath:instancePath+"/consensus/governance/enabled",schemaPath:"#/properties/consensus/properties/governance/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.governance.properties.enabled.type,parentSchema:schema32.properties.consensus.properties.governance.properties.enabled,data:data27}];
 return false;
-}
-if(errors === _errs60){
-if((typeof data27 == "number") && (isFinite(data27))){
-if(data27 > 1000000000 || isNaN(data27)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/maximum",keyword:"maximum",params:{comparison: "<=", limit: 1000000000},message:"must be <= 1000000000",schema:1000000000,parentSchema:schema32.properties.consensus.properties.governance.properties.minimum_stake,data:data27}];
-return false;
-}
-else {
-if(data27 < 1 || isNaN(data27)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.governance.properties.minimum_stake,data:data27}];
-return false;
-}
-}
-}
 }
 var valid6 = _errs60 === errors;
 }
@@ -652,22 +646,22 @@ else {
 var valid6 = true;
 }
 if(valid6){
-if(data25.slash_percent !== undefined){
-let data28 = data25.slash_percent;
+if(data26.minimum_stake !== undefined){
+let data28 = data26.minimum_stake;
 const _errs62 = errors;
 if(!(((typeof data28 == "number") && (!(data28 % 1) && !isNaN(data28))) && (isFinite(data28)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.governance.properties.slash_percent.type,parentSchema:schema32.properties.consensus.properties.governance.properties.slash_percent,data:data28}];
+validate84.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.governance.properties.minimum_stake.type,parentSchema:schema32.properties.consensus.properties.governance.properties.minimum_stake,data:data28}];
 return false;
 }
 if(errors === _errs62){
 if((typeof data28 == "number") && (isFinite(data28))){
-if(data28 > 90 || isNaN(data28)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/maximum",keyword:"maximum",params:{comparison: "<=", limit: 90},message:"must be <= 90",schema:90,parentSchema:schema32.properties.consensus.properties.governance.properties.slash_percent,data:data28}];
+if(data28 > 1000000000 || isNaN(data28)){
+validate84.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/maximum",keyword:"maximum",params:{comparison: "<=", limit: 1000000000},message:"must be <= 1000000000",schema:1000000000,parentSchema:schema32.properties.consensus.properties.governance.properties.minimum_stake,data:data28}];
 return false;
 }
 else {
 if(data28 < 1 || isNaN(data28)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.governance.properties.slash_percent,data:data28}];
+validate84.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.governance.properties.minimum_stake,data:data28}];
 return false;
 }
 }
@@ -679,22 +673,22 @@ else {
 var valid6 = true;
 }
 if(valid6){
-if(data25.epoch_seconds !== undefined){
-let data29 = data25.epoch_seconds;
+if(data26.slash_percent !== undefined){
+let data29 = data26.slash_percent;
 const _errs64 = errors;
 if(!(((typeof data29 == "number") && (!(data29 % 1) && !isNaN(data29))) && (isFinite(data29)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.governance.properties.epoch_seconds.type,parentSchema:schema32.properties.consensus.properties.governance.properties.epoch_seconds,data:data29}];
+validate84.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.governance.properties.slash_percent.type,parentSchema:schema32.properties.consensus.properties.governance.properties.slash_percent,data:data29}];
 return false;
 }
 if(errors === _errs64){
 if((typeof data29 == "number") && (isFinite(data29))){
-if(data29 > 604800 || isNaN(data29)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/maximum",keyword:"maximum",params:{comparison: "<=", limit: 604800},message:"must be <= 604800",schema:604800,parentSchema:schema32.properties.consensus.properties.governance.properties.epoch_seconds,data:data29}];
+if(data29 > 90 || isNaN(data29)){
+validate84.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/maximum",keyword:"maximum",params:{comparison: "<=", limit: 90},message:"must be <= 90",schema:90,parentSchema:schema32.properties.consensus.properties.governance.properties.slash_percent,data:data29}];
 return false;
 }
 else {
-if(data29 < 5 || isNaN(data29)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/minimum",keyword:"minimum",params:{comparison: ">=", limit: 5},message:"must be >= 5",schema:5,parentSchema:schema32.properties.consensus.properties.governance.properties.epoch_seconds,data:data29}];
+if(data29 < 1 || isNaN(data29)){
+validate84.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.governance.properties.slash_percent,data:data29}];
 return false;
 }
 }
@@ -705,46 +699,73 @@ var valid6 = _errs64 === errors;
 else {
 var valid6 = true;
 }
+if(valid6){
+if(data26.epoch_seconds !== undefined){
+let data30 = data26.epoch_seconds;
+const _errs66 = errors;
+if(!(((typeof data30 == "number") && (!(data30 % 1) && !isNaN(data30))) && (isFinite(data30)))){
+validate84.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.governance.properties.epoch_seconds.type,parentSchema:schema32.properties.consensus.properties.governance.properties.epoch_seconds,data:data30}];
+return false;
+}
+if(errors === _errs66){
+if((typeof data30 == "number") && (isFinite(data30))){
+if(data30 > 604800 || isNaN(data30)){
+validate84.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/maximum",keyword:"maximum",params:{comparison: "<=", limit: 604800},message:"must be <= 604800",schema:604800,parentSchema:schema32.properties.consensus.properties.governance.properties.epoch_seconds,data:data30}];
+return false;
+}
+else {
+if(data30 < 5 || isNaN(data30)){
+validate84.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/minimum",keyword:"minimum",params:{comparison: ">=", limit: 5},message:"must be >= 5",schema:5,parentSchema:schema32.properties.consensus.properties.governance.properties.epoch_seconds,data:data30}];
+return false;
+}
+}
+}
+}
+var valid6 = _errs66 === errors;
+}
+else {
+var valid6 = true;
+}
 }
 }
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.governance.type,parentSchema:schema32.properties.consensus.properties.governance,data:data25}];
+validate84.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.governance.type,parentSchema:schema32.properties.consensus.properties.governance,data:data26}];
 return false;
 }
 }
-var valid1 = _errs55 === errors;
+var valid1 = _errs57 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
 if(data0.state !== undefined){
-let data30 = data0.state;
-const _errs66 = errors;
-if(errors === _errs66){
-if(data30 && typeof data30 == "object" && !Array.isArray(data30)){
+let data31 = data0.state;
 const _errs68 = errors;
-for(const key6 in data30){
+if(errors === _errs68){
+if(data31 && typeof data31 == "object" && !Array.isArray(data31)){
+const _errs70 = errors;
+for(const key6 in data31){
 if(!((key6 === "quota") || (key6 === "history"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.state,data:data30}];
+validate84.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.state,data:data31}];
 return false;
 break;
 }
 }
-if(_errs68 === errors){
-if(data30.quota !== undefined){
-let data31 = data30.quota;
-const _errs69 = errors;
-const _errs70 = errors;
-let valid8 = false;
+if(_errs70 === errors){
+if(data31.quota !== undefined){
+let data32 = data31.quota;
 const _errs71 = errors;
-if(errors === _errs71){
-if(typeof data31 === "string"){
-if(data31.length > 32){
-const err0 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/maxLength",keyword:"maxLength",params:{limit: 32},message:"must NOT have more than 32 characters",schema:32,parentSchema:schema32.properties.consensus.properties.state.properties.quota.anyOf[0],data:data31};
+const _errs72 = errors;
+let valid8 = false;
+const _errs73 = errors;
+if(errors === _errs73){
+if(typeof data32 === "string"){
+if(data32.length > 32){
+const err0 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/maxLength",keyword:"maxLength",params:{limit: 32},message:"must NOT have more than 32 characters",schema:32,parentSchema:schema32.properties.consensus.properties.state.properties.quota.anyOf[0],data:data32};
 if(vErrors === null){
 vErrors = [err0];
 }
@@ -755,7 +776,7 @@ errors++;
 }
 }
 else {
-const err1 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.state.properties.quota.anyOf[0].type,parentSchema:schema32.properties.consensus.properties.state.properties.quota.anyOf[0],data:data31};
+const err1 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.state.properties.quota.anyOf[0].type,parentSchema:schema32.properties.consensus.properties.state.properties.quota.anyOf[0],data:data32};
 if(vErrors === null){
 vErrors = [err1];
 }
@@ -765,11 +786,11 @@ vErrors.push(err1);
 errors++;
 }
 }
-var _valid0 = _errs71 === errors;
+var _valid0 = _errs73 === errors;
 valid8 = valid8 || _valid0;
-const _errs73 = errors;
-if(!(((typeof data31 == "number") && (!(data31 % 1) && !isNaN(data31))) && (isFinite(data31)))){
-const err2 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/1/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.state.properties.quota.anyOf[1].type,parentSchema:schema32.properties.consensus.properties.state.properties.quota.anyOf[1],data:data31};
+const _errs75 = errors;
+if(!(((typeof data32 == "number") && (!(data32 % 1) && !isNaN(data32))) && (isFinite(data32)))){
+const err2 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/1/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.state.properties.quota.anyOf[1].type,parentSchema:schema32.properties.consensus.properties.state.properties.quota.anyOf[1],data:data32};
 if(vErrors === null){
 vErrors = [err2];
 }
@@ -778,10 +799,10 @@ vErrors.push(err2);
 }
 errors++;
 }
-var _valid0 = _errs73 === errors;
+var _valid0 = _errs75 === errors;
 valid8 = valid8 || _valid0;
 if(!valid8){
-const err3 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf",keyword:"anyOf",params:{},message:"must match a schema in anyOf",schema:schema32.properties.consensus.properties.state.properties.quota.anyOf,parentSchema:schema32.properties.consensus.properties.state.properties.quota,data:data31};
+const err3 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf",keyword:"anyOf",params:{},message:"must match a schema in anyOf",schema:schema32.properties.consensus.properties.state.properties.quota.anyOf,parentSchema:schema32.properties.consensus.properties.state.properties.quota,data:data32};
 if(vErrors === null){
 vErrors = [err3];
 }
@@ -793,44 +814,44 @@ validate84.errors = vErrors;
 return false;
 }
 else {
-errors = _errs70;
+errors = _errs72;
 if(vErrors !== null){
-if(_errs70){
-vErrors.length = _errs70;
+if(_errs72){
+vErrors.length = _errs72;
 }
 else {
 vErrors = null;
 }
 }
 }
-var valid7 = _errs69 === errors;
+var valid7 = _errs71 === errors;
 }
 else {
 var valid7 = true;
 }
 if(valid7){
-if(data30.history !== undefined){
-let data32 = data30.history;
-const _errs75 = errors;
-if(!(((typeof data32 == "number") && (!(data32 % 1) && !isNaN(data32))) && (isFinite(data32)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.state.properties.history.type,parentSchema:schema32.properties.consensus.properties.state.properties.history,data:data32}];
+if(data31.history !== undefined){
+let data33 = data31.history;
+const _errs77 = errors;
+if(!(((typeof data33 == "number") && (!(data33 % 1) && !isNaN(data33))) && (isFinite(data33)))){
+validate84.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.state.properties.history.type,parentSchema:schema32.properties.consensus.properties.state.properties.history,data:data33}];
 return false;
 }
-if(errors === _errs75){
-if((typeof data32 == "number") && (isFinite(data32))){
-if(data32 > 10000000 || isNaN(data32)){
-validate84.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/maximum",keyword:"maximum",params:{comparison: "<=", limit: 10000000},message:"must be <= 10000000",schema:10000000,parentSchema:schema32.properties.consensus.properties.state.properties.history,data:data32}];
+if(errors === _errs77){
+if((typeof data33 == "number") && (isFinite(data33))){
+if(data33 > 10000000 || isNaN(data33)){
+validate84.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/maximum",keyword:"maximum",params:{comparison: "<=", limit: 10000000},message:"must be <= 10000000",schema:10000000,parentSchema:schema32.properties.consensus.properties.state.properties.history,data:data33}];
 return false;
 }
 else {
-if(data32 < 1 || isNaN(data32)){
-validate84.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.state.properties.history,data:data32}];
+if(data33 < 1 || isNaN(data33)){
+validate84.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.state.properties.history,data:data33}];
 return false;
 }
 }
 }
 }
-var valid7 = _errs75 === errors;
+var valid7 = _errs77 === errors;
 }
 else {
 var valid7 = true;
@@ -839,110 +860,110 @@ var valid7 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.state.type,parentSchema:schema32.properties.consensus.properties.state,data:data30}];
+validate84.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.state.type,parentSchema:schema32.properties.consensus.properties.state,data:data31}];
 return false;
 }
 }
-var valid1 = _errs66 === errors;
+var valid1 = _errs68 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
-let data33 = data0.protocol;
-const _errs77 = errors;
-if(errors === _errs77){
-if(data33 && typeof data33 == "object" && !Array.isArray(data33)){
-if(data33.timeout === undefined){
-data33.timeout = "5s";
-}
-if(data33.retries === undefined){
-data33.retries = 3;
-}
-if(data33.config === undefined){
-data33.config = {};
-}
+let data34 = data0.protocol;
 const _errs79 = errors;
-for(const key7 in data33){
+if(errors === _errs79){
+if(data34 && typeof data34 == "object" && !Array.isArray(data34)){
+if(data34.timeout === undefined){
+data34.timeout = "5s";
+}
+if(data34.retries === undefined){
+data34.retries = 3;
+}
+if(data34.config === undefined){
+data34.config = {};
+}
+const _errs81 = errors;
+for(const key7 in data34){
 if(!((((key7 === "type") || (key7 === "timeout")) || (key7 === "retries")) || (key7 === "config"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key7},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.protocol,data:data33}];
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key7},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.protocol,data:data34}];
 return false;
 break;
 }
 }
-if(_errs79 === errors){
-if(data33.type !== undefined){
-let data34 = data33.type;
-const _errs80 = errors;
-if(errors === _errs80){
-if(typeof data34 === "string"){
-if(!pattern10.test(data34)){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema32.properties.consensus.properties.protocol.properties.type,data:data34}];
+if(_errs81 === errors){
+if(data34.type !== undefined){
+let data35 = data34.type;
+const _errs82 = errors;
+if(errors === _errs82){
+if(typeof data35 === "string"){
+if(!pattern10.test(data35)){
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema32.properties.consensus.properties.protocol.properties.type,data:data35}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.protocol.properties.type.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.type,data:data34}];
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.protocol.properties.type.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.type,data:data35}];
 return false;
 }
 }
-var valid9 = _errs80 === errors;
+var valid9 = _errs82 === errors;
 }
 else {
 var valid9 = true;
 }
 if(valid9){
-let data35 = data33.timeout;
-const _errs82 = errors;
-if(errors === _errs82){
-if(typeof data35 === "string"){
-if(!pattern43.test(data35)){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema32.properties.consensus.properties.protocol.properties.timeout,data:data35}];
-return false;
-}
-}
-else {
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.protocol.properties.timeout.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.timeout,data:data35}];
-return false;
-}
-}
-var valid9 = _errs82 === errors;
-if(valid9){
-let data36 = data33.retries;
+let data36 = data34.timeout;
 const _errs84 = errors;
-if(!(((typeof data36 == "number") && (!(data36 % 1) && !isNaN(data36))) && (isFinite(data36)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.protocol.properties.retries.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.retries,data:data36}];
+if(errors === _errs84){
+if(typeof data36 === "string"){
+if(!pattern44.test(data36)){
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema32.properties.consensus.properties.protocol.properties.timeout,data:data36}];
 return false;
 }
-if(errors === _errs84){
-if((typeof data36 == "number") && (isFinite(data36))){
-if(data36 > 100 || isNaN(data36)){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema32.properties.consensus.properties.protocol.properties.retries,data:data36}];
-return false;
 }
 else {
-if(data36 < 0 || isNaN(data36)){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema32.properties.consensus.properties.protocol.properties.retries,data:data36}];
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.protocol.properties.timeout.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.timeout,data:data36}];
 return false;
-}
-}
 }
 }
 var valid9 = _errs84 === errors;
 if(valid9){
-let data37 = data33.config;
+let data37 = data34.retries;
 const _errs86 = errors;
+if(!(((typeof data37 == "number") && (!(data37 % 1) && !isNaN(data37))) && (isFinite(data37)))){
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.protocol.properties.retries.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.retries,data:data37}];
+return false;
+}
 if(errors === _errs86){
-if(data37 && typeof data37 == "object" && !Array.isArray(data37)){
-if(Object.keys(data37).length > 64){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/maxProperties",keyword:"maxProperties",params:{limit: 64},message:"must NOT have more than 64 properties",schema:64,parentSchema:schema32.properties.consensus.properties.protocol.properties.config,data:data37}];
+if((typeof data37 == "number") && (isFinite(data37))){
+if(data37 > 100 || isNaN(data37)){
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema32.properties.consensus.properties.protocol.properties.retries,data:data37}];
 return false;
 }
 else {
-for(const key8 in data37){
+if(data37 < 0 || isNaN(data37)){
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema32.properties.consensus.properties.protocol.properties.retries,data:data37}];
+return false;
+}
+}
+}
+}
+var valid9 = _errs86 === errors;
+if(valid9){
+let data38 = data34.config;
 const _errs88 = errors;
+if(errors === _errs88){
+if(data38 && typeof data38 == "object" && !Array.isArray(data38)){
+if(Object.keys(data38).length > 64){
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/maxProperties",keyword:"maxProperties",params:{limit: 64},message:"must NOT have more than 64 properties",schema:64,parentSchema:schema32.properties.consensus.properties.protocol.properties.config,data:data38}];
+return false;
+}
+else {
+for(const key8 in data38){
+const _errs90 = errors;
 if(typeof key8 === "string"){
-if(!pattern44.test(key8)){
+if(!pattern45.test(key8)){
 const err4 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[a-z][A-Za-z0-9_]{0,63}$"},message:"must match pattern \""+"^[a-z][A-Za-z0-9_]{0,63}$"+"\"",schema:"^[a-z][A-Za-z0-9_]{0,63}$",parentSchema:schema32.properties.consensus.properties.protocol.properties.config.propertyNames,data:key8,propertyName:key8};
 if(vErrors === null){
 vErrors = [err4];
@@ -953,9 +974,9 @@ vErrors.push(err4);
 errors++;
 }
 }
-var valid10 = _errs88 === errors;
+var valid10 = _errs90 === errors;
 if(!valid10){
-const err5 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames",keyword:"propertyNames",params:{propertyName: key8},message:"property name must be valid",schema:schema32.properties.consensus.properties.protocol.properties.config.propertyNames,parentSchema:schema32.properties.consensus.properties.protocol.properties.config,data:data37};
+const err5 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames",keyword:"propertyNames",params:{propertyName: key8},message:"property name must be valid",schema:schema32.properties.consensus.properties.protocol.properties.config.propertyNames,parentSchema:schema32.properties.consensus.properties.protocol.properties.config,data:data38};
 if(vErrors === null){
 vErrors = [err5];
 }
@@ -969,14 +990,14 @@ break;
 }
 }
 if(valid10){
-for(const key9 in data37){
-let data38 = data37[key9];
-const _errs90 = errors;
-if(((typeof data38 !== "string") && (!((typeof data38 == "number") && (isFinite(data38))))) && (typeof data38 !== "boolean")){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/config/" + key9.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/consensus/properties/protocol/properties/config/additionalProperties/type",keyword:"type",params:{type: schema32.properties.consensus.properties.protocol.properties.config.additionalProperties.type},message:"must be string,number,boolean",schema:schema32.properties.consensus.properties.protocol.properties.config.additionalProperties.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.config.additionalProperties,data:data38}];
+for(const key9 in data38){
+let data39 = data38[key9];
+const _errs92 = errors;
+if(((typeof data39 !== "string") && (!((typeof data39 == "number") && (isFinite(data39))))) && (typeof data39 !== "boolean")){
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol/config/" + key9.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/consensus/properties/protocol/properties/config/additionalProperties/type",keyword:"type",params:{type: schema32.properties.consensus.properties.protocol.properties.config.additionalProperties.type},message:"must be string,number,boolean",schema:schema32.properties.consensus.properties.protocol.properties.config.additionalProperties.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.config.additionalProperties,data:data39}];
 return false;
 }
-var valid11 = _errs90 === errors;
+var valid11 = _errs92 === errors;
 if(!valid11){
 break;
 }
@@ -985,70 +1006,57 @@ break;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.protocol.properties.config.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.config,data:data37}];
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.protocol.properties.config.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.config,data:data38}];
 return false;
 }
 }
-var valid9 = _errs86 === errors;
+var valid9 = _errs88 === errors;
 }
 }
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.protocol.type,parentSchema:schema32.properties.consensus.properties.protocol,data:data33}];
+validate84.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.protocol.type,parentSchema:schema32.properties.consensus.properties.protocol,data:data34}];
 return false;
 }
 }
-var valid1 = _errs77 === errors;
+var valid1 = _errs79 === errors;
 if(valid1){
 if(data0.audit !== undefined){
-let data39 = data0.audit;
-const _errs92 = errors;
-if(errors === _errs92){
-if(data39 && typeof data39 == "object" && !Array.isArray(data39)){
+let data40 = data0.audit;
 const _errs94 = errors;
-for(const key10 in data39){
+if(errors === _errs94){
+if(data40 && typeof data40 == "object" && !Array.isArray(data40)){
+const _errs96 = errors;
+for(const key10 in data40){
 if(!(((((key10 === "retention_days") || (key10 === "when_full")) || (key10 === "checkpoint_key_file")) || (key10 === "checkpoint_dir")) || (key10 === "checkpoint_interval"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.audit,data:data39}];
+validate84.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.audit,data:data40}];
 return false;
 break;
 }
 }
-if(_errs94 === errors){
-if(data39.retention_days !== undefined){
-let data40 = data39.retention_days;
-const _errs95 = errors;
-if(!(((typeof data40 == "number") && (!(data40 % 1) && !isNaN(data40))) && (isFinite(data40)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.audit.properties.retention_days.type,parentSchema:schema32.properties.consensus.properties.audit.properties.retention_days,data:data40}];
-return false;
-}
-if(errors === _errs95){
-if((typeof data40 == "number") && (isFinite(data40))){
-if(data40 > 36500 || isNaN(data40)){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/maximum",keyword:"maximum",params:{comparison: "<=", limit: 36500},message:"must be <= 36500",schema:36500,parentSchema:schema32.properties.consensus.properties.audit.properties.retention_days,data:data40}];
-return false;
-}
-else {
-if(data40 < 1 || isNaN(data40)){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.audit.properties.retention_days,data:data40}];
-return false;
-}
-}
-}
-}
-var valid12 = _errs95 === errors;
-}
-else {
-var valid12 = true;
-}
-if(valid12){
-if(data39.when_full !== undefined){
-let data41 = data39.when_full;
+if(_errs96 === errors){
+if(data40.retention_days !== undefined){
+let data41 = data40.retention_days;
 const _errs97 = errors;
-if(!(((data41 === "continue") || (data41 === "refuse-writes")) || (data41 === "refuse-all"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/when_full",schemaPath:"#/properties/consensus/properties/audit/properties/when_full/enum",keyword:"enum",params:{allowedValues: schema32.properties.consensus.properties.audit.properties.when_full.enum},message:"must be equal to one of the allowed values",schema:schema32.properties.consensus.properties.audit.properties.when_full.enum,parentSchema:schema32.properties.consensus.properties.audit.properties.when_full,data:data41}];
+if(!(((typeof data41 == "number") && (!(data41 % 1) && !isNaN(data41))) && (isFinite(data41)))){
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.audit.properties.retention_days.type,parentSchema:schema32.properties.consensus.properties.audit.properties.retention_days,data:data41}];
 return false;
+}
+if(errors === _errs97){
+if((typeof data41 == "number") && (isFinite(data41))){
+if(data41 > 36500 || isNaN(data41)){
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/maximum",keyword:"maximum",params:{comparison: "<=", limit: 36500},message:"must be <= 36500",schema:36500,parentSchema:schema32.properties.consensus.properties.audit.properties.retention_days,data:data41}];
+return false;
+}
+else {
+if(data41 < 1 || isNaN(data41)){
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.audit.properties.retention_days,data:data41}];
+return false;
+}
+}
+}
 }
 var valid12 = _errs97 === errors;
 }
@@ -1056,51 +1064,37 @@ else {
 var valid12 = true;
 }
 if(valid12){
-if(data39.checkpoint_key_file !== undefined){
-let data42 = data39.checkpoint_key_file;
-const _errs98 = errors;
-if(errors === _errs98){
-if(typeof data42 === "string"){
-if(data42.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data42}];
+if(data40.when_full !== undefined){
+let data42 = data40.when_full;
+const _errs99 = errors;
+if(!(((data42 === "continue") || (data42 === "refuse-writes")) || (data42 === "refuse-all"))){
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/when_full",schemaPath:"#/properties/consensus/properties/audit/properties/when_full/enum",keyword:"enum",params:{allowedValues: schema32.properties.consensus.properties.audit.properties.when_full.enum},message:"must be equal to one of the allowed values",schema:schema32.properties.consensus.properties.audit.properties.when_full.enum,parentSchema:schema32.properties.consensus.properties.audit.properties.when_full,data:data42}];
 return false;
 }
-else {
-if(data42.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data42}];
-return false;
-}
-}
-}
-else {
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file.type,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data42}];
-return false;
-}
-}
-var valid12 = _errs98 === errors;
+var valid12 = _errs99 === errors;
 }
 else {
 var valid12 = true;
 }
 if(valid12){
-if(data39.checkpoint_dir !== undefined){
-let data43 = data39.checkpoint_dir;
+if(data40.checkpoint_key_file !== undefined){
+let data43 = data40.checkpoint_key_file;
 const _errs100 = errors;
 if(errors === _errs100){
 if(typeof data43 === "string"){
 if(data43.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir,data:data43}];
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
 return false;
 }
 else {
 if(data43.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir,data:data43}];
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir.type,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir,data:data43}];
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file.type,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
 return false;
 }
 }
@@ -1110,22 +1104,49 @@ else {
 var valid12 = true;
 }
 if(valid12){
-if(data39.checkpoint_interval !== undefined){
-let data44 = data39.checkpoint_interval;
+if(data40.checkpoint_dir !== undefined){
+let data44 = data40.checkpoint_dir;
 const _errs102 = errors;
 if(errors === _errs102){
 if(typeof data44 === "string"){
-if(!pattern45.test(data44)){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/pattern",keyword:"pattern",params:{pattern: "^[1-9][0-9]{0,5}(s|m|h)$"},message:"must match pattern \""+"^[1-9][0-9]{0,5}(s|m|h)$"+"\"",schema:"^[1-9][0-9]{0,5}(s|m|h)$",parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_interval,data:data44}];
+if(data44.length > 4096){
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
+return false;
+}
+else {
+if(data44.length < 1){
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
 return false;
 }
 }
+}
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.audit.properties.checkpoint_interval.type,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_interval,data:data44}];
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir.type,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
 return false;
 }
 }
 var valid12 = _errs102 === errors;
+}
+else {
+var valid12 = true;
+}
+if(valid12){
+if(data40.checkpoint_interval !== undefined){
+let data45 = data40.checkpoint_interval;
+const _errs104 = errors;
+if(errors === _errs104){
+if(typeof data45 === "string"){
+if(!pattern46.test(data45)){
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/pattern",keyword:"pattern",params:{pattern: "^[1-9][0-9]{0,5}(s|m|h)$"},message:"must match pattern \""+"^[1-9][0-9]{0,5}(s|m|h)$"+"\"",schema:"^[1-9][0-9]{0,5}(s|m|h)$",parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_interval,data:data45}];
+return false;
+}
+}
+else {
+validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.audit.properties.checkpoint_interval.type,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_interval,data:data45}];
+return false;
+}
+}
+var valid12 = _errs104 === errors;
 }
 else {
 var valid12 = true;
@@ -1137,85 +1158,58 @@ var valid12 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.audit.type,parentSchema:schema32.properties.consensus.properties.audit,data:data39}];
+validate84.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.audit.type,parentSchema:schema32.properties.consensus.properties.audit,data:data40}];
 return false;
 }
 }
-var valid1 = _errs92 === errors;
+var valid1 = _errs94 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
-let data45 = data0.security;
-const _errs104 = errors;
-if(errors === _errs104){
-if(data45 && typeof data45 == "object" && !Array.isArray(data45)){
-if(data45.tls_enabled === undefined){
-data45.tls_enabled = true;
-}
+let data46 = data0.security;
 const _errs106 = errors;
-for(const key11 in data45){
+if(errors === _errs106){
+if(data46 && typeof data46 == "object" && !Array.isArray(data46)){
+if(data46.tls_enabled === undefined){
+data46.tls_enabled = true;
+}
+const _errs108 = errors;
+for(const key11 in data46){
 if(!(((((((key11 === "tls_enabled") || (key11 === "cert_file")) || (key11 === "key_file")) || (key11 === "ca_file")) || (key11 === "api_tokens_file")) || (key11 === "access_policy_file")) || (key11 === "signing_key_file"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key11},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.security,data:data45}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key11},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.security,data:data46}];
 return false;
 break;
 }
 }
-if(_errs106 === errors){
-let data46 = data45.tls_enabled;
-const _errs107 = errors;
-if(typeof data46 !== "boolean"){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema32.properties.consensus.properties.security.properties.tls_enabled,data:data46}];
-return false;
-}
-var valid13 = _errs107 === errors;
-if(valid13){
-if(data45.cert_file !== undefined){
-let data47 = data45.cert_file;
+if(_errs108 === errors){
+let data47 = data46.tls_enabled;
 const _errs109 = errors;
-if(errors === _errs109){
-if(typeof data47 === "string"){
-if(data47.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.cert_file,data:data47}];
+if(typeof data47 !== "boolean"){
+validate84.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema32.properties.consensus.properties.security.properties.tls_enabled,data:data47}];
 return false;
-}
-else {
-if(data47.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.cert_file,data:data47}];
-return false;
-}
-}
-}
-else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.cert_file,data:data47}];
-return false;
-}
 }
 var valid13 = _errs109 === errors;
-}
-else {
-var valid13 = true;
-}
 if(valid13){
-if(data45.key_file !== undefined){
-let data48 = data45.key_file;
+if(data46.cert_file !== undefined){
+let data48 = data46.cert_file;
 const _errs111 = errors;
 if(errors === _errs111){
 if(typeof data48 === "string"){
 if(data48.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.key_file,data:data48}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.cert_file,data:data48}];
 return false;
 }
 else {
 if(data48.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.key_file,data:data48}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.cert_file,data:data48}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.key_file,data:data48}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.cert_file,data:data48}];
 return false;
 }
 }
@@ -1225,24 +1219,24 @@ else {
 var valid13 = true;
 }
 if(valid13){
-if(data45.ca_file !== undefined){
-let data49 = data45.ca_file;
+if(data46.key_file !== undefined){
+let data49 = data46.key_file;
 const _errs113 = errors;
 if(errors === _errs113){
 if(typeof data49 === "string"){
 if(data49.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.ca_file,data:data49}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.key_file,data:data49}];
 return false;
 }
 else {
 if(data49.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.ca_file,data:data49}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.key_file,data:data49}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.ca_file,data:data49}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.key_file,data:data49}];
 return false;
 }
 }
@@ -1252,24 +1246,24 @@ else {
 var valid13 = true;
 }
 if(valid13){
-if(data45.api_tokens_file !== undefined){
-let data50 = data45.api_tokens_file;
+if(data46.ca_file !== undefined){
+let data50 = data46.ca_file;
 const _errs115 = errors;
 if(errors === _errs115){
 if(typeof data50 === "string"){
 if(data50.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.api_tokens_file,data:data50}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.ca_file,data:data50}];
 return false;
 }
 else {
 if(data50.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.api_tokens_file,data:data50}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.ca_file,data:data50}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.api_tokens_file,data:data50}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.ca_file,data:data50}];
 return false;
 }
 }
@@ -1279,24 +1273,24 @@ else {
 var valid13 = true;
 }
 if(valid13){
-if(data45.access_policy_file !== undefined){
-let data51 = data45.access_policy_file;
+if(data46.api_tokens_file !== undefined){
+let data51 = data46.api_tokens_file;
 const _errs117 = errors;
 if(errors === _errs117){
 if(typeof data51 === "string"){
 if(data51.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.access_policy_file,data:data51}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.api_tokens_file,data:data51}];
 return false;
 }
 else {
 if(data51.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.access_policy_file,data:data51}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.api_tokens_file,data:data51}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.access_policy_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.access_policy_file,data:data51}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.api_tokens_file,data:data51}];
 return false;
 }
 }
@@ -1306,28 +1300,55 @@ else {
 var valid13 = true;
 }
 if(valid13){
-if(data45.signing_key_file !== undefined){
-let data52 = data45.signing_key_file;
+if(data46.access_policy_file !== undefined){
+let data52 = data46.access_policy_file;
 const _errs119 = errors;
 if(errors === _errs119){
 if(typeof data52 === "string"){
 if(data52.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.signing_key_file,data:data52}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.access_policy_file,data:data52}];
 return false;
 }
 else {
 if(data52.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.signing_key_file,data:data52}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.access_policy_file,data:data52}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.signing_key_file,data:data52}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.access_policy_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.access_policy_file,data:data52}];
 return false;
 }
 }
 var valid13 = _errs119 === errors;
+}
+else {
+var valid13 = true;
+}
+if(valid13){
+if(data46.signing_key_file !== undefined){
+let data53 = data46.signing_key_file;
+const _errs121 = errors;
+if(errors === _errs121){
+if(typeof data53 === "string"){
+if(data53.length > 4096){
+validate84.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.signing_key_file,data:data53}];
+return false;
+}
+else {
+if(data53.length < 1){
+validate84.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.signing_key_file,data:data53}];
+return false;
+}
+}
+}
+else {
+validate84.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.signing_key_file,data:data53}];
+return false;
+}
+}
+var valid13 = _errs121 === errors;
 }
 else {
 var valid13 = true;
@@ -1341,109 +1362,110 @@ var valid13 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.security.type,parentSchema:schema32.properties.consensus.properties.security,data:data45}];
+validate84.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.security.type,parentSchema:schema32.properties.consensus.properties.security,data:data46}];
 return false;
 }
 }
-var valid1 = _errs104 === errors;
+var valid1 = _errs106 === errors;
 if(valid1){
-let data53 = data0.fault_tolerance;
-const _errs121 = errors;
-if(errors === _errs121){
-if(data53 && typeof data53 == "object" && !Array.isArray(data53)){
-if(data53.failure_detector === undefined){
-data53.failure_detector = "phi_accrual";
-}
-if(data53.suspect_threshold === undefined){
-data53.suspect_threshold = 8;
-}
-if(data53.heartbeat_interval === undefined){
-data53.heartbeat_interval = "1s";
-}
-if(data53.max_clock_error === undefined){
-data53.max_clock_error = "100ms";
-}
+let data54 = data0.fault_tolerance;
 const _errs123 = errors;
-for(const key12 in data53){
+if(errors === _errs123){
+if(data54 && typeof data54 == "object" && !Array.isArray(data54)){
+if(data54.failure_detector === undefined){
+data54.failure_detector = "phi_accrual";
+}
+if(data54.suspect_threshold === undefined){
+data54.suspect_threshold = 8;
+}
+if(data54.heartbeat_interval === undefined){
+data54.heartbeat_interval = "1s";
+}
+if(data54.max_clock_error === undefined){
+data54.max_clock_error = "100ms";
+}
+const _errs125 = errors;
+for(const key12 in data54){
 if(!((((key12 === "failure_detector") || (key12 === "suspect_threshold")) || (key12 === "heartbeat_interval")) || (key12 === "max_clock_error"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key12},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.fault_tolerance,data:data53}];
+validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key12},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.fault_tolerance,data:data54}];
 return false;
 break;
 }
 }
-if(_errs123 === errors){
-let data54 = data53.failure_detector;
-const _errs124 = errors;
-if("phi_accrual" !== data54){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data54}];
+if(_errs125 === errors){
+let data55 = data54.failure_detector;
+const _errs126 = errors;
+if("phi_accrual" !== data55){
+validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data55}];
 return false;
 }
-var valid14 = _errs124 === errors;
+var valid14 = _errs126 === errors;
 if(valid14){
-let data55 = data53.suspect_threshold;
-const _errs125 = errors;
-if(errors === _errs125){
-if((typeof data55 == "number") && (isFinite(data55))){
-if(data55 > 100 || isNaN(data55)){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data55}];
-return false;
-}
-else {
-if(data55 < 0.5 || isNaN(data55)){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data55}];
-return false;
-}
-}
-}
-else {
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data55}];
-return false;
-}
-}
-var valid14 = _errs125 === errors;
-if(valid14){
-let data56 = data53.heartbeat_interval;
+let data56 = data54.suspect_threshold;
 const _errs127 = errors;
 if(errors === _errs127){
-if(typeof data56 === "string"){
-if(!pattern43.test(data56)){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data56}];
+if((typeof data56 == "number") && (isFinite(data56))){
+if(data56 > 100 || isNaN(data56)){
+validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data56}];
+return false;
+}
+else {
+if(data56 < 0.5 || isNaN(data56)){
+validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data56}];
 return false;
 }
 }
+}
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data56}];
+validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data56}];
 return false;
 }
 }
 var valid14 = _errs127 === errors;
 if(valid14){
-let data57 = data53.max_clock_error;
+let data57 = data54.heartbeat_interval;
 const _errs129 = errors;
 if(errors === _errs129){
 if(typeof data57 === "string"){
-if(!pattern43.test(data57)){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data57}];
+if(!pattern44.test(data57)){
+validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data57}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data57}];
+validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data57}];
 return false;
 }
 }
 var valid14 = _errs129 === errors;
+if(valid14){
+let data58 = data54.max_clock_error;
+const _errs131 = errors;
+if(errors === _errs131){
+if(typeof data58 === "string"){
+if(!pattern44.test(data58)){
+validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data58}];
+return false;
+}
+}
+else {
+validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data58}];
+return false;
+}
+}
+var valid14 = _errs131 === errors;
 }
 }
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.fault_tolerance.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance,data:data53}];
+validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.fault_tolerance.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance,data:data54}];
 return false;
 }
 }
-var valid1 = _errs121 === errors;
+var valid1 = _errs123 === errors;
+}
 }
 }
 }

@@ -946,7 +946,7 @@ validate89.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
 
 const schema38 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/license-keys.schema.json","title":"license-keys","description":"The public keys that verify licenses, and the revoked serial numbers.","type":"object","required":["schemaVersion","kind","vendor","keys","revokedSerials"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"license-keys"},"vendor":{"type":"string","minLength":1,"maxLength":200},"keys":{"type":"array","maxItems":32,"items":{"type":"object","required":["kid","kty","crv","x"],"properties":{"kid":{"type":"string","minLength":1,"maxLength":100},"kty":{"const":"OKP"},"crv":{"const":"Ed25519"},"x":{"type":"string","pattern":"^[A-Za-z0-9_-]{43}$","description":"The 32 key bytes in base64url."}},"additionalProperties":false}},"revokedSerials":{"type":"array","maxItems":10000,"uniqueItems":true,"items":{"type":"string","minLength":1,"maxLength":100}}},"additionalProperties":false};
-const pattern69 = new RegExp("^[A-Za-z0-9_-]{43}$", "u");
+const pattern70 = new RegExp("^[A-Za-z0-9_-]{43}$", "u");
 
 function validate90(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/license-keys.schema.json" */;
@@ -1119,7 +1119,7 @@ let data8 = data4.x;
 const _errs15 = errors;
 if(errors === _errs15){
 if(typeof data8 === "string"){
-if(!pattern69.test(data8)){
+if(!pattern70.test(data8)){
 validate90.errors = [{instancePath:instancePath+"/keys/" + i0+"/x",schemaPath:"#/properties/keys/items/properties/x/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9_-]{43}$"},message:"must match pattern \""+"^[A-Za-z0-9_-]{43}$"+"\"",schema:"^[A-Za-z0-9_-]{43}$",parentSchema:schema38.properties.keys.items.properties.x,data:data8}];
 return false;
 }
@@ -1635,8 +1635,8 @@ validate92.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
 
 const schema41 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/multisig-certificate.schema.json","title":"multisig-certificate","description":"An ML-DSA-87 threshold multi-signature on an epoch or a checkpoint.","type":"object","required":["schemaVersion","kind","statement","threatLevel","members","aggregate"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"multisig-certificate"},"statement":{"anyOf":[{"type":"object","required":["type","epoch","record","beginning"],"properties":{"type":{"const":"epoch"},"epoch":{"type":"integer","minimum":1,"maximum":9007199254740991},"record":{"type":"string","pattern":"^[0-9a-f]{64,128}$"},"beginning":{"type":"string","pattern":"^[0-9a-f]{64,128}$"}},"additionalProperties":false},{"type":"object","required":["type","epoch","index","head"],"properties":{"type":{"const":"checkpoint"},"epoch":{"type":"integer","minimum":1,"maximum":9007199254740991},"index":{"type":"integer","minimum":0,"maximum":9007199254740991},"head":{"type":"string","pattern":"^[0-9a-f]{64,128}$"}},"additionalProperties":false}],"description":"the epoch or the checkpoint that is certified"},"threatLevel":{"enum":["normal","elevated","high"],"description":"the confidence that the epoch demanded"},"members":{"type":"array","minItems":1,"maxItems":1000,"items":{"type":"object","required":["id","weight"],"properties":{"id":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},"weight":{"type":"integer","minimum":1,"maximum":1000000000}},"additionalProperties":false},"description":"the members of the epoch and their voting weights"},"aggregate":{"type":"string","maxLength":8388608,"description":"the aggregate signature in base64"}},"additionalProperties":false};
-const pattern73 = new RegExp("^[0-9a-f]{64,128}$", "u");
-const pattern57 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", "u");
+const pattern74 = new RegExp("^[0-9a-f]{64,128}$", "u");
+const pattern58 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", "u");
 
 function validate93(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/multisig-certificate.schema.json" */;
@@ -1796,7 +1796,7 @@ let data5 = data2.record;
 const _errs12 = errors;
 if(errors === _errs12){
 if(typeof data5 === "string"){
-if(!pattern73.test(data5)){
+if(!pattern74.test(data5)){
 const err6 = {instancePath:instancePath+"/statement/record",schemaPath:"#/properties/statement/anyOf/0/properties/record/pattern",keyword:"pattern",params:{pattern: "^[0-9a-f]{64,128}$"},message:"must match pattern \""+"^[0-9a-f]{64,128}$"+"\"",schema:"^[0-9a-f]{64,128}$",parentSchema:schema41.properties.statement.anyOf[0].properties.record,data:data5};
 if(vErrors === null){
 vErrors = [err6];
@@ -1829,7 +1829,7 @@ let data6 = data2.beginning;
 const _errs14 = errors;
 if(errors === _errs14){
 if(typeof data6 === "string"){
-if(!pattern73.test(data6)){
+if(!pattern74.test(data6)){
 const err8 = {instancePath:instancePath+"/statement/beginning",schemaPath:"#/properties/statement/anyOf/0/properties/beginning/pattern",keyword:"pattern",params:{pattern: "^[0-9a-f]{64,128}$"},message:"must match pattern \""+"^[0-9a-f]{64,128}$"+"\"",schema:"^[0-9a-f]{64,128}$",parentSchema:schema41.properties.statement.anyOf[0].properties.beginning,data:data6};
 if(vErrors === null){
 vErrors = [err8];
@@ -2022,7 +2022,7 @@ let data10 = data2.head;
 const _errs24 = errors;
 if(errors === _errs24){
 if(typeof data10 === "string"){
-if(!pattern73.test(data10)){
+if(!pattern74.test(data10)){
 const err20 = {instancePath:instancePath+"/statement/head",schemaPath:"#/properties/statement/anyOf/1/properties/head/pattern",keyword:"pattern",params:{pattern: "^[0-9a-f]{64,128}$"},message:"must match pattern \""+"^[0-9a-f]{64,128}$"+"\"",schema:"^[0-9a-f]{64,128}$",parentSchema:schema41.properties.statement.anyOf[1].properties.head,data:data10};
 if(vErrors === null){
 vErrors = [err20];
@@ -2157,7 +2157,7 @@ let data14 = data13.id;
 const _errs32 = errors;
 if(errors === _errs32){
 if(typeof data14 === "string"){
-if(!pattern57.test(data14)){
+if(!pattern58.test(data14)){
 validate93.errors = [{instancePath:instancePath+"/members/" + i0+"/id",schemaPath:"#/properties/members/items/properties/id/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema41.properties.members.items.properties.id,data:data14}];
 return false;
 }
@@ -2267,7 +2267,7 @@ validate93.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
 
 const schema42 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/registry-info.schema.json","title":"registry-info","description":"registry.json: the vendor that publishes this tree, and its public URL.","type":"object","required":["schemaVersion","kind","vendor","origin","release"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"registry"},"vendor":{"type":"string","minLength":1,"maxLength":200},"origin":{"type":"string","maxLength":500,"pattern":"^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$","description":"The public URL, without a trailing slash."},"release":{"type":"integer","minimum":0,"description":"The release number, which increases with every publication."}},"additionalProperties":false};
-const pattern77 = new RegExp("^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$", "u");
+const pattern78 = new RegExp("^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$", "u");
 
 function validate94(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/registry-info.schema.json" */;
@@ -2360,7 +2360,7 @@ validate94.errors = [{instancePath:instancePath+"/origin",schemaPath:"#/properti
 return false;
 }
 else {
-if(!pattern77.test(data3)){
+if(!pattern78.test(data3)){
 validate94.errors = [{instancePath:instancePath+"/origin",schemaPath:"#/properties/origin/pattern",keyword:"pattern",params:{pattern: "^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$"},message:"must match pattern \""+"^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$"+"\"",schema:"^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$",parentSchema:schema42.properties.origin,data:data3}];
 return false;
 }

@@ -26,6 +26,7 @@ export const NODE_SETTINGS: readonly NodeSetting[] = [
   setting('bind-address', 'bind_address'),
   setting('client-address', 'client_address'),
   setting('api-address', 'api_address'),
+  setting('etcd-address', 'etcd_address'),
   setting('data-dir', 'data_dir'),
   setting('peers', 'peers', 'members'),
   setting('discovery', 'discovery'),

@@ -65,6 +65,10 @@ interface ListenOptions extends Method {
   readonly frameBytes: number;
   /** Maximum number of open connections. */
   readonly connections: number;
+  /** Maximum number of concurrent calls on one connection. @default 16 */
+  readonly streams?: number;
+  /** Keeps a connection open between calls once it has authenticated. For services with short calls. */
+  readonly keepsIdle?: true;
   /** Pings idle connections and closes those that do not respond. For services without their own heartbeats. */
   readonly keepalive?: true;
   /**
@@ -76,7 +80,7 @@ interface ListenOptions extends Method {
 }
 
 /**
- * Serves gRPC behind our own socket server, which enforces TLS 1.3, limits the number of connections and the time to
+ * Serves gRPC behind our own socket server, which enforces TLS, limits the number of connections and the time to
  * authenticate, and can reload certificates.
  * @throws HS-2201 if it cannot listen, HS-2203 for plaintext on a non-loopback address.
  */
@@ -86,7 +90,7 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
   const grpc = new Server({
     'grpc.enable_channelz': 0,
     'grpc.max_receive_message_length': options.frameBytes,
-    'grpc.max_concurrent_streams': 16,
+    'grpc.max_concurrent_streams': options.streams ?? 16,
     ...(options.keepalive === true ? KEEPALIVE : {}),
   });
   const connections = new Map<string, IdleGuard>();
@@ -98,6 +102,8 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
       if (accepted === false) return;
       connection.track(call);
       if (accepted === 'anonymous') return limitInput(call, connection.socket);
+      if (connection.isAuthenticated) return;
+      connection.authenticated(options.keepsIdle === true);
       enlargeWindow(call);
       limiter.admit(connection.socket);
     };
@@ -142,6 +148,8 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
 class IdleGuard {
   readonly socket: Socket;
   readonly #timeoutMs: number;
+  isAuthenticated = false;
+  #mayIdle = false;
   #calls = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -151,11 +159,17 @@ class IdleGuard {
     this.#wait();
   }
 
+  authenticated(mayIdle: boolean): void {
+    this.isAuthenticated = true;
+    this.#mayIdle = mayIdle;
+  }
+
   track(call: Call): void {
+    if (this.#mayIdle) return;
     clearTimeout(this.#timer);
     this.#calls++;
     call.once('close', () => {
-      if (--this.#calls === 0) this.#wait();
+      if (--this.#calls === 0 && !this.#mayIdle) this.#wait();
     });
   }
 

@@ -4,7 +4,7 @@ import { codes, errorFrom, HyperSyncError, LIMITS, type ErrorCode } from '@hyper
 import { DEFAULT_POLICY, type DecisionPoint } from '../access/decision-point.ts';
 import { AccessGuard } from '../access/guard.ts';
 import { ClientAuthenticator, type ClientToken } from './auth.ts';
-import { Quota } from './quota.ts';
+import { Accounts } from './accounts.ts';
 import type { ClientHandler } from './handler.ts';
 import { HealthService } from './health.ts';
 import { REFLECTION_METHODS, serveReflection } from './reflection.ts';
@@ -15,7 +15,6 @@ import { failCall, listen, type Call, type Method } from '../grpc/listener.ts';
 import type { Roster } from '../tls/member-identity.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
-import { TokenBucket } from '../primitives/token-bucket.ts';
 import { CLIENT_METHOD, MAX_REQUEST_BYTES } from '../rpc/messages.ts';
 
 export interface ClientServiceOptions {
@@ -56,43 +55,6 @@ export interface ClientService {
   close(options?: { readonly drainMs?: number }): Promise<void>;
 }
 
-/** The limits for all clients together are this multiple of the per-client limits. */
-const TOTAL_LIMIT_FACTOR = 4;
-
-const DEFAULT_LIMITS: ClientLimits = {
-  requests: LIMITS.clientRequests,
-  requestBytes: LIMITS.clientRequestBytes,
-  answerBytes: LIMITS.clientAnswerBytes,
-  proposalsPerSecond: LIMITS.clientProposalsPerSecond,
-};
-
-/** Quota and rate limit per client name, shared by all current and future connections of that client. */
-class Accounts {
-  readonly #limits: ClientLimits;
-  readonly #time: TransportTime;
-  readonly #all: Quota;
-  readonly #known = new Map<string, Pick<SessionDeps, 'quota' | 'proposals'>>();
-
-  constructor(limits: ClientLimits, time: TransportTime) {
-    this.#limits = limits;
-    this.#time = time;
-    this.#all = new Quota({
-      requests: TOTAL_LIMIT_FACTOR * limits.requests,
-      requestBytes: TOTAL_LIMIT_FACTOR * limits.requestBytes,
-      answerBytes: TOTAL_LIMIT_FACTOR * limits.answerBytes,
-    });
-  }
-
-  of(name: string): Pick<SessionDeps, 'quota' | 'proposals'> {
-    const account = this.#known.get(name) ?? {
-      quota: new Quota(this.#limits, this.#all),
-      proposals: new TokenBucket(this.#limits.proposalsPerSecond, this.#time),
-    };
-    this.#known.set(name, account);
-    return account;
-  }
-}
-
 /** The authenticated client of a call. */
 interface Caller {
   readonly client: ClientIdentity;
@@ -122,7 +84,13 @@ function authenticated(
   };
 }
 
-function guardOf(policy: DecisionPoint, client: ClientIdentity, socket: Socket, refusals: Refusals): AccessGuard {
+/** Returns the guard for a client of a gRPC listener. Its denials are HS-2211. */
+export function guardOf(
+  policy: DecisionPoint,
+  client: ClientIdentity,
+  socket: Socket,
+  refusals: Refusals,
+): AccessGuard {
   const [address, code] = [socket.remoteAddress, codes.clientForbidden];
   return new AccessGuard(policy, { ...client, address }, { code, refused: (why) => refusals.add(code, why, address) });
 }
@@ -142,7 +110,7 @@ export async function openClientService(options: ClientServiceOptions): Promise<
     );
   }
   const access = new ClientAuthenticator(tokens, options.roster);
-  const accounts = new Accounts({ ...DEFAULT_LIMITS, ...options.limits }, time);
+  const accounts = new Accounts(options.limits, time);
   /** Maps each session to a check that disconnects it if its access has been revoked. */
   const sessions = new Map<ClientSession, () => void>();
   const refusals = new Refusals();

@@ -3,6 +3,7 @@
  * they can change only with the cluster feature version.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { rangeContains } from './model.ts';
 import type { KeyRange, KeyRequest, KeyWatchRequest, StoreRequest, TxnRequest } from './model.ts';
 
 /**
@@ -97,17 +98,14 @@ function checkDisjoint(all: readonly Writes[]): void {
   for (const one of all) {
     for (const key of one.puts) {
       const name = Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
-      const isDeleted = deleting.some((other) => other !== one && other.deletes.some((range) => contains(range, key)));
+      const isDeleted = deleting.some(
+        (other) => other !== one && other.deletes.some((range) => rangeContains(range, key)),
+      );
       if (isDeleted || (writers.get(name) ?? one) !== one)
         throw invalid('A transaction cannot put a key that it also puts or deletes elsewhere.');
       writers.set(name, one);
     }
   }
-}
-
-function contains({ key: start, end }: KeyRange, key: Uint8Array): boolean {
-  if (end === undefined) return Buffer.compare(start, key) === 0;
-  return Buffer.compare(start, key) <= 0 && (end.length === 0 || Buffer.compare(key, end) < 0);
 }
 
 /** Counts without recursion, so that it also bounds the depth of the checks that follow. */

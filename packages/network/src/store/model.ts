@@ -245,3 +245,8 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   next.set(key);
   return next;
 }
+
+export function rangeContains({ key: start, end }: KeyRange, key: Uint8Array): boolean {
+  if (end === undefined) return Buffer.compare(start, key) === 0;
+  return Buffer.compare(start, key) <= 0 && (end.length === 0 || Buffer.compare(key, end) < 0);
+}

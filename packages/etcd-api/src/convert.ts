@@ -1,0 +1,42 @@
+/** @file Conversions between etcd's keys and 64-bit numbers and those of the store. */
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import type { KeyEntry, KeyRange } from '@hypersync/network';
+import { etcdError } from './errors.ts';
+import type { KeyValueSchema } from './generated/rpc_pb.ts';
+
+export const NO_BYTES = new Uint8Array();
+
+/** No revision or version reaches this number, and no lease is granted with it as its ID. */
+export const UNREACHED = Number.MAX_SAFE_INTEGER;
+
+/** Converts a revision or a limit. A negative one means the same as 0. */
+export function clamp(value: bigint): number {
+  return Math.min(Math.max(Number(value), 0), UNREACHED);
+}
+
+/** Converts a lease ID. One that the store cannot have becomes that of a lease that does not exist. */
+export function leaseOf(id: bigint): number {
+  return id > 0n ? clamp(id) : UNREACHED;
+}
+
+/** In etcd, an empty end selects one key, and a zero byte means no upper bound. */
+export function rangeOf({ key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }): KeyRange {
+  if (key.length === 0) throw etcdError('emptyKey');
+  if (rangeEnd.length === 0) return { key };
+  return { key, end: rangeEnd.length === 1 && rangeEnd[0] === 0 ? NO_BYTES : rangeEnd };
+}
+
+export function keyValueOf(entry: KeyEntry): MessageInitShape<typeof KeyValueSchema> {
+  return {
+    key: entry.key,
+    value: entry.value,
+    createRevision: BigInt(entry.createRevision),
+    modRevision: BigInt(entry.modRevision),
+    version: BigInt(entry.version),
+    lease: BigInt(entry.lease),
+  };
+}
+
+export function sizeOf({ key, value }: KeyEntry): number {
+  return key.length + value.length;
+}

@@ -1,0 +1,94 @@
+/** @file The statuses with which calls fail. etcd's clients recognize an error by its text, so these are etcd's. */
+import { status } from '@grpc/grpc-js';
+import { codes, errorFrom, isHyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
+
+const STATUSES = {
+  emptyKey: [status.INVALID_ARGUMENT, 'etcdserver: key is not provided'],
+  keyNotFound: [status.INVALID_ARGUMENT, 'etcdserver: key not found'],
+  valueProvided: [status.INVALID_ARGUMENT, 'etcdserver: value is provided'],
+  leaseProvided: [status.INVALID_ARGUMENT, 'etcdserver: lease is provided'],
+  tooManyOperations: [status.INVALID_ARGUMENT, 'etcdserver: too many operations in txn request'],
+  duplicateKey: [status.INVALID_ARGUMENT, 'etcdserver: duplicate key given in txn request'],
+  invalidSort: [status.INVALID_ARGUMENT, 'etcdserver: invalid sort option'],
+  compacted: [status.OUT_OF_RANGE, 'etcdserver: mvcc: required revision has been compacted'],
+  futureRevision: [status.OUT_OF_RANGE, 'etcdserver: mvcc: required revision is a future revision'],
+  noSpace: [status.RESOURCE_EXHAUSTED, 'etcdserver: mvcc: database space exceeded'],
+  leaseNotFound: [status.NOT_FOUND, 'etcdserver: requested lease not found'],
+  leaseExists: [status.FAILED_PRECONDITION, 'etcdserver: lease already exists'],
+  ttlTooLarge: [status.OUT_OF_RANGE, 'etcdserver: too large lease TTL'],
+  requestTooLarge: [status.INVALID_ARGUMENT, 'etcdserver: request is too large'],
+  tooManyRequests: [status.RESOURCE_EXHAUSTED, 'etcdserver: too many requests'],
+  userEmpty: [status.INVALID_ARGUMENT, 'etcdserver: user name is empty'],
+  authFailed: [status.INVALID_ARGUMENT, 'etcdserver: authentication failed, invalid user ID or password'],
+  authNotEnabled: [status.FAILED_PRECONDITION, 'etcdserver: authentication is not enabled'],
+  invalidToken: [status.UNAUTHENTICATED, 'etcdserver: invalid auth token'],
+  permissionDenied: [status.PERMISSION_DENIED, 'etcdserver: permission denied'],
+  noLeader: [status.UNAVAILABLE, 'etcdserver: no leader'],
+  stopped: [status.UNAVAILABLE, 'etcdserver: server stopped'],
+  timeout: [status.UNAVAILABLE, 'etcdserver: request timed out'],
+  notElected: [status.UNKNOWN, 'election: not leader'],
+  nobodyElected: [status.UNKNOWN, 'election: no leader'],
+  leaderKeyMissing: [status.UNKNOWN, '"leader" field must be provided'],
+  sessionExpired: [status.UNKNOWN, 'mutex: session is expired'],
+  // etcd has no counterpart of the following.
+  malformed: [status.INVALID_ARGUMENT, `${codes.protocolViolation}: The request is not a valid message of its method.`],
+  invalidLeaseId: [
+    status.INVALID_ARGUMENT,
+    `${codes.invalidStoreRequest}: A lease ID must be from 1 to 2^53 - 2. Send 0 to let the server choose one.`,
+  ],
+  tooManyLeaseKeys: [
+    status.RESOURCE_EXHAUSTED,
+    `${codes.limitExceeded}: The lease has too many keys to list; the limit is ${LIMITS.rangeKeys} keys or ${LIMITS.rangeBytes} bytes.`,
+  ],
+} as const satisfies Record<string, readonly [status, string]>;
+
+type Condition = keyof typeof STATUSES;
+
+/** A gRPC status. */
+export class EtcdError extends Error {
+  readonly code: status;
+
+  constructor(code: status, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+export function etcdError(condition: Condition): EtcdError {
+  const [code, message] = STATUSES[condition];
+  return new EtcdError(code, message);
+}
+
+const CONDITIONS: Partial<Record<ErrorCode, Condition>> = {
+  [codes.revisionCompacted]: 'compacted',
+  [codes.futureRevision]: 'futureRevision',
+  [codes.stateFull]: 'noSpace',
+  [codes.leaseNotFound]: 'leaseNotFound',
+  [codes.leaseExists]: 'leaseExists',
+  [codes.clientForbidden]: 'permissionDenied',
+  [codes.nodeNotRunning]: 'stopped',
+  // Of etcd's errors, only a timeout tells a client that its write may have taken effect.
+  [codes.requestTimeout]: 'timeout',
+  [codes.writeOutcomeUnknown]: 'timeout',
+  [codes.noQuorum]: 'timeout',
+};
+
+const OTHER_CODES: Partial<Record<ErrorCode, status>> = {
+  [codes.limitExceeded]: status.INVALID_ARGUMENT,
+  [codes.invalidStoreRequest]: status.INVALID_ARGUMENT,
+  [codes.unsupportedOperation]: status.FAILED_PRECONDITION,
+};
+
+/** Returns the status for an error. One that etcd does not have keeps its own code and message. */
+export function statusOf(thrown: unknown): EtcdError {
+  if (thrown instanceof EtcdError) return thrown;
+  const { code, message, details } = errorFrom(thrown);
+  const condition = details['reason'] === 'key-missing' ? 'keyNotFound' : CONDITIONS[code];
+  if (condition !== undefined) return etcdError(condition);
+  const fallback = isHyperSyncError(thrown) ? status.UNAVAILABLE : status.INTERNAL;
+  return new EtcdError(OTHER_CODES[code] ?? fallback, `${code}: ${message}`);
+}
+
+export function hasCode(thrown: unknown, code: ErrorCode): boolean {
+  return isHyperSyncError(thrown) && thrown.code === code;
+}

@@ -1,0 +1,82 @@
+/** @file The Lease service. */
+import { randomBytes } from 'node:crypto';
+import { codes, LIMITS } from '@hypersync/base';
+import { leaseOf, UNREACHED } from './convert.ts';
+import { etcdError, hasCode } from './errors.ts';
+import type { Exchange } from './exchange.ts';
+import * as etcd from './generated/rpc_pb.ts';
+import { eachRequest, encode, unary, type Fields, type Service } from './methods.ts';
+
+/** etcd raises a shorter TTL to this, with its default election timeout. */
+const MIN_TTL_SECONDS = 2;
+
+type LeaseResponse = Fields<typeof etcd.LeaseResponseSchema>;
+
+export async function grant(
+  { id, ttl }: Pick<etcd.LeaseGrantRequest, 'id' | 'ttl'>,
+  exchange: Exchange,
+): Promise<LeaseResponse & { readonly id: bigint }> {
+  if (ttl > LIMITS.leaseSeconds) throw etcdError('ttlTooLarge');
+  if (id < 0n || id >= UNREACHED) throw etcdError('invalidLeaseId');
+  const lease = Number(id === 0n ? (randomBytes(8).readBigUInt64BE() >> 12n) + 1n : id);
+  const ttlSeconds = Math.max(Number(ttl), MIN_TTL_SECONDS);
+  const { revision } = await exchange.execute({ type: 'grant', lease, ttlSeconds });
+  return { header: exchange.backend.header(revision), id: BigInt(lease), ttl: BigInt(ttlSeconds) };
+}
+
+async function keepAlive({ id }: etcd.LeaseId, exchange: Exchange): Promise<LeaseResponse> {
+  const renewed = await exchange.execute({ type: 'keep-alive', lease: leaseOf(id) }).catch(nullIfMissing);
+  return { header: exchange.backend.header(renewed?.revision), id, ttl: BigInt(renewed?.ttlSeconds ?? 0) };
+}
+
+async function timeToLive(
+  { id, keys }: etcd.LeaseTimeToLiveRequest,
+  exchange: Exchange,
+): Promise<Fields<typeof etcd.LeaseTimeToLiveResponseSchema>> {
+  const lease = await exchange.execute({ type: 'lease', lease: leaseOf(id), keys }).catch(nullIfMissing);
+  const header = exchange.backend.header(lease?.revision);
+  if (lease === null) return { header, id, ttl: -1n };
+  if (lease.more) throw etcdError('tooManyLeaseKeys');
+  // The store rounds the remaining time up, and etcd rounds it down.
+  const ttl = BigInt(Math.max(0, lease.remainingSeconds - 1));
+  return { header, id, ttl, grantedTtl: BigInt(lease.ttlSeconds), keys: [...lease.keys] };
+}
+
+function nullIfMissing(thrown: unknown): null {
+  if (hasCode(thrown, codes.leaseNotFound)) return null;
+  throw thrown;
+}
+
+export const LEASE: Service = {
+  '/etcdserverpb.Lease/LeaseGrant': unary(etcd.LeaseGrantRequestSchema, etcd.LeaseResponseSchema, grant),
+
+  '/etcdserverpb.Lease/LeaseRevoke': unary(etcd.LeaseIdSchema, etcd.HeaderResponseSchema, async ({ id }, exchange) => {
+    const { revision } = await exchange.execute({ type: 'revoke', lease: leaseOf(id) });
+    return { header: exchange.backend.header(revision) };
+  }),
+
+  '/etcdserverpb.Lease/LeaseKeepAlive': (exchange) => {
+    exchange.onEnd(exchange.reserve(0));
+    const renew = async (request: etcd.LeaseId): Promise<void> =>
+      exchange.send(encode(etcd.LeaseResponseSchema, await keepAlive(request, exchange)));
+    eachRequest(exchange, etcd.LeaseIdSchema, renew).then(
+      () => exchange.end(),
+      (thrown: unknown) => exchange.fail(thrown),
+    );
+  },
+
+  '/etcdserverpb.Lease/LeaseTimeToLive': unary(
+    etcd.LeaseTimeToLiveRequestSchema,
+    etcd.LeaseTimeToLiveResponseSchema,
+    timeToLive,
+  ),
+
+  '/etcdserverpb.Lease/LeaseLeases': unary(
+    etcd.EmptyRequestSchema,
+    etcd.LeaseLeasesResponseSchema,
+    async (_, exchange) => {
+      const { leases, revision } = await exchange.execute({ type: 'leases' });
+      return { header: exchange.backend.header(revision), leases: leases.map(({ lease }) => ({ id: BigInt(lease) })) };
+    },
+  ),
+};

@@ -1,0 +1,87 @@
+/** @file Checks etcd's key-value requests as etcd does, and translates them for the store. */
+import { codes, LIMITS } from '@hypersync/base';
+import { checkStoreRequest } from '@hypersync/network';
+import type * as store from '@hypersync/network';
+import { clamp, leaseOf, NO_BYTES, rangeOf, UNREACHED } from './convert.ts';
+import { etcdError, hasCode } from './errors.ts';
+import type { Compare, DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from './generated/rpc_pb.ts';
+import { firstPageOf } from './range.ts';
+
+/** In the order of etcd's enumerations. */
+const OPERATORS = ['=', '>', '<', '!='] as const;
+const TARGETS = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
+
+export function putOf({ key, value, lease, prevKv, ignoreValue, ignoreLease }: PutRequest): store.PutRequest {
+  if (key.length === 0) throw etcdError('emptyKey');
+  if (ignoreValue && value.length > 0) throw etcdError('valueProvided');
+  if (ignoreLease && lease !== 0n) throw etcdError('leaseProvided');
+  const attached = lease === 0n ? 0 : leaseOf(lease);
+  return {
+    type: 'put',
+    key,
+    value: ignoreValue ? undefined : value,
+    lease: ignoreLease ? 'keep' : attached,
+    previous: prevKv,
+  };
+}
+
+export function deleteOf(request: DeleteRangeRequest): store.DeleteRequest {
+  return { type: 'delete', ...rangeOf(request), previous: request.prevKv };
+}
+
+export function txnOf(request: TxnRequest): store.TxnRequest {
+  const txn = nestedTxnOf(request, { operations: 0, comparisons: 0 });
+  try {
+    checkStoreRequest(txn);
+  } catch (thrown) {
+    // The translation rules out every other way of being invalid.
+    throw hasCode(thrown, codes.invalidStoreRequest) ? etcdError('duplicateKey') : thrown;
+  }
+  return txn;
+}
+
+/** The size of a transaction so far, including nested ones. */
+interface Totals {
+  operations: number;
+  comparisons: number;
+}
+
+function nestedTxnOf({ compare, success, failure }: TxnRequest, totals: Totals): store.TxnRequest {
+  totals.operations += success.length + failure.length;
+  totals.comparisons += compare.length;
+  if (Math.max(totals.operations, totals.comparisons) > LIMITS.txnOperations) throw etcdError('tooManyOperations');
+  return {
+    type: 'txn',
+    compare: compare.map(comparisonOf),
+    success: success.map((operation) => operationOf(operation, totals)),
+    failure: failure.map((operation) => operationOf(operation, totals)),
+  };
+}
+
+function operationOf({ request }: RequestOp, totals: Totals): store.KeyRequest {
+  switch (request.case) {
+    case 'requestRange':
+      return firstPageOf(request.value);
+    case 'requestPut':
+      return putOf(request.value);
+    case 'requestDeleteRange':
+      return deleteOf(request.value);
+    case 'requestTxn':
+      return nestedTxnOf(request.value, totals);
+    case undefined:
+      throw etcdError('keyNotFound');
+  }
+}
+
+/** As in etcd, an operand of another kind than the target counts as 0 or as empty. */
+function comparisonOf(compare: Compare): store.Comparison {
+  const { targetUnion: given } = compare;
+  const [range, operator, target] = [rangeOf(compare), OPERATORS[compare.result], TARGETS[compare.target]];
+  if (operator === undefined || target === undefined) throw etcdError('malformed');
+  if (target === 'value')
+    return { ...range, operator, target, operand: given.case === target ? given.value : NO_BYTES };
+  const operand = given.case === target ? given.value : 0n;
+  if (operand >= 0n) return { ...range, operator, target, operand: clamp(operand) };
+  // The store has no negative numbers. Every key is greater than one, so the result is the same for all keys.
+  return { ...range, operator: operator === '>' || operator === '!=' ? '<' : '>', target, operand: UNREACHED };
+}

@@ -1,0 +1,149 @@
+/** @file The Watch service. */
+import { Metadata } from '@grpc/grpc-js';
+import { codes, errorFrom } from '@hypersync/base';
+import { checkKeyWatch, type KeyRange } from '@hypersync/network';
+import { permissionsFor } from '@hypersync/network/access';
+import { rangeOf } from './convert.ts';
+import { etcdError, hasCode, statusOf } from './errors.ts';
+import type { Exchange } from './exchange.ts';
+import { WatchRequestSchema, WatchResponseSchema } from './generated/rpc_pb.ts';
+import type { WatchCreateRequest, WatchRequest } from './generated/rpc_pb.ts';
+import { eachRequest, encode, type Service } from './methods.ts';
+import { Watch, type WatchResponse } from './watch.ts';
+
+/** The ID in a response that belongs to no watch. */
+const NO_WATCH = -1n;
+/** How often a progress request checks again whether the watches have caught up. */
+const PROGRESS_RETRY_MS = 20;
+
+/** Go's clients compare the reason with this text, which includes the status. */
+const DENIED = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
+
+function reasonOf(thrown: unknown): string {
+  return hasCode(thrown, codes.clientForbidden) ? DENIED : statusOf(thrown).message;
+}
+
+/** The watches of one call. Requests are answered in order, because clients match the confirmations by that order. */
+class WatchStream {
+  readonly #exchange: Exchange;
+  readonly #progressMs: number;
+  readonly #watches = new Map<bigint, { readonly watch: Watch; readonly release: () => void }>();
+  #nextId = 0n;
+  /** The highest revision in any response. */
+  #sent = 0;
+  #progressTimer: NodeJS.Timeout | undefined;
+
+  constructor(exchange: Exchange, progressMs: number) {
+    this.#exchange = exchange;
+    this.#progressMs = progressMs;
+    exchange.onEnd(() => {
+      clearTimeout(this.#progressTimer);
+      for (const id of this.#watches.keys()) this.#remove(id);
+    });
+  }
+
+  async serve({ requestUnion: request }: WatchRequest): Promise<void> {
+    if (request.case === 'createRequest') await this.#create(request.value);
+    else if (request.case === 'cancelRequest') this.#cancel(request.value.watchId, {});
+    else if (request.case === 'progressRequest') this.#reportProgress(0);
+  }
+
+  async #create(request: WatchCreateRequest): Promise<void> {
+    const exchange = this.#exchange;
+    const range = rangeOf({
+      key: request.key.length === 0 ? Uint8Array.of(0) : request.key,
+      rangeEnd: request.rangeEnd,
+    });
+    let releaseQuota: () => void;
+    try {
+      this.#check(request, range);
+      releaseQuota = exchange.reserve(range.key.length + request.rangeEnd.length);
+    } catch (thrown) {
+      const cancelReason = thrown instanceof RangeError ? thrown.message : reasonOf(thrown);
+      return this.#send(exchange.backend.revision, { watchId: NO_WATCH, created: true, canceled: true, cancelReason });
+    }
+    const watchId = request.watchId === 0n ? this.#freeId() : request.watchId;
+    const send = (revision: number, response: WatchResponse): void => this.#send(revision, { ...response, watchId });
+    const watch = new Watch(request, { exchange, range, progressMs: this.#progressMs, send });
+    this.#watches.set(watchId, { watch, release: releaseQuota });
+    send(await watch.start(), { created: true });
+    if (exchange.isOver) return;
+    const ended = (thrown: unknown): void => {
+      if (this.#watches.get(watchId)?.watch === watch) this.#ended(watchId, thrown);
+    };
+    const unsubscribe = exchange.guard.monitor(permissionsFor('keys:watch', range), ended);
+    void watch.run().catch(ended).finally(unsubscribe);
+  }
+
+  /** @throws RangeError with the reason that etcd gives, or the error of the access policy or the store. */
+  #check({ watchId, startRevision }: WatchCreateRequest, range: KeyRange): void {
+    const { key, end } = range;
+    checkKeyWatch(range);
+    this.#exchange.guard.require(permissionsFor('keys:watch', range));
+    if (startRevision < 0n) throw etcdError('compacted');
+    if (end !== undefined && end.length > 0 && Buffer.compare(key, end) >= 0)
+      throw new RangeError('mvcc: watcher range is empty');
+    if (watchId !== 0n && this.#watches.has(watchId))
+      throw new RangeError('mvcc: duplicate watch ID provided on the WatchStream');
+  }
+
+  #freeId(): bigint {
+    while (this.#watches.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
+  }
+
+  /** A failure of the node ends the whole stream, so that the client resumes its watches elsewhere. */
+  #ended(id: bigint, thrown: unknown): void {
+    const { code, details } = errorFrom(thrown);
+    if (code === codes.revisionCompacted) this.#cancel(id, { compactRevision: BigInt(Number(details['revision'])) }, 0);
+    else if (code === codes.clientForbidden || code === codes.limitExceeded)
+      this.#cancel(id, { cancelReason: reasonOf(thrown) });
+    else this.#exchange.fail(thrown);
+  }
+
+  #cancel(watchId: bigint, response: WatchResponse, revision = this.#exchange.backend.revision): void {
+    if (this.#remove(watchId)) this.#send(revision, { ...response, watchId, canceled: true });
+  }
+
+  #remove(id: bigint): boolean {
+    const entry = this.#watches.get(id);
+    entry?.watch.stop();
+    entry?.release();
+    return this.#watches.delete(id);
+  }
+
+  /**
+   * Reports the current revision as soon as every watch has been sent all events up to it. The check runs in a timer,
+   * because between tasks no batch is on its way from the store to the stream.
+   */
+  #reportProgress(delayMs: number): void {
+    this.#progressTimer ??= setTimeout(() => {
+      this.#progressTimer = undefined;
+      const { node } = this.#exchange.backend;
+      const revision = node.ended === null ? (node.store.status?.revision ?? -1) : -1;
+      if (revision >= this.#sent && this.#watches.values().every(({ watch }) => watch.isSyncedAt(revision)))
+        this.#send(revision, { watchId: NO_WATCH });
+      else this.#reportProgress(PROGRESS_RETRY_MS);
+    }, delayMs);
+  }
+
+  #send(revision: number, response: WatchResponse): void {
+    this.#sent = Math.max(this.#sent, revision);
+    this.#exchange.send(encode(WatchResponseSchema, { ...response, header: this.#exchange.backend.header(revision) }));
+  }
+}
+
+/** @param progressMs The interval of the notifications that a watch requests with `progress_notify`. */
+export function watchService(progressMs: number): Service {
+  return {
+    '/etcdserverpb.Watch/Watch': (exchange) => {
+      exchange.onEnd(exchange.reserve(0));
+      exchange.call.sendMetadata(new Metadata());
+      const stream = new WatchStream(exchange, progressMs);
+      // The watches go on after the client's last request.
+      eachRequest(exchange, WatchRequestSchema, (request) => stream.serve(request)).catch((thrown: unknown) =>
+        exchange.fail(thrown),
+      );
+    },
+  };
+}
