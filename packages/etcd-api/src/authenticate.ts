@@ -24,7 +24,8 @@ export function authenticateMethod(access: ClientAuthenticator, refusals: Refusa
             refusals.add(codes.clientUnauthenticated, 'The user or the token is unknown.', socket.remoteAddress);
             throw etcdError('authFailed');
           }
-          call.end(Buffer.from(encode(AuthenticateResponseSchema, { header: {}, token })));
+          call.write(Buffer.from(encode(AuthenticateResponseSchema, { header: {}, token })));
+          call.end();
         } catch (thrown) {
           const { code, message } = statusOf(thrown);
           failCall(call, code, message);

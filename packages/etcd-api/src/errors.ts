@@ -83,7 +83,9 @@ const OTHER_CODES: Partial<Record<ErrorCode, status>> = {
 export function statusOf(thrown: unknown): EtcdError {
   if (thrown instanceof EtcdError) return thrown;
   const { code, message, details } = errorFrom(thrown);
-  const condition = details['reason'] === 'key-missing' ? 'keyNotFound' : CONDITIONS[code];
+  if (details['reason'] === 'key-missing') return etcdError('keyNotFound');
+  if (details['limit'] === 'proposalBytes') return etcdError('requestTooLarge');
+  const condition = CONDITIONS[code];
   if (condition !== undefined) return etcdError(condition);
   const fallback = isHyperSyncError(thrown) ? status.UNAVAILABLE : status.INTERNAL;
   return new EtcdError(OTHER_CODES[code] ?? fallback, `${code}: ${message}`);

@@ -59,6 +59,7 @@ export function toOp(descriptor: Descriptor, proposal: Proposal, maxKeyBytes: nu
     throw new HyperSyncError(
       codes.limitExceeded,
       `The proposal has ${size} bytes, which exceeds the limit of ${LIMITS.proposalBytes}.`,
+      { details: { limit: 'proposalBytes' } },
     );
   }
   return op;

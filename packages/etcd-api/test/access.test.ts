@@ -1,0 +1,167 @@
+import { connect } from 'node:tls';
+import { once } from 'node:events';
+import { credentials, status } from '@grpc/grpc-js';
+import { codes, LIMITS, sha256Hex } from '@hypersync/base';
+import type { AuditedAct, AuditLog } from '@hypersync/host';
+import { issueCertificates, parseAddress, type ClientToken } from '@hypersync/network';
+import type { DecisionPoint, Permission } from '@hypersync/network/access';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { startRunning, type Running } from '../../api/test/running.ts';
+import { systemTime } from '../../network/src/primitives/time.ts';
+import * as etcd from '../src/generated/rpc_pb.ts';
+import { openEtcdApi, type EtcdApiOptions } from '../src/index.ts';
+import { bytes, TestClient, text, under } from './client.ts';
+
+let running: Running;
+beforeAll(async () => void (running = await startRunning({ nodes: 1 })));
+afterAll(() => running[Symbol.asyncDispose]());
+
+const TOKENS = (['read', 'write', 'admin'] as const).map((role): ClientToken => ({
+  name: role,
+  role,
+  sha256: sha256Hex(bytes(`${role}-token`)),
+}));
+const DENIED = { code: status.PERMISSION_DENIED, details: 'etcdserver: permission denied' };
+const TOO_MANY = { code: status.RESOURCE_EXHAUSTED, details: 'etcdserver: too many requests' };
+const KEY = { key: bytes('k') };
+
+async function open(options: Partial<EtcdApiOptions> = {}) {
+  const api = await openEtcdApi({
+    node: running.nodes[0]!,
+    listen: '127.0.0.1:0',
+    insecure: true,
+    tokens: TOKENS,
+    ...options,
+  });
+  onTestFinished(() => api.close());
+  const connectWith = (...args: [Record<string, string>, ReturnType<typeof credentials.createSsl>?]): TestClient => {
+    const client = new TestClient(api.address, ...args);
+    onTestFinished(() => client[Symbol.dispose]());
+    return client;
+  };
+  return { api, connectWith, as: (role: string) => connectWith({ token: `${role}-token` }) };
+}
+
+describe('authentication', () => {
+  it('takes a token from either header, and refuses a missing or unknown one', async () => {
+    const { api, as, connectWith } = await open();
+    await as('write').put(KEY);
+    expect((await connectWith({ authorization: 'Bearer read-token' }).range(KEY)).count).toBe(1n);
+    await expect(connectWith({}).range(KEY)).rejects.toMatchObject({ details: 'etcdserver: user name is empty' });
+    await expect(as('other').range(KEY)).rejects.toMatchObject({ code: status.UNAUTHENTICATED });
+    expect(api.refusals().get(codes.clientUnauthenticated)?.count).toBe(2);
+  });
+
+  it('accepts a token as the password of its own client only', async () => {
+    const authenticate = (await open())
+      .connectWith({})
+      .method('/etcdserverpb.Auth/Authenticate', etcd.AuthenticateRequestSchema, etcd.AuthenticateResponseSchema);
+    expect((await authenticate({ name: 'read', password: 'read-token' })).token).toBe('read-token');
+    await expect(authenticate({ name: 'admin', password: 'read-token' })).rejects.toThrow('authentication failed');
+  });
+
+  it('ends the watches of a revoked token', async () => {
+    const { api, as } = await open();
+    const { failure } = await as('read').watch(KEY);
+    api.changeTokens([]);
+    expect(await failure).toMatchObject({ code: status.UNAUTHENTICATED });
+  });
+
+  it('gives a certificate its role, and offers TLS 1.2', async () => {
+    const issued = issueCertificates({
+      nodes: [{ id: 'n1', hosts: ['localhost'] }],
+      clients: [{ name: 'app', role: 'read' }],
+    });
+    const [ca, app] = [issued.authority.certificate, issued.clients.get('app')!];
+    const { api } = await open({ credentials: { ca, ...issued.nodes.get('n1')! }, tokens: null });
+    const { port } = parseAddress(api.address);
+    const tls = credentials.createSsl(Buffer.from(ca), Buffer.from(app.key), Buffer.from(app.certificate));
+    using client = new TestClient(`localhost:${port}`, {}, tls);
+    using anonymous = new TestClient(`localhost:${port}`, {}, credentials.createSsl(Buffer.from(ca)));
+    expect((await client.range({ key: bytes('absent') })).count).toBe(0n);
+    await expect(client.put(KEY)).rejects.toMatchObject(DENIED);
+    await expect(anonymous.range(KEY)).rejects.toThrow('user name is empty');
+    const socket = connect({ host: '127.0.0.1', port, servername: 'localhost', ca, maxVersion: 'TLSv1.2' });
+    await once(socket, 'secureConnect');
+    expect(socket.getProtocol()).toBe('TLSv1.2');
+    socket.destroy();
+  });
+
+  it('refuses plaintext beyond loopback', async () => {
+    await expect(open({ listen: '0.0.0.0:0' })).rejects.toMatchObject({ code: codes.plaintextRejected });
+  });
+});
+
+describe('the access policy', () => {
+  it('lets only an administrator compact, and audits it', async () => {
+    const acts: AuditedAct[] = [];
+    const note = (act: AuditedAct): void => void acts.push(act);
+    const { as } = await open({ audit: { note, record: async (act: AuditedAct) => note(act) } as unknown as AuditLog });
+    const { revision } = (await as('write').put(KEY)).header!;
+    await expect(as('write').compact({ revision })).rejects.toMatchObject(DENIED);
+    await as('admin').compact({ revision });
+    expect(acts.map(({ by, event }) => `${by} ${event}`)).toEqual(['admin compaction.asked', 'admin compaction.done']);
+  });
+
+  it('applies to both branches of a transaction, to locks and to open watches', async () => {
+    const listeners = new Set<() => void>();
+    let hidden = 'secret/';
+    const allows = (_: unknown, { keys }: Permission): boolean =>
+      typeof keys !== 'object' || !text(keys.key).startsWith(hidden);
+    const policy: DecisionPoint = {
+      allows,
+      decide: (requester, all) => (all.every((one) => allows(requester, one)) ? null : { message: 'Denied.' }),
+      onChange: (listener) => (listeners.add(listener), () => void listeners.delete(listener)),
+    };
+    const client = (await open({ policy })).as('admin');
+    const failure = [{ request: { case: 'requestRange', value: under('secret') } } as const];
+    await expect(client.txn({ failure })).rejects.toMatchObject(DENIED);
+    await expect(client.lock({ name: bytes('secret') })).rejects.toMatchObject(DENIED);
+    const { received } = await client.watch(under('secret'), under('open'));
+    expect(received.map(({ canceled }) => canceled)).toEqual([true, false]);
+    hidden = 'open/';
+    for (const listener of listeners) listener();
+    await expect
+      .poll(() => received[2])
+      .toMatchObject({ canceled: true, cancelReason: expect.stringContaining(DENIED.details) });
+    expect(listeners.size).toBe(0);
+  });
+});
+
+describe('limits', () => {
+  it('counts watches as requests in flight until they are cancelled', async () => {
+    const { as } = await open({ limits: { requests: 4 } });
+    const client = as('read');
+    const { call, received } = await client.watch(KEY, KEY, KEY);
+    expect(received.map(({ cancelReason }) => cancelReason)).toEqual(['', '', TOO_MANY.details]);
+    const second = await client.watch();
+    await expect.poll(() => client.range(KEY).catch((error: unknown) => error)).toMatchObject(TOO_MANY);
+    await as('write').range(KEY);
+    for (const one of [call, second.call]) one.cancel();
+    await expect.poll(() => Promise.all([KEY, KEY, KEY, KEY].map((key) => client.range(key)))).toHaveLength(4);
+  });
+
+  it('limits the rate of writes, but not of reads', async () => {
+    const time = { ...systemTime, monotonic: () => 0 };
+    const client = (await open({ limits: { proposalsPerSecond: 1 }, time })).as('write');
+    await client.put(KEY);
+    await expect(client.put(KEY)).rejects.toMatchObject(TOO_MANY);
+    expect((await client.range(KEY)).count).toBe(1n);
+  });
+
+  it('refuses large requests, lease IDs that the store cannot hold, and other methods', async () => {
+    const client = (await open()).as('admin');
+    for (const size of [LIMITS.proposalBytes - 8, LIMITS.proposalBytes + 1])
+      await expect(client.put({ ...KEY, value: new Uint8Array(size) })).rejects.toThrow(
+        'etcdserver: request is too large',
+      );
+    await expect(client.grant({ id: 2n ** 60n, ttl: 5n })).rejects.toThrow('A lease ID must be from 1');
+    await expect(client.put({ ...KEY, lease: 2n ** 60n })).rejects.toMatchObject({ code: status.NOT_FOUND });
+    const defragment = client.method(
+      '/etcdserverpb.Maintenance/Defragment',
+      etcd.EmptyRequestSchema,
+      etcd.HeaderResponseSchema,
+    );
+    await expect(defragment({})).rejects.toMatchObject({ code: status.UNIMPLEMENTED });
+  });
+});
