@@ -1,0 +1,192 @@
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { NodeHost } from '../e2e/nodes.ts';
+import { IS_STRICT } from '../strict.ts';
+import { RawClient, type Message, type RawStream } from './etcd/raw-client.ts';
+import { startEtcd, startHyperSync } from './etcd/servers.ts';
+import { Workload } from './etcd/workload.ts';
+
+const SEEDS = [1, 2];
+const ROUNDS = 4;
+const OPERATIONS_PER_ROUND = 100;
+const POLLING = { timeout: 30_000, interval: 5 };
+
+/** Removes what depends on time or on the order of a hash table. */
+function comparable(method: string, reply: Message): Message {
+  if (method === 'Lease.LeaseTimeToLive')
+    return { ...reply, TTL: Math.sign(reply['TTL']), keys: reply['keys']?.toSorted() };
+  if (method === 'Lease.LeaseLeases')
+    return { ...reply, leases: reply['leases']?.map(({ ID }: Message) => ID).toSorted() };
+  return reply;
+}
+
+const eventsOf = ({ replies }: RawStream): Message[] => replies.flatMap((reply) => reply['events'] ?? []);
+
+describe.runIf(IS_STRICT)('HyperSync and real etcd', () => {
+  let host: NodeHost;
+  let etcd: Awaited<ReturnType<typeof startEtcd>>;
+  /** The client of etcd, then that of HyperSync. */
+  let clients: readonly RawClient[] = [];
+  const failures = new Set<string>();
+
+  beforeAll(async () => {
+    host = await NodeHost.create();
+    etcd = await startEtcd(host.folder);
+    const { addresses, tls } = await startHyperSync(host, ['n1']);
+    clients = [new RawClient(etcd.address), new RawClient(addresses[0]!, tls)];
+  });
+  afterAll(async () => {
+    for (const client of clients) client.close();
+    await etcd?.stop();
+    await host?.remove();
+  });
+
+  /** Sends a request to both servers, and returns the reply if they agree. */
+  async function compare(method: string, request: Message): Promise<Message> {
+    const replies = await Promise.all(clients.map((client) => client.call(method, request)));
+    const [expected, actual] = replies.map((reply) => comparable(method, reply)) as [Message, Message];
+    expect(actual, `${method} ${JSON.stringify(request)}`).toEqual(expected);
+    if ('failure' in expected) failures.add(expected['failure'].details);
+    return expected;
+  }
+
+  const revisionAfter = async (method: string, request: Message): Promise<number> =>
+    Number((await compare(method, request))['header'].revision);
+
+  /** Sends each request on one stream to both servers, and compares the given number of replies to it. */
+  async function compareStream(method: string, steps: readonly (readonly [Message, number])[]): Promise<RawStream[]> {
+    const streams = clients.map((client) => client.open(method));
+    let count = 0;
+    for (const [request, replies] of steps) {
+      const total = (count += replies);
+      for (const stream of streams) stream.send(request);
+      await vi.waitUntil(() => streams[0]!.replies.length >= total, POLLING);
+      const expected = streams[0]!.replies.slice(0, total);
+      await expect
+        .poll(() => streams[1]!.replies.slice(0, total), { ...POLLING, message: JSON.stringify(request) })
+        .toEqual(expected);
+    }
+    return streams;
+  }
+
+  /** Starts a watch on both servers. The returned function ends it and compares its events. */
+  async function watch(request: Message): Promise<() => Promise<void>> {
+    const streams = await compareStream('Watch.Watch', [[{ create_request: request }, 1]]);
+    return async () => {
+      // The last of these writes that passes the watch's filter marks the end of its events.
+      const put = await revisionAfter('KV.Put', { key: request['key'] });
+      const deleted = await revisionAfter('KV.DeleteRange', { key: request['key'] });
+      const last = request['filters'].includes('Nodelete') ? put : deleted;
+      const hasEnded = (stream: RawStream) => eventsOf(stream).some(({ kv }) => Number(kv.mod_revision) >= last);
+      await vi.waitUntil(() => streams.every(hasEnded), POLLING);
+      expect(eventsOf(streams[1]!), `watch ${JSON.stringify(request)}`).toEqual(eventsOf(streams[0]!));
+      for (const stream of streams) stream.cancel();
+    };
+  }
+
+  it.each(SEEDS)('give the same replies and watch events for the random requests of seed %i', async (seed) => {
+    const workload = new Workload(seed);
+    for (let round = 0; round < ROUNDS; round++) {
+      const first = (workload.revision = await revisionAfter('KV.Put', { key: 'c' }));
+      const past = (): number => first + workload.below(workload.revision - first + 1);
+      const watches = [
+        await watch(workload.watch()),
+        await watch({ key: '\0', range_end: '\0', filters: [], prev_kv: true }),
+      ];
+      for (let count = 0; count < OPERATIONS_PER_ROUND; count++) {
+        const { header } = await compare(...workload.next());
+        workload.revision = Math.max(workload.revision, Number(header?.revision ?? 0));
+      }
+      watches.push(await watch({ ...workload.watch(), start_revision: past() }));
+      for (const end of watches) await end();
+      // etcd looks up an event's previous value when it sends the event, so compaction waits for the watches.
+      for (const revision of [past(), past(), workload.revision + 100])
+        await compare('KV.Compact', { revision, physical: true });
+    }
+  });
+
+  it('were compared on each error that those requests can cause', () => {
+    expect([...failures].map((text) => text.replace('etcdserver: ', '')).toSorted()).toEqual([
+      'duplicate key given in txn request',
+      'key is not provided',
+      'key not found',
+      'lease already exists',
+      'lease is provided',
+      'mvcc: required revision has been compacted',
+      'mvcc: required revision is a future revision',
+      'requested lease not found',
+      'value is provided',
+    ]);
+  });
+
+  it('refuse too many operations, too large a request and too long a TTL alike', async () => {
+    const reads = (length: number) => ({ success: Array.from({ length }, () => ({ request_range: { key: 'z' } })) });
+    expect(await compare('KV.Txn', reads(128))).toMatchObject({ succeeded: true });
+    expect(await compare('KV.Txn', reads(129))).toHaveProperty('failure');
+    expect(await compare('KV.Put', { key: 'z', value: 'x'.repeat(1_600_000) })).toHaveProperty('failure');
+    expect(await compare('Lease.LeaseGrant', { ID: 9, TTL: 9_000_000_001 })).toHaveProperty('failure');
+  });
+
+  it('renew a lease, and report a TTL of 0 for an unknown one', async () => {
+    await compare('Lease.LeaseGrant', { ID: 7, TTL: 600 });
+    const streams = await compareStream('Lease.LeaseKeepAlive', [
+      [{ ID: 7 }, 1],
+      [{ ID: 8 }, 1],
+      [{ ID: 7 }, 1],
+    ]);
+    expect(streams[1]!.replies.map(({ TTL }) => TTL)).toEqual(['600', '0', '600']);
+    for (const stream of streams) stream.cancel();
+  });
+
+  it('number, refuse and cancel the watches of one stream alike', async () => {
+    await compare('KV.Compact', { revision: await revisionAfter('KV.Put', { key: 'z' }), physical: true });
+    const streams = await compareStream('Watch.Watch', [
+      [{ create_request: { key: 'a' } }, 1],
+      [{ create_request: { key: 'a', watch_id: 1 } }, 1],
+      [{ create_request: { key: 'a', watch_id: 1 } }, 1],
+      [{ create_request: { key: 'b' } }, 1],
+      [{ create_request: { key: 'b', range_end: 'a' } }, 1],
+      [{ create_request: { key: 'a', start_revision: 1_000_000 } }, 1],
+      [{ cancel_request: { watch_id: 1 } }, 1],
+      [{ create_request: { key: 'a', start_revision: 2 } }, 2],
+    ]);
+    expect(streams[1]!.replies.at(-1)).toMatchObject({
+      canceled: true,
+      compact_revision: expect.stringMatching(/^[1-9]/),
+    });
+    for (const stream of streams) stream.cancel();
+  });
+
+  /** Waits until both servers have this many keys with the prefix `name/`. */
+  async function untilQueued(name: string, count: number): Promise<void> {
+    const request = { key: `${name}/`, range_end: `${name}0`, count_only: true };
+    for (const client of clients)
+      await expect.poll(() => client.call('KV.Range', request)).toMatchObject({ count: `${count}` });
+  }
+
+  it('pass a lock on alike', async () => {
+    for (const ID of [21, 22]) await compare('Lease.LeaseGrant', { ID, TTL: 600 });
+    expect(await compare('Lock.Lock', { name: 'lock', lease: 23 })).toHaveProperty('failure');
+    const { key } = await compare('Lock.Lock', { name: 'lock', lease: 21 });
+    expect(await compare('Lock.Lock', { name: 'lock', lease: 21 })).toMatchObject({ key });
+    const waiting = compare('Lock.Lock', { name: 'lock', lease: 22 });
+    await untilQueued('lock', 2);
+    await compare('Lock.Unlock', { key });
+    expect(await waiting).toMatchObject({ key: 'lock/16' });
+  });
+
+  it('hold an election alike', async () => {
+    const name = 'office';
+    for (const ID of [31, 32]) await compare('Lease.LeaseGrant', { ID, TTL: 600 });
+    expect(await compare('Election.Leader', { name })).toHaveProperty('failure');
+    const { leader } = await compare('Election.Campaign', { name, lease: 31, value: 'first' });
+    const waiting = compare('Election.Campaign', { name, lease: 32, value: 'second' });
+    await untilQueued(name, 2);
+    await compare('Election.Proclaim', { leader, value: 'changed' });
+    expect(await compare('Election.Leader', { name })).toMatchObject({ kv: { value: 'changed' } });
+    await compare('Election.Resign', { leader });
+    await waiting;
+    expect(await compare('Election.Proclaim', { leader, value: 'late' })).toHaveProperty('failure');
+    expect(await compare('Election.Resign', {})).toHaveProperty('failure');
+    expect(await compare('Election.Leader', { name })).toMatchObject({ kv: { value: 'second' } });
+  });
+});

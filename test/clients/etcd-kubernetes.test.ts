@@ -1,0 +1,91 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ControlPlane, eventually } from '../../deployment/test/kubernetes/control-plane.ts';
+import { NodeHost, type Served } from '../e2e/nodes.ts';
+import { IS_STRICT } from '../strict.ts';
+import { KubernetesClient } from './etcd/kubernetes-client.ts';
+import { startHyperSync } from './etcd/servers.ts';
+
+const MEMBERS = ['n1', 'n2', 'n3', 'n4'];
+/** The least number of objects of each kind that are created after each disruption. */
+const OBJECTS_PER_PHASE = 4;
+
+describe.runIf(IS_STRICT)('kube-apiserver on four members', () => {
+  let host: NodeHost;
+  let plane: ControlPlane;
+  let nodes: readonly Served[];
+  let clients: readonly KubernetesClient[] = [];
+  const names: string[] = [];
+
+  beforeAll(async () => {
+    host = await NodeHost.create();
+    const { addresses, tls, ...cluster } = await startHyperSync(host, MEMBERS);
+    nodes = cluster.nodes;
+    plane = new ControlPlane(host.folder);
+    await plane.startApiOn([
+      `--etcd-servers=${addresses.map((address) => `https://${address}`).join()}`,
+      `--etcd-cafile=${tls.ca}`,
+      `--etcd-certfile=${tls.cert}`,
+      `--etcd-keyfile=${tls.key}`,
+      // Config maps are served from the API server's cache. Each list and watch of secrets reaches the store.
+      '--watch-cache-sizes=secrets#0',
+    ]);
+    await plane.run(['kubectl', 'create', 'namespace', 'shop']);
+    clients = ['configmaps', 'secrets'].map((resource) => new KubernetesClient(plane, 'shop', resource));
+    await Promise.all(clients.map((client) => client.startWatch()));
+  });
+  afterAll(async () => {
+    for (const client of clients) client.close();
+    await plane?.killApi();
+    await host?.remove();
+  });
+
+  async function createAndList(): Promise<void> {
+    const name = `object-${String(names.length).padStart(4, '0')}`;
+    names.push(name);
+    await Promise.all(clients.map((client) => client.create(name)));
+    for (const client of clients) expect(await client.list()).toEqual(names);
+  }
+
+  /** Creates and lists objects during a disruption and after it, and checks that the watches saw each one once. */
+  async function workThrough(disruption: Promise<unknown>): Promise<void> {
+    const ended = disruption.then(() => true);
+    do await createAndList();
+    while (!(await Promise.race([ended, sleep(100, false)])));
+    for (let count = 0; count < OBJECTS_PER_PHASE; count++) await createAndList();
+    for (const { events } of clients) await expect.poll(() => events).toEqual(names.map((name) => `ADDED ${name}`));
+  }
+
+  async function leader(): Promise<Served> {
+    const status = (await (await fetch(`${nodes[0]!.first.api}/v1/cluster`)).json()) as { leader: string };
+    expect(MEMBERS).toContain(status.leader);
+    return nodes[MEMBERS.indexOf(status.leader)]!;
+  }
+
+  it('creates, lists and watches objects while the cluster migrates from raft to pbft', async () => {
+    await createAndList();
+    const migration = host.hypersync(
+      'migrate',
+      'start',
+      '--to',
+      'pbft',
+      '--api',
+      nodes.map(({ first }) => first.api).join(),
+    );
+    await workThrough(migration);
+    expect((await migration).json).toMatchObject({ kind: 'migrated' });
+  });
+
+  it('continues when the primary is killed', async () => {
+    await workThrough((await eventually(leader)).end('SIGKILL'));
+  });
+
+  it('then deletes an object, and has neither lost nor repeated an event', async () => {
+    const expected = [...names.map((name) => `ADDED ${name}`), `DELETED ${names[0]}`];
+    for (const client of clients) {
+      await client.delete(names[0]!);
+      expect(await client.list()).toEqual(names.slice(1));
+      await expect.poll(() => client.events).toEqual(expected);
+    }
+  });
+});

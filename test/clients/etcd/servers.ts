@@ -1,0 +1,64 @@
+/** @file Starts the servers of the etcd API that the tests compare: Debian's etcd, and an installed HyperSync. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '../../../deployment/test/kubernetes/control-plane.ts';
+import { freePort } from '../../../packages/network/src/primitives/free-port.ts';
+import type { NodeHost, Served } from '../../e2e/nodes.ts';
+import { run } from '../../e2e/vendor.ts';
+
+/** The paths of a client's PEM files. */
+export interface TlsFiles {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+export interface EtcdCluster {
+  readonly nodes: readonly Served[];
+  /** The `etcd_address` of each node. */
+  readonly addresses: readonly string[];
+  /** The credentials of an admin. */
+  readonly tls: TlsFiles;
+}
+
+const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;
+
+/** Starts one real etcd without TLS. */
+export async function startEtcd(folder: string): Promise<{ address: string; stop(): Promise<unknown> }> {
+  const [address, peer] = [await freeAddress(), `http://${await freeAddress()}`];
+  const flags = [
+    `--data-dir=${join(folder, 'etcd')}`,
+    `--listen-client-urls=http://${address}`,
+    `--advertise-client-urls=http://${address}`,
+    `--listen-peer-urls=${peer}`,
+    `--initial-advertise-peer-urls=${peer}`,
+    `--initial-cluster=default=${peer}`,
+  ];
+  const child = spawn('etcd', flags, { stdio: 'ignore' });
+  const ended = once(child, 'exit');
+  await eventually(async () =>
+    assert.equal((await run('etcdctl', [`--endpoints=${address}`, 'endpoint', 'health'])).code, 0),
+  );
+  return { address, stop: () => (child.kill('SIGKILL'), ended) };
+}
+
+/** Starts a Raft cluster that serves the etcd API with mutual TLS. Its files are in the host's folder `cluster`. */
+export async function startHyperSync(
+  host: NodeHost,
+  ids: readonly string[],
+  env: Record<string, string> = {},
+): Promise<EtcdCluster> {
+  const configurations = await host.configure('cluster', { ids, role: 'admin' });
+  const addresses = await Promise.all(ids.map(freeAddress));
+  for (const [index, path] of configurations.entries()) {
+    const setting = `  etcd_address: "${addresses[index]}"\n`;
+    writeFileSync(path, readFileSync(path, 'utf8').replace('consensus:\n', `$&${setting}`));
+  }
+  const file = (name: string): string => join(host.folder, 'cluster', name);
+  const tls = { ca: file('ca.crt'), cert: file('clients/app/client.crt'), key: file('clients/app/client.key') };
+  const nodes = await Promise.all(configurations.map((path) => host.serve(path, env)));
+  return { nodes, addresses, tls };
+}
