@@ -18,6 +18,7 @@ export const AUDIT_EVENTS = {
   'access.policy-refused': ['access', 'A changed policy file was unusable, and the old policy stays.', 'file, code'],
   'api.refused': ['access', 'The REST API refused connections or requests.', REFUSALS],
   'clients.refused': ['access', 'The client port refused connections or requests.', REFUSALS],
+  'etcd.refused': ['access', 'The etcd port refused connections or requests.', REFUSALS],
   'peers.refused': ['access', 'The peer port refused connections or messages.', REFUSALS],
 
   'mechanism.selected': ['administration', 'A mechanism was selected for a new cluster.', 'mechanism, config'],
