@@ -70,18 +70,18 @@ function loadMock(): Promise<typeof import('@sigstore/mock')> {
  * Loads the mock's version of `@peculiar/x509` with a private instance of `tsyringe`. The runtime uses another major
  * version, and in one process both would register their algorithms in the same global container.
  */
-function loadWithOwnContainer(require: NodeJS.Require): void {
+function loadWithOwnContainer(requireFromMock: NodeJS.Require): void {
   const evict = () => {
-    const entries = Object.entries(require.cache).filter(([path]) => path.includes('/node_modules/tsyringe/'));
-    for (const [path] of entries) Reflect.deleteProperty(require.cache, path);
+    const entries = Object.entries(requireFromMock.cache).filter(([path]) => path.includes('/node_modules/tsyringe/'));
+    for (const [path] of entries) Reflect.deleteProperty(requireFromMock.cache, path);
     return Object.fromEntries(entries);
   };
-  require('reflect-metadata');
-  require('tsyringe');
+  requireFromMock('reflect-metadata');
+  requireFromMock('tsyringe');
   const shared = evict();
-  require('@peculiar/x509');
+  requireFromMock('@peculiar/x509');
   evict();
-  Object.assign(require.cache, shared);
+  Object.assign(requireFromMock.cache, shared);
 }
 
 /** Starts the services. It needs `openssl` on the PATH. */
