@@ -43,4 +43,3 @@ export class Accounts {
     return account;
   }
 }
-
