@@ -16,8 +16,6 @@ function comparable(method: string, reply: Message): Message {
     return { ...reply, TTL: Math.sign(reply['TTL']), keys: reply['keys']?.toSorted() };
   if (method === 'Lease.LeaseLeases')
     return { ...reply, leases: reply['leases']?.map(({ ID }: Message) => ID).toSorted() };
-  // A documented difference: etcd reports the revision at which the candidate joined, not that at which it won.
-  if (method === 'Election.Campaign') return { ...reply, header: null };
   return reply;
 }
 

@@ -91,7 +91,8 @@ async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: 
   const [existing] = joined.results;
   const rev = existing?.type === 'range' ? existing.entries[0]!.createRevision : joined.revision;
   try {
-    return { key, lease, rev: BigInt(rev), revision: await waitForTurn(exchange, range, key, rev) };
+    const wonAt = await waitForTurn(exchange, range, key, rev);
+    return { contender: { name, key, lease, rev: BigInt(rev) }, joinedAt: joined.revision, wonAt };
   } catch (thrown) {
     // If this fails too, the key goes when its lease ends.
     await ifCreatedAt(exchange, key, rev, { type: 'delete', key }).catch(() => {});
@@ -141,8 +142,8 @@ async function observe({ name }: etcd.LeaderRequest, exchange: Exchange): Promis
 
 export const LOCK: Service = {
   '/v3lockpb.Lock/Lock': unary(etcd.LockRequestSchema, etcd.LockResponseSchema, async ({ name, lease }, exchange) => {
-    const { key, revision } = await contend(exchange, name, lease, NO_BYTES);
-    return { header: exchange.backend.header(revision), key };
+    const { contender, wonAt } = await contend(exchange, name, lease, NO_BYTES);
+    return { header: exchange.backend.header(wonAt), key: contender.key };
   }),
 
   '/v3lockpb.Lock/Unlock': unary(etcd.UnlockRequestSchema, etcd.HeaderResponseSchema, async ({ key }, exchange) => {
@@ -156,8 +157,8 @@ export const ELECTION: Service = {
     etcd.CampaignRequestSchema,
     etcd.CampaignResponseSchema,
     async ({ name, lease, value }, exchange) => {
-      const { revision, ...leader } = await contend(exchange, name, lease, value);
-      return { header: exchange.backend.header(revision), leader: { name, ...leader } };
+      const { contender, joinedAt } = await contend(exchange, name, lease, value);
+      return { header: exchange.backend.header(joinedAt), leader: contender };
     },
   ),
 
