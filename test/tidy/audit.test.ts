@@ -4,7 +4,7 @@ import { filesBelow, read } from './source-files.ts';
 
 const matchesIn = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, found]) => found!);
 
-/** The compiler checks every other event, because `AuditedAct.event` has the type of the catalogue's keys. */
+/** The events whose names do not appear in a call to the audit log. */
 function describedEvents(): readonly string[] {
   const descriptions = filesBelow('packages/host/src', (path) => path.endsWith('.ts'))
     .map(read)
@@ -20,6 +20,13 @@ it('lists every emitted event in the catalogue', () => {
   const unlisted = describedEvents().filter((id) => !Object.hasOwn(AUDIT_EVENTS, id));
   // Connects and disconnects are logged, but not audited.
   expect(unlisted.toSorted()).toEqual(['peer.connected', 'peer.lost']);
+});
+
+it('lists every event that is named in a call to the audit log', () => {
+  const source = filesBelow('packages', (path) => /\/src\/.*\.ts$/.test(path)).map(read);
+  const named = matchesIn(source.join('\n'), /\bby(?:: [^,]+)?,\s+event: '([^']+)'/g);
+  expect(named.length).toBeGreaterThan(20);
+  expect(named.filter((id) => !Object.hasOwn(AUDIT_EVENTS, id))).toEqual([]);
 });
 
 it('lists no event that is never emitted', () => {

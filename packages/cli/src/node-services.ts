@@ -1,15 +1,7 @@
 import { openApi, type Api, type Selection } from '@hypersync/api';
 import type { ErrorCode } from '@hypersync/base';
 import type { EtcdApi } from '@hypersync/etcd-api';
-import {
-  clientHandler,
-  reportRefusals,
-  type AuditEventId,
-  type AuditLog,
-  type Host,
-  type Log,
-  type Node,
-} from '@hypersync/host';
+import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type Node } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { openClientService, type ClientService, type Refusal } from '@hypersync/network';
 import { DEFAULT_POLICY, type DecisionPoint } from '@hypersync/network/access';
@@ -150,6 +142,6 @@ export function logRefusals(
   const counts = Object.entries(listeners).map(([name, one]) => [name, () => one?.refusals() ?? new Map()] as const);
   return reportRefusals(Object.fromEntries(counts), ({ id: event, text, facts }) => {
     log.warn({ event, ...facts }, text);
-    audit.note({ by: 'node', event: event as AuditEventId, facts });
+    audit.note({ by: 'node', event, facts });
   });
 }

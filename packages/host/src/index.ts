@@ -31,7 +31,6 @@ export { validateMechanismConfig } from './plugins/config.ts';
 export { checkNodes, type NodeLimits } from './plugins/node-limits.ts';
 export { Metrics, type MetricsOptions } from './metrics/metrics.ts';
 export { openAuditLog, type AuditedAct, type AuditHead, type AuditLog } from './audit/audit-log.ts';
-export type { AuditEventId } from './audit/catalogue.ts';
 export { applyRetention } from './audit/retention.ts';
 export { verifyAudit, type AuditSummary } from './audit/verify-audit.ts';
 export type { AuditEntry } from './audit/entry.ts';

@@ -2,7 +2,6 @@ import { HyperSyncError } from '@hypersync/base';
 import type { Decision } from '@hypersync/interface';
 import { describe, expect, it, vi } from 'vitest';
 import { openAuditLog, type AuditLog } from '../src/audit/audit-log.ts';
-import type { AuditEventId } from '../src/audit/catalogue.ts';
 import { verifyAudit } from '../src/audit/verify-audit.ts';
 import { systemTime } from '../src/primitives/time.ts';
 import { FakeFiles } from './storage-fake.ts';
@@ -11,7 +10,7 @@ const directory = '/audit';
 const FIRST = `${directory}/000000000001.ndjson`;
 
 const open = (files: FakeFiles, node = 'n1'): Promise<AuditLog> => openAuditLog({ directory, node, files });
-const act = (event: string) => ({ by: 'ops', event: event as AuditEventId });
+const act = (event: string) => ({ by: 'ops', event });
 const decision = (index: number, value = 'v'): Decision => ({
   position: { class: 'total-order', epoch: 1, index },
   proposer: 'a',

@@ -6,7 +6,6 @@ import type { LogFile, LogFiles } from '../storage/log-files.ts';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
-import type { AuditEventId } from './catalogue.ts';
 import { DecisionDigest } from './decision-digest.ts';
 import { hashEntry, ZERO_HASH, type AuditEntry } from './entry.ts';
 import { auditFile, auditFiles, lastEntry, linesOf, WRITE_BYTES } from './files.ts';
@@ -18,7 +17,8 @@ export interface AuditedAct {
    * itself.
    */
   readonly by: string;
-  readonly event: AuditEventId;
+  /** An event of the audit catalogue, or one that an embedding application defines. */
+  readonly event: string;
   readonly facts?: Readonly<Record<string, JsonValue>>;
 }
 
@@ -137,7 +137,7 @@ export class AuditLog {
     // `migrateFor` records a failed migration itself, with the administrator's name.
     if (event.type === 'migration-failed') return;
     const { id, facts } = describeEvent(event);
-    this.#append({ by: 'node', event: id as AuditEventId, facts });
+    this.#append({ by: 'node', event: id, facts });
   };
 
   /**

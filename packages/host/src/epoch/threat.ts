@@ -6,11 +6,19 @@ const HORIZON = DEFAULT_ADAPTIVE_QUORUM.windowEpochs + 2 * DEFAULT_ADAPTIVE_QUOR
 
 export type Threat = Pick<AdaptiveQuorumStats, 'level' | 'threshold' | 'detectionRate' | 'levelChanges'>;
 
+type History = Pick<Genesis, 'epoch' | 'convictions'>;
+
+/** Returns an epoch's threat level and the figures behind it. */
+export function threatOf(genesis: History): Threat {
+  const { level, threshold, detectionRate, levelChanges } = adaptiveQuorumOf(genesis).stats();
+  return { level, threshold, detectionRate, levelChanges };
+}
+
 /**
- * Returns an epoch's threat level and the figures behind it. It replays the committed convictions, each of which counts
- * from the following epoch on, so the result is the same on every member and after a restart.
+ * Replays the committed convictions, each of which counts from the following epoch on, so the result is the same on
+ * every member and after a restart.
  */
-export function threatOf({ epoch, convictions = [] }: Pick<Genesis, 'epoch' | 'convictions'>): Threat {
+export function adaptiveQuorumOf({ epoch, convictions = [] }: History): AdaptiveQuorumManager {
   // Convicted members have left the epoch, but belong to the population of which the detection rate is a share.
   const population = new Set([...epoch.members.map(({ id }) => id), ...convictions.map(({ member }) => member)]);
   const quorum = new AdaptiveQuorumManager([...population].map((id) => ({ id, weight: 1 })));
@@ -20,6 +28,5 @@ export function threatOf({ epoch, convictions = [] }: Pick<Genesis, 'epoch' | 'c
     for (const one of convictions) if (one.epoch + 1 === number) quorum.reportDetection(one.member, one.offence);
     quorum.evaluateThreatLevel(number);
   }
-  const { level, threshold, detectionRate, levelChanges } = quorum.stats();
-  return { level, threshold, detectionRate, levelChanges };
+  return quorum;
 }

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import { SessionPool, type PeerState } from '@hypersync/network';
 import type { Checkpoint } from '../checkpoint/checkpoint.ts';
@@ -8,6 +9,7 @@ import type { Epoch, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
+import { adaptiveQuorumOf } from '../epoch/threat.ts';
 import type { Health } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
@@ -165,6 +167,11 @@ export class Node {
   /** The current epoch's certificate; null until enough members have signed, or if members have no keys. */
   get certificate(): EpochCertificate | null {
     return this.#epochs.certifier.certificate;
+  }
+
+  /** @internal A copy of the adaptive quorum that the committed convictions produce. Kept for programs of 0.1.0. */
+  get quorum(): AdaptiveQuorumManager | null {
+    return adaptiveQuorumOf(this.member.genesis);
   }
 
   /** @internal The checkpoints that this node holds, oldest first. */
