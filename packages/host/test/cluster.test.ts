@@ -79,7 +79,8 @@ describe('a cluster of sandboxed nodes', () => {
 
   it.each([
     [1, Math.ceil((4 * 1024 * 1024) / (1024 + 64))],
-    [2, 4096],
+    // An entry holds 125 of these values, and 4 MiB are reached in the 33rd.
+    [2, 33],
   ])(
     'takes snapshots periodically at feature version %i, so that the mechanism can compact its log',
     async (featureVersion, index) => {

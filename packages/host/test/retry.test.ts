@@ -3,7 +3,7 @@ import type { Guarantee, Outcome } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { submitWithRetries, type RetryableRequest } from '../src/requests/retry.ts';
 import { ChangeNotifier } from '../src/primitives/notifier.ts';
-import type { OutcomeListener } from '../src/driver/node-driver.ts';
+import type { OutcomeListener } from '../src/driver/outcome-listener.ts';
 import type { EpochMember } from '../src/epoch/epoch-member.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { ReplicatedState } from '../src/state/replicated-state.ts';

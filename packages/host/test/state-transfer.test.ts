@@ -2,7 +2,7 @@ import { toUtf8 } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
 import { expect, it, vi } from 'vitest';
 import { ChangeNotifier } from '../src/primitives/notifier.ts';
-import type { OutcomeListener } from '../src/driver/node-driver.ts';
+import type { OutcomeListener } from '../src/driver/outcome-listener.ts';
 import { proposeInitialState } from '../src/lifecycle/state-transfer.ts';
 import type { EpochMember } from '../src/epoch/epoch-member.ts';
 import { KeyValue } from '../src/state/key-value.ts';

@@ -109,7 +109,7 @@ describe('the format', () => {
     await replica.write();
     expect(replica.keyspace.log.segments[0]!.number).toBeGreaterThan(1);
     expect(digest.update([...replica.hashes].join()).digest('hex')).toBe(
-      'bd8e8924587b347babb88260ad15b463d8ccb1ad46b3cef0ead268150c7098bb',
+      '200a6b53647218deb7f1384816d59a416cf7241391270718f3e4217603e2161a',
     );
     expect(GEOMETRY).toEqual({ bytes: 4_194_304, records: 8192 });
   });

@@ -7,7 +7,6 @@ import {
   encodeInput,
   encodeNow,
   type CryptoRequest,
-  type Effects,
   type Input,
   type Lane,
   type MechanismInit,
@@ -17,7 +16,6 @@ import {
   type Op,
   type Outcome,
   type ReadLevel,
-  type Send,
   type Status,
   type StepReply,
   type StopSign,
@@ -29,23 +27,14 @@ import { PendingCalls } from '@hypersync/network';
 import { freeBuffer } from '../primitives/buffer-memory.ts';
 import { Alarm, endOfTurn, type Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
+import type { PackedWrite } from '../state/packed-entry.ts';
 import type { Disk } from '../storage/disk.ts';
+import { GroupCommit } from './group-commit.ts';
 import { InboxQuota } from './inbox-quota.ts';
 import type { KeyRing } from './key-ring.ts';
 import type { NodePort } from './node-port.ts';
-
-/**
- * Receives the outcome of one request, exactly once. It may be called synchronously or in the middle of a step's
- * effects, so it must not throw or call the driver.
- */
-export interface OutcomeListener {
-  resolve(outcome: Outcome): void;
-}
-
-/** Promise wrapper around {@link OutcomeListener}. Use it only on low-volume paths. */
-export function outcomeOf(request: (listener: OutcomeListener) => void): Promise<Outcome> {
-  return new Promise((resolve) => request({ resolve }));
-}
+import { outcomeOf, type OutcomeListener } from './outcome-listener.ts';
+import { WritePacker } from './write-packer.ts';
 
 export interface NodeOptions {
   readonly realm: Realm;
@@ -63,7 +52,6 @@ const BATCH_BYTES = 1024 * 1024;
 const BATCH_INPUTS = 4096;
 const REQUEST_BYTES = 1024 * 1024 * 1024;
 const MAX_PENDING = 65_536;
-const MAX_GATED = 65_536;
 /**
  * Limit on consecutive steps that ask for a deadline that has already passed. A mechanism that kept doing so would
  * occupy a core forever.
@@ -74,9 +62,9 @@ const MAX_OVERDUE_STEPS = 1000;
  * Runs one incarnation of a mechanism. The mechanism is a state machine without I/O: each step takes a batch of inputs
  * and returns effects, which the driver carries out.
  *
- * Inputs queue up while a step runs. A step, like a disk flush, starts at the end of an event loop turn, so that all
- * input of that turn forms one batch and the turn's outgoing messages leave first. After each step, the driver does the
- * following, in the order that the interface's `Effects` requires:
+ * Inputs queue up while a step runs. A step starts at the end of an event loop turn, so that all input of that turn forms
+ * one batch and the turn's outgoing messages leave first. After each step, the driver does the following, in the order
+ * that the interface's `Effects` requires:
  *
  * 1. Write the `persist` batches and schedule a flush. The disk is the slowest part, so it starts first. Batches
  *    written during a flush share the next one (group commit).
@@ -100,15 +88,16 @@ export class NodeDriver {
   readonly #urgent: Input[] = [];
   readonly #normal: Input[] = [];
   readonly #pending = new PendingCalls<OutcomeListener>();
-  #gated: { after: Token; send: Send }[] = [];
+  readonly #packer = new WritePacker((listener, { session, sequence, value }) =>
+    this.propose(listener, { kind: 'append', value }, session, sequence),
+  );
+  readonly #commit: GroupCommit;
   readonly #inbox = new InboxQuota();
   #nextTicket: Ticket = 1;
   #now: Micros;
   #overdueSteps = 0;
   readonly #alarm: Alarm;
   #stepping = false;
-  #flushing = false;
-  #flushWanted = false;
   #cryptoInFlight = 0;
   #started = false;
   #ended: HyperSyncError | null = null;
@@ -118,6 +107,12 @@ export class NodeDriver {
     this.#options = options;
     this.#now = options.init.now;
     this.#alarm = new Alarm(options.time, () => this.#push({ t: 'time' }, true));
+    this.#commit = new GroupCommit(options.disk, {
+      send: ({ to, bytes, lane }) => options.port.send(to, bytes, lane),
+      durable: (tokens) => this.#durable(tokens),
+      failed: (thrown) => this.fail(errorFrom(thrown)),
+      violation: (what) => this.#violation(what),
+    });
   }
 
   get id(): NodeId {
@@ -140,7 +135,7 @@ export class NodeDriver {
   }
 
   get pendingRequests(): number {
-    return this.#pending.size;
+    return this.#pending.size + this.#packer.surplus;
   }
 
   /**
@@ -171,8 +166,16 @@ export class NodeDriver {
    * @param after Under causal consistency, the writes that this node must have seen first.
    */
   propose(listener: OutcomeListener, op: Op, session: number, sequence: number, after?: VersionVector): void {
+    this.#packer.flush();
     const input = { t: 'propose', ticket: this.#nextTicket++, op, session, sequence } as const;
     this.#submit(listener, after === undefined ? input : { ...input, after });
+  }
+
+  /** Proposes a write that may share its log entry with others. Every member must be able to unpack such an entry. */
+  proposePacked(listener: OutcomeListener, write: PackedWrite): void {
+    if (this.#rejectIfUnavailable(listener)) return;
+    this.#packer.add(listener, write);
+    this.#wake();
   }
 
   read(listener: OutcomeListener, level: ReadLevel, key: string, after?: VersionVector): void {
@@ -186,6 +189,7 @@ export class NodeDriver {
    * @param lost Permanently lost members, for which the mechanism must not wait.
    */
   seal(sign: StopSign, lost: readonly NodeId[] = []): Promise<Outcome> {
+    this.#packer.flush();
     return outcomeOf((listener) => this.#submit(listener, { t: 'stop', ticket: this.#nextTicket++, sign, lost }));
   }
 
@@ -194,6 +198,7 @@ export class NodeDriver {
    * who takes over its duties.
    */
   transfer(to: NodeId | null): Promise<Outcome> {
+    this.#packer.flush();
     return outcomeOf((listener) => this.#submit(listener, { t: 'transfer', ticket: this.#nextTicket++, to }));
   }
 
@@ -227,7 +232,8 @@ export class NodeDriver {
     this.#alarm.set(null);
     this.#urgent.length = 0;
     this.#normal.length = 0;
-    this.#gated = [];
+    this.#commit.stop();
+    this.#packer.flush();
     for (const ticket of this.#pending.ids()) this.#resolve(ticket, { kind: 'unknown' });
   }
 
@@ -237,17 +243,21 @@ export class NodeDriver {
   }
 
   #submit(listener: OutcomeListener, input: Extract<Input, { ticket: Ticket }>): void {
-    if (this.#ended !== null || this.#pending.size >= MAX_PENDING) {
-      const reason = this.#ended === null ? 'overloaded' : 'no-quorum';
-      return listener.resolve({ kind: 'rejected', reason, retryable: true, hint: null });
-    }
+    if (this.#rejectIfUnavailable(listener)) return;
     this.#pending.set(input.ticket, listener);
     this.#push(input, false);
   }
 
+  #rejectIfUnavailable(listener: OutcomeListener): boolean {
+    if (this.#ended === null && this.pendingRequests < MAX_PENDING) return false;
+    const reason = this.#ended === null ? 'overloaded' : 'no-quorum';
+    listener.resolve({ kind: 'rejected', reason, retryable: true, hint: null });
+    return true;
+  }
+
   /** Whether the mechanism is waiting for a timer or a message, with no step, flush or signature in progress. */
   get isIdle(): boolean {
-    return this.#started && !this.#stepping && !this.#flushing && this.#cryptoInFlight === 0;
+    return this.#started && !this.#stepping && !this.#commit.isFlushing && this.#cryptoInFlight === 0;
   }
 
   #push(input: Input, urgent: boolean): void {
@@ -256,9 +266,12 @@ export class NodeDriver {
     this.#wake();
   }
 
+  get #hasInput(): boolean {
+    return this.#ended === null && (this.#urgent.length > 0 || this.#normal.length > 0 || !this.#packer.isEmpty);
+  }
+
   #wake(): void {
-    if (!this.#started || this.#stepping || this.#ended !== null) return;
-    if (this.#urgent.length === 0 && this.#normal.length === 0) return;
+    if (!this.#started || this.#stepping || !this.#hasInput) return;
     this.#stepping = true;
     void this.#run();
   }
@@ -266,7 +279,7 @@ export class NodeDriver {
   async #run(first?: Promise<void>): Promise<void> {
     try {
       if (first !== undefined) await first;
-      while (this.#ended === null && (this.#urgent.length > 0 || this.#normal.length > 0)) {
+      while (this.#hasInput) {
         await endOfTurn();
         if (this.#ended !== null) break;
         const reply = await this.#step();
@@ -289,6 +302,7 @@ export class NodeDriver {
   #step(): Promise<Uint8Array> {
     const { realm, time, wantsWallTime } = this.#options;
     this.#now = Math.max(this.#now, time.monotonic());
+    this.#packer.flush();
     this.#writer.reset();
     encodeNow(this.#writer, this.#now);
     if (wantsWallTime) {
@@ -340,13 +354,13 @@ export class NodeDriver {
   #applyEffects(reply: StepReply): void {
     const { effects } = reply;
     const { port } = this.#options;
-    this.#persist(effects);
+    this.#commit.persist(effects.persist);
     for (const send of effects.send) if (send.after === undefined) port.send(send.to, send.bytes, send.lane);
     for (const request of effects.crypto) this.#crypto(request);
     if (effects.install !== null) port.install(effects.install);
     for (const decision of effects.deliver) port.deliver(decision);
     for (const { ticket, outcome } of effects.resolve) this.#resolve(ticket, outcome);
-    for (const send of effects.send) if (send.after !== undefined) this.#gate(send, send.after);
+    for (const send of effects.send) if (send.after !== undefined) this.#commit.sendAfter(send, send.after);
     for (const report of effects.evidence) port.evidence(report);
     if (effects.membership !== null) port.membership(effects.membership);
     if (effects.sealed !== null) port.sealed(effects.sealed);
@@ -358,47 +372,9 @@ export class NodeDriver {
     port.stepped();
   }
 
-  #persist(effects: Effects): void {
-    for (const batch of effects.persist) {
-      this.#options.disk.write(batch);
-      this.#flushWanted ||= batch.sync;
-    }
-    if (this.#flushWanted && !this.#flushing) void this.#flush();
-  }
-
-  /** Runs one flush at a time. Batches written meanwhile share the next flush (group commit). */
-  async #flush(): Promise<void> {
-    const { disk } = this.#options;
-    this.#flushing = true;
-    try {
-      while (this.#flushWanted && this.#ended === null) {
-        await endOfTurn();
-        this.#flushWanted = false;
-        const tokens = await disk.flush();
-        if (this.#ended === null) this.#durable(tokens);
-      }
-    } catch (thrown) {
-      this.fail(errorFrom(thrown));
-    }
-    this.#flushing = false;
-  }
-
   #durable(tokens: readonly Token[]): void {
-    const { disk, port } = this.#options;
     for (const token of tokens) this.#urgent.push({ t: 'durable', token });
-    const free = this.#gated.filter((waiting) => waiting.after <= disk.durable);
-    if (free.length > 0) this.#gated = this.#gated.filter((waiting) => waiting.after > disk.durable);
-    for (const { send } of free) port.send(send.to, send.bytes, send.lane);
     this.#wake();
-  }
-
-  #gate(send: Send, after: Token): void {
-    const { disk, port } = this.#options;
-    if (after <= disk.durable) return port.send(send.to, send.bytes, send.lane);
-    if (after > disk.newest) throw this.#violation(`a message depends on token ${after}, which was never persisted`);
-    if (this.#gated.length >= MAX_GATED)
-      throw this.#violation('too many messages are waiting for writes to become durable');
-    this.#gated.push({ after, send });
   }
 
   #crypto(request: CryptoRequest): void {

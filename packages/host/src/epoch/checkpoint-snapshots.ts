@@ -63,10 +63,10 @@ export class CheckpointSnapshots implements Snapshots {
     return index <= this.#loaded;
   }
 
-  applied(_index: number, value: Uint8Array): void {
+  applied(_index: number, value: Uint8Array, writes: number): void {
     const { machine } = this.#deps;
     if (!this.#member.state.complete) return;
-    this.#decisions++;
+    this.#decisions += writes;
     this.#bytes += value.length;
     const { decisions, bytes } = machine.interval;
     if (this.#decisions < decisions && this.#bytes < bytes && !machine.isCheckpointDue) return;
@@ -85,7 +85,7 @@ export class CheckpointSnapshots implements Snapshots {
   #take(): Promise<Checkpoint> {
     const { state, genesis } = this.#member;
     const { log, machine } = this.#deps;
-    const position = { epoch: genesis.epoch.number, index: state.applied };
+    const position = { epoch: genesis.epoch.number, index: state.logIndex };
     const [dedup, capture] = [state.encodeDedupTable(), machine.capture()];
     const write = (): Promise<Checkpoint> => {
       const { durable, settled } = log.write(position, dedup, capture);
@@ -126,7 +126,7 @@ export class CheckpointSnapshots implements Snapshots {
 
   #descriptorIn({ index, state: bytes }: Install): Checkpoint {
     const { self, state } = this.#member;
-    if (index <= state.applied) throw staleSnapshotError(this.#member, index);
+    if (index <= state.logIndex) throw staleSnapshotError(this.#member, index);
     try {
       const checkpoint = decodeCheckpoint(bytes);
       if (this.#indexOf(checkpoint) !== index) throw new RangeError('it belongs to another position');

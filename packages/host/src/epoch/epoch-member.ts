@@ -9,6 +9,7 @@ import {
   type Membership,
   type Misbehaviour,
   type NodeId,
+  type Position,
   type Sealed,
   type Status,
 } from '@hypersync/interface';
@@ -19,6 +20,7 @@ import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
+import { unpackWrites } from '../state/packed-entry.ts';
 import type { ReplicatedState } from '../state/replicated-state.ts';
 import { BuiltInMachine } from '../state/state-machine.ts';
 import type { Disk } from '../storage/disk.ts';
@@ -96,7 +98,7 @@ export class EpochMember {
   #lastOutput: Uint8Array | null = null;
   #sealed = false;
   #retired: HyperSyncError | null = null;
-  /** The certificates of the most recent decisions, by log index. */
+  /** The certificates of the most recent decisions, by index. */
   readonly #certificates = new Map<number, Uint8Array>();
   /** Aborted when the current incarnation ends. */
   #incarnation = new AbortController();
@@ -255,7 +257,7 @@ export class EpochMember {
       seed: this.deps.seed(),
       now: this.deps.time.monotonic(),
       config: mechanismConfigOf(this.genesis.epoch),
-      applied: this.state.applied,
+      applied: this.state.logIndex,
     };
   }
 
@@ -289,21 +291,13 @@ export class EpochMember {
     return {
       send,
       prepare: (install) => this.snapshots.prepare(install, signal),
-      deliver: (decision) => {
-        const { position } = decision;
-        if (position.class === 'total-order' && this.snapshots.includes(position.index)) return;
-        const applied = position.class !== 'total-order' || this.#apply(decision, position.index);
-        if (decision.certificate.length > 0 && 'index' in decision.position)
-          this.#keepCertificate(decision.position.index, decision.certificate);
-        if (decision.position.class === 'approximate') this.#lastOutput = decision.value.slice();
-        events.decided(decision, applied);
-      },
+      deliver: (decision) => this.#deliver(decision),
       install: (snapshot) => this.snapshots.install(snapshot),
       evidence: (report) => events.evidence(report),
       membership: (membership) => events.membership(membership),
       sealed: (end) => {
         this.#sealed = true;
-        events.sealed(end);
+        events.sealed({ ...end, position: this.#renumbered(end.position) });
       },
       status: (status) => events.status(status),
       stepped: () => events.stepped(),
@@ -314,30 +308,47 @@ export class EpochMember {
     };
   }
 
-  /**
-   * Applies a decision. A gap, duplicate or reordering stops the node before it can corrupt the application state.
-   * Returns false if the decision changed nothing.
-   */
-  #apply(decision: Decision, index: number): boolean {
-    let applied: boolean;
-    try {
-      applied = this.state.apply(index, decision);
-    } catch (cause) {
-      if (this.state.machine instanceof BuiltInMachine && isHyperSyncError(cause)) throw cause;
-      throw new HyperSyncError(
-        codes.pluginViolatedInterface,
-        `Node "${this.self}" cannot apply decision ${index}: ${(cause as Error).message}.`,
-        {
-          cause,
-        },
-      );
+  #deliver(decision: Decision): void {
+    const { position } = decision;
+    if (position.class === 'total-order') {
+      if (!this.snapshots.includes(position.index)) this.#applyEntry(decision, position.index);
+      return;
     }
-    this.snapshots.applied(index, decision.value);
-    return applied;
+    if (position.class === 'approximate') this.#lastOutput = decision.value.slice();
+    this.deps.events.decided(decision, true);
+  }
+
+  /** Applies a log entry. A gap, duplicate or reordering stops the node before it can corrupt the application state. */
+  #applyEntry(entry: Decision, index: number): void {
+    const { state } = this;
+    const { proposer, key } = entry;
+    const { epoch } = entry.position;
+    const packed = state.isPacking ? unpackWrites(entry) : null;
+    // The certificate of a packed entry proves the whole entry, and cannot be verified with one of its writes.
+    const certificate = packed === null ? entry.certificate : NO_CERTIFICATE;
+    try {
+      state.applyEntry(index, proposer, packed ?? [entry], ({ session, sequence, value }, applied) => {
+        const position = { class: 'total-order', epoch, index: state.applied } as const;
+        this.#keepCertificate(position.index, certificate);
+        this.deps.events.decided({ position, proposer, session, sequence, key, value, certificate }, applied);
+      });
+    } catch (cause) {
+      if (state.machine instanceof BuiltInMachine && isHyperSyncError(cause)) throw cause;
+      const message = `Node "${this.self}" cannot apply decision ${index}: ${(cause as Error).message}.`;
+      throw new HyperSyncError(codes.pluginViolatedInterface, message, { cause });
+    }
+    this.snapshots.applied(index, entry.value, packed?.length ?? 1);
+  }
+
+  /** Converts the mechanism's position of the last applied entry to that of the last decision. */
+  #renumbered(position: Position): Position {
+    return position.class === 'total-order' && this.state.isPacking
+      ? { ...position, index: this.state.applied }
+      : position;
   }
 
   #keepCertificate(index: number, certificate: Uint8Array): void {
-    this.#certificates.set(index, certificate.slice());
-    this.#certificates.delete(index - CERTIFICATES_KEPT);
+    if (certificate.length > 0) this.#certificates.set(index, certificate.slice());
+    if (this.#certificates.size > 0) this.#certificates.delete(index - CERTIFICATES_KEPT);
   }
 }

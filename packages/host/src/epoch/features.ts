@@ -4,6 +4,7 @@
  *
  * 1. The state is in memory, and snapshots pass through the mechanism.
  * 2. The state is on disk, in checkpoints. The built-in store has revisions, transactions, leases and key watches.
+ *    A log entry can hold several writes.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';
@@ -14,6 +15,8 @@ export type Features = Pick<Epoch, 'featureVersion' | 'store'>;
 export const featureVersionOf = (epoch: Pick<Epoch, 'featureVersion'>): number => epoch.featureVersion ?? 1;
 
 export const hasCheckpoints = (epoch: Pick<Epoch, 'featureVersion'>): boolean => featureVersionOf(epoch) >= 2;
+
+export const hasPackedEntries = (epoch: Pick<Epoch, 'featureVersion'>): boolean => featureVersionOf(epoch) >= 2;
 
 /**
  * Returns the fields with which an epoch record changes the feature version or the store's settings. A cluster that is

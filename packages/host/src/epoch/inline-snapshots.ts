@@ -40,7 +40,7 @@ export class InlineSnapshots implements Snapshots {
 
   install({ index, state: snapshot }: Install): void {
     const { self, state } = this.#member;
-    if (index <= state.applied) throw staleSnapshotError(this.#member, index);
+    if (index <= state.logIndex) throw staleSnapshotError(this.#member, index);
     try {
       state.restore(index, snapshot);
     } catch (cause) {
@@ -78,6 +78,6 @@ export class InlineSnapshots implements Snapshots {
 export function staleSnapshotError({ self, state }: SnapshotOwner, index: number): HyperSyncError {
   return new HyperSyncError(
     codes.pluginViolatedInterface,
-    `The mechanism on node "${self}" tried to install a snapshot at index ${index}, but decision ${state.applied} is already applied.`,
+    `The mechanism on node "${self}" tried to install a snapshot at index ${index}, but decision ${state.logIndex} is already applied.`,
   );
 }

@@ -8,8 +8,8 @@ export interface Snapshots {
    */
   prepare(install: Install | null, signal: AbortSignal): Promise<void> | null;
   install(install: Install): void;
-  /** Whether the state already includes this decision, because it was loaded from a later snapshot. */
+  /** Whether the state already includes this log entry, because it was loaded from a later snapshot. */
   includes(index: number): boolean;
-  /** Called after each decision has been applied. */
-  applied(index: number, value: Uint8Array): void;
+  /** Called after each log entry has been applied, with the number of writes in it. */
+  applied(index: number, value: Uint8Array, writes: number): void;
 }

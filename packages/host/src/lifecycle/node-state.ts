@@ -6,7 +6,7 @@ import { streamedPersistence, type Persistence } from '../checkpoint/persistence
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { Epoch, Genesis, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember, MemberDeps } from '../epoch/epoch-member.ts';
-import { hasCheckpoints } from '../epoch/features.ts';
+import { hasCheckpoints, hasPackedEntries } from '../epoch/features.ts';
 import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { KeyValue } from '../state/key-value.ts';
@@ -131,7 +131,7 @@ export class NodeState {
     const { epoch, transferred } = genesis;
     const { machine, persistence, log } = checkpointed;
     const first = transferred.kind === 'checkpoint' ? transferred.checkpoint : null;
-    state.enter(epoch.number);
+    state.enter(epoch.number, hasPackedEntries(epoch));
     if (first !== null && isSameCheckpoint(this.#final, first)) {
       state.resume(0, log.headOf(first).dedup);
       return first;
@@ -162,7 +162,7 @@ export class NodeState {
       machine.load(old.eachEntry());
       state.machine = machine;
     }
-    const position = { epoch: genesis.epoch.number, index: state.applied };
+    const position = { epoch: genesis.epoch.number, index: state.logIndex };
     const { durable, settled } = log.write(position, state.encodeDedupTable(), persistence.capture());
     // If indexing fails, the next checkpoint tries again and reports it.
     settled.catch(() => {});
@@ -179,7 +179,7 @@ function inlineStateAt({ epoch, transferred }: Genesis, machine: StateMachine): 
       { hint: 'Register the same state machine on every member.' },
     );
   const state = new ReplicatedState(machine);
-  state.enter(epoch.number);
+  state.enter(epoch.number, hasPackedEntries(epoch));
   if (transferred.kind === 'application') state.restore(0, transferred.snapshot);
   if (transferred.kind === 'keyed') machine.load?.(transferred.entries);
   if (transferred.kind === 'awaited') state.awaitOffer();

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeEntriesReply, type Descriptor, type KeyedValues, type Sealed } from '@hypersync/interface';
-import { outcomeOf } from '../driver/node-driver.ts';
+import { outcomeOf } from '../driver/outcome-listener.ts';
 import { convictedIn, type Convicted } from '../epoch/convictions.ts';
 import { decodeEpoch, type Epoch, type EpochEntry, type Genesis, type TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';

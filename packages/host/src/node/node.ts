@@ -249,14 +249,14 @@ export class Node {
       );
     const { session } = options;
     return this.#traced('propose', options, () =>
-      session === undefined ? this.#sessions.use((id, sequence) => proposeIn({ id, sequence })) : proposeIn(session),
+      isSession(session) ? proposeIn(session) : this.#sessions.use((id, sequence) => proposeIn({ id, sequence })),
     );
   }
 
   /** @internal Callback form of `propose`, for the client service, where thousands of requests are in flight. */
   proposeFor(caller: Caller<Committed>, proposal: Proposal, options: ProposeOptions): void {
     const { session } = options;
-    if (session === undefined || this.#traces !== undefined) settle(caller, this.propose(proposal, options));
+    if (!isSession(session) || this.#traces !== undefined) settle(caller, this.propose(proposal, options));
     else submitWithRetries(new ProposeCall(this.#context, caller, proposal, session, options), this.#context);
   }
 
@@ -388,6 +388,11 @@ export class Node {
     }
     await this.#notifier.until(() => driver.pendingRequests === 0, drainMs);
   }
+}
+
+/** An ID of 0 means no session. */
+function isSession(session: ProposeOptions['session']): session is ProposeCall['session'] {
+  return session !== undefined && session.id !== 0;
 }
 
 function settle<T>(caller: Caller<T>, answer: Promise<T>): void {

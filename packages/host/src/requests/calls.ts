@@ -10,7 +10,7 @@ import {
   type SessionToken,
   type VersionVector,
 } from '@hypersync/interface';
-import type { OutcomeListener } from '../driver/node-driver.ts';
+import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
@@ -155,12 +155,15 @@ export class ProposeCall implements RetryableRequest {
     // Check the quota only on the first attempt. After that, the write may already have taken effect.
     if (!this.#wasSubmitted) checkStateQuota(member, op);
     this.#wasSubmitted = true;
-    member.driver.propose(listener, op, this.session.id, this.session.sequence, after);
+    const { id, sequence } = this.session;
+    if (op.kind === 'append' && isPackable(member, op, this.session))
+      member.driver.proposePacked(listener, { session: id, sequence, value: op.value });
+    else member.driver.propose(listener, op, id, sequence, after);
   }
 
   answered(member: EpochMember, outcome: Success, attempts: number): void {
     if (outcome.kind !== 'committed') throw unexpectedOutcome(member, this, outcome);
-    const { position } = outcome;
+    const position = decisionPosition(member, outcome.position, this.session);
     const isOrdered = position.class === 'total-order';
     const answer = isOrdered ? member.state.answer(this.session.id, this.session.sequence) : null;
     if (member.state.machine instanceof Store) throwIfRefused(answer);
@@ -207,7 +210,7 @@ export class ReadCall implements RetryableRequest {
 
   answered(member: EpochMember, outcome: Success): void {
     if (outcome.kind !== 'values') throw unexpectedOutcome(member, this, outcome);
-    const { position } = outcome;
+    const position = decisionPosition(member, outcome.position);
     const isOrdered = position.class === 'total-order';
     const values = isOrdered ? member.state.machine.read(this.#key) : readable(member.descriptor, outcome.values);
     this.#context.record.wasRead(this.#began);
@@ -217,6 +220,27 @@ export class ReadCall implements RetryableRequest {
   failed(error: unknown): void {
     this.#caller.reject(error);
   }
+}
+
+/**
+ * Whether a write may share a log entry with others. A Byzantine mechanism certifies each entry, so a write whose result
+ * includes a certificate needs its own. The results of store commands have none.
+ */
+function isPackable({ state, descriptor }: EpochMember, op: Op, { id, sequence }: ProposeCall['session']): boolean {
+  if (!state.isPacking || descriptor.guarantee !== 'total-order' || !isCount(id) || !isCount(sequence)) return false;
+  return descriptor.faults.model === 'crash' || op instanceof CommandOp;
+}
+
+const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
+
+/**
+ * Converts the position of a log entry to that of a write's decision. For a read, or a write that is no longer
+ * remembered, it returns the position of the last decision.
+ */
+function decisionPosition({ state }: EpochMember, position: Position, session?: ProposeCall['session']): Position {
+  if (position.class !== 'total-order' || !state.isPacking) return position;
+  const index = session === undefined ? 0 : state.indexOf(session.id, session.sequence);
+  return { class: 'total-order', epoch: position.epoch, index: index === 0 ? state.applied : index };
 }
 
 /** Returns the key of a conditional write, or null for any other proposal. */

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
 import { Deadline, type Waiter } from '@hypersync/network';
-import type { OutcomeListener } from '../driver/node-driver.ts';
+import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 
@@ -152,14 +152,14 @@ class RetryLoop {
   #answer(member: EpochMember, answer: Success): void {
     this.#isSettled = true;
     const { position } = answer;
-    if (position.class === 'total-order' && member.state.applied < position.index)
+    if (position.class === 'total-order' && member.state.logIndex < position.index)
       this.#answerAfter(position.index, member, answer).catch((error: unknown) => this.#request.failed(error));
     else this.#request.answered(member, answer, this.#attempts);
   }
 
   async #answerAfter(index: number, member: EpochMember, answer: Success): Promise<void> {
     const left = this.#request.until - performance.now();
-    if (!(await this.#target.notifier.until(() => member.state.applied >= index, left)))
+    if (!(await this.#target.notifier.until(() => member.state.logIndex >= index, left)))
       throw new HyperSyncError(codes.requestTimeout, `Node "${member.self}" did not apply decision ${index} in time.`);
     this.#request.answered(member, answer, this.#attempts);
   }

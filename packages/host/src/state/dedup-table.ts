@@ -15,6 +15,8 @@ class Session {
   readonly id: number;
   readonly sequences: number[] = [];
   readonly answers: OperationResult[] = [];
+  /** The index of each operation's decision in the current epoch; 0 if it was decided in an earlier one. */
+  readonly indexes: number[] = [];
   /** The time of last use (`performance.now()`). It is local and not part of the replicated state. */
   usedAt = Number.NEGATIVE_INFINITY;
   older: Session = this;
@@ -46,6 +48,7 @@ export class DedupTable {
   readonly #sessions = new Map<number, Session>();
   /** The sentinel of the circular LRU list, between the most and the least recently used session. */
   readonly #sentinel = new Session(0);
+  #lastFound: Session | undefined;
   #count = 0;
   readonly #maxBytes: number;
   #bytes = 0;
@@ -65,7 +68,7 @@ export class DedupTable {
    * a duplicate with a null result, because its client has moved on.
    */
   find(session: number, sequence: number): OperationResult | undefined {
-    const known = this.#sessions.get(session);
+    const known = this.#sessionOf(session);
     if (known === undefined) return undefined;
     const { sequences, answers } = known;
     const index = sequences.indexOf(sequence);
@@ -73,22 +76,39 @@ export class DedupTable {
     return sequences.length === SESSION_DEPTH && sequence < sequences[0]! ? null : undefined;
   }
 
+  /** Returns the index of an operation's decision in the current epoch, or 0 if none is known. */
+  indexOf(session: number, sequence: number): number {
+    const known = this.#sessionOf(session);
+    const at = known?.sequences.lastIndexOf(sequence) ?? -1;
+    return at < 0 ? 0 : known!.indexes[at]!;
+  }
+
+  /** Sets the index of an operation's decision, if the table has its result. */
+  setIndex(session: number, sequence: number, index: number): void {
+    const known = this.#sessionOf(session);
+    const at = known?.sequences.lastIndexOf(sequence) ?? -1;
+    if (at >= 0) known!.indexes[at] = index;
+  }
+
   /** Stores an operation's result. Session 0 means no session and is ignored. */
   record(session: number, sequence: number, answer: OperationResult, now = Number.NEGATIVE_INFINITY): void {
     if (session === 0) return;
-    let known = this.#sessions.get(session);
+    let known = this.#sessionOf(session);
     if (known === undefined) this.#sessions.set(session, (known = new Session(session)));
-    const { sequences, answers } = known;
+    const { sequences, answers, indexes } = known;
     let index = sequences.length;
     for (; index > 0 && sequences[index - 1]! > sequence; index--) {
       sequences[index] = sequences[index - 1]!;
       answers[index] = answers[index - 1]!;
+      indexes[index] = indexes[index - 1]!;
     }
     sequences[index] = sequence;
     answers[index] = answer;
+    indexes[index] = 0;
     this.#bytes += answer?.length ?? 0;
     if (sequences.length > SESSION_DEPTH) {
       sequences.shift();
+      indexes.shift();
       this.#bytes -= answers.shift()?.length ?? 0;
     } else this.#count++;
     known.usedAt = now;
@@ -120,8 +140,25 @@ export class DedupTable {
     return answers;
   }
 
+  /** Encodes the operations' indexes, in the order of `write`. */
+  writeIndexes(writer: AbiWriter): void {
+    for (let known = this.#sentinel.newer; known !== this.#sentinel; known = known.newer)
+      for (const index of known.indexes) writer.uint(index);
+  }
+
+  readIndexes(reader: AbiReader): void {
+    for (let known = this.#sentinel.newer; known !== this.#sentinel; known = known.newer)
+      for (const at of known.indexes.keys()) known.indexes[at] = reader.uint();
+  }
+
+  /** One operation needs several lookups in a row, and hashing a 48-bit ID is the larger part of each. */
+  #sessionOf(id: number): Session | undefined {
+    return this.#lastFound?.id === id ? this.#lastFound : (this.#lastFound = this.#sessions.get(id));
+  }
+
   #evictOldest(): void {
     const oldest = this.#sentinel.newer;
+    this.#lastFound = undefined;
     this.evictedUntil = Math.max(this.evictedUntil, oldest.usedAt);
     oldest.unlink();
     this.#sessions.delete(oldest.id);

@@ -1,23 +1,31 @@
-import { AbiReader, AbiWriter, type Decision } from '@hypersync/interface';
+import { AbiReader, AbiWriter, type Decision, type NodeId } from '@hypersync/interface';
 import { isOffer, OfferCollector } from './state-offers.ts';
 import { DedupTable, type OperationResult } from './dedup-table.ts';
 import { UNCHANGED } from './key-value.ts';
+import type { PackedWrite } from './packed-entry.ts';
 import { BuiltInMachine, type StateMachine } from './state-machine.ts';
 
 /** Limit on the remembered results of a state that is saved in checkpoints, each of which includes them all. */
 const CHECKPOINTED_RESULT_BYTES = 8 * 1024 * 1024;
 
-type Applied = Pick<Decision, 'session' | 'sequence' | 'value'> & Partial<Pick<Decision, 'proposer'>>;
+type Applied = PackedWrite & Partial<Pick<Decision, 'proposer'>>;
 
 /**
  * Wraps a state machine with its applied index and deduplication table. Mechanisms detect retries only for a limited
  * time and within one epoch; this layer makes an operation take effect once across epochs.
+ *
+ * The mechanism numbers log entries, and applications see numbered decisions. A packed entry holds several decisions, so
+ * this layer counts them itself. Both numbers start at 1 in each epoch, and they are equal in an epoch without packing.
  */
 export class ReplicatedState {
   /** It changes only when a raised feature version converts the built-in state. */
   machine: StateMachine;
   #epoch = 0;
+  #isPacking = false;
   #applied = 0;
+  #logIndex = 0;
+  /** How many writes of the next entry are done, because the state machine threw in the middle of it. */
+  #entryOffset = 0;
   #dedup = new DedupTable();
   #offers: OfferCollector | null = null;
   /**
@@ -36,10 +44,21 @@ export class ReplicatedState {
     return this.#applied;
   }
 
+  /** The mechanism's index of the last applied log entry of this epoch; initially 0. */
+  get logIndex(): number {
+    return this.#logIndex;
+  }
+
+  /** Whether the log of this epoch may have packed entries. */
+  get isPacking(): boolean {
+    return this.#isPacking;
+  }
+
   /** Starts a new epoch, whose decisions are indexed from 1 again. The state is kept. */
-  enter(epoch: number): void {
+  enter(epoch: number, isPacking = false): void {
     this.#epoch = epoch;
-    this.#applied = 0;
+    this.#isPacking = isPacking;
+    this.#applied = this.#logIndex = 0;
   }
 
   /**
@@ -65,51 +84,86 @@ export class ReplicatedState {
     this.#isLoading = true;
   }
 
-  /** Continues from a checkpoint that the machine has loaded, with its last decision and its deduplication table. */
-  resume(index: number, dedup: Uint8Array): void {
-    this.#adopt(index, DedupTable.read(new AbiReader(dedup, true), CHECKPOINTED_RESULT_BYTES));
+  /** Continues from a checkpoint that the machine has loaded, with its last log entry and its deduplication table. */
+  resume(index: number, encoded: Uint8Array): void {
+    const reader = new AbiReader(encoded, true);
+    const dedup = DedupTable.read(reader, CHECKPOINTED_RESULT_BYTES);
+    this.#adopt(index, readNumbering(reader, index, dedup), dedup);
     this.#isLoading = false;
   }
 
   encodeDedupTable(): Uint8Array {
     const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
     this.#dedup.write(writer);
+    this.#writeNumbering(writer);
     return writer.written();
   }
 
   /**
-   * Applies the next decision. Returns false if it changed nothing, as with a duplicate or a failed comparison.
+   * Applies the next log entry, which holds one write. Returns false if it changed nothing, as with a duplicate or a
+   * failed comparison.
    *
    * @throws RangeError if `index` is not the next index.
    */
   apply(index: number, decision: Applied): boolean {
-    if (index !== this.#applied + 1) throw new RangeError(`expected decision ${this.#applied + 1} but got ${index}`);
-    const applied = this.#perform(index, decision);
-    // Advance only now. If the state machine threw, the decision is delivered again after the restart.
-    this.#applied = index;
+    let changed = false;
+    this.applyEntry(index, decision.proposer ?? '', [decision], (_, applied) => (changed = applied));
+    return changed;
+  }
+
+  /**
+   * Applies the writes of the next log entry, and calls `decided` after each decision. A write that has already been
+   * decided in this epoch is left out. A mechanism does that for a retry, but it cannot see into packed entries.
+   *
+   * @throws RangeError if `index` is not the next index.
+   */
+  applyEntry(
+    index: number,
+    proposer: NodeId,
+    writes: readonly PackedWrite[],
+    decided: (write: PackedWrite, applied: boolean) => void,
+  ): void {
+    if (index !== this.#logIndex + 1) throw new RangeError(`expected decision ${this.#logIndex + 1} but got ${index}`);
+    const now = performance.now();
+    while (this.#entryOffset < writes.length) {
+      const write = writes[this.#entryOffset]!;
+      const applied = this.indexOf(write.session, write.sequence) > 0 ? null : this.#decide(write, proposer, now);
+      // Advance only now. If the state machine threw, the entry is delivered again after the restart.
+      this.#entryOffset++;
+      if (applied !== null) decided(write, applied);
+    }
+    this.#entryOffset = 0;
+    this.#logIndex = index;
+  }
+
+  #decide(write: PackedWrite, proposer: NodeId, now: number): boolean {
+    const { session, sequence, value } = write;
+    let applied = false;
+    if (this.#offers !== null) this.#collectOffer(this.#offers, session, value);
+    else if (!(this.#expectsOffers && isOffer(value)) && this.#dedup.find(session, sequence) === undefined)
+      applied = this.#change(write, proposer, now);
+    this.#applied++;
+    if (this.#isPacking) this.#dedup.setIndex(session, sequence, this.#applied);
     return applied;
   }
 
-  #perform(index: number, decision: Applied): boolean {
-    const { session, sequence, value } = decision;
-    if (this.#offers !== null) this.#collectOffer(this.#offers, session, value);
-    else if (!(this.#expectsOffers && isOffer(value)) && this.#dedup.find(session, sequence) === undefined)
-      return this.#change(index, decision);
-    return false;
-  }
-
-  #change(index: number, { session, sequence, value, proposer = '' }: Applied): boolean {
+  #change({ session, sequence, value }: PackedWrite, proposer: NodeId, now: number): boolean {
     if (this.machine instanceof BuiltInMachine) {
       const result = this.machine.decide(value, proposer);
-      this.#dedup.record(session, sequence, result, performance.now());
+      this.#dedup.record(session, sequence, result, now);
       return this.machine.tookEffect(result);
     }
     // Copy into a buffer of its own. A view would keep the plugin's whole reply alive, and a pooled Buffer would keep
     // its pool alive.
     const command = this.machine.borrows === true ? value : Buffer.from(new Uint8Array(value).buffer);
-    const answer = this.machine.apply(command, { epoch: this.#epoch, index });
-    this.#dedup.record(session, sequence, answer, performance.now());
+    const answer = this.machine.apply(command, { epoch: this.#epoch, index: this.#applied + 1 });
+    this.#dedup.record(session, sequence, answer, now);
     return answer !== UNCHANGED;
+  }
+
+  /** In an epoch with packing, returns the index of an operation's decision, or 0 if none is known. */
+  indexOf(session: number, sequence: number): number {
+    return this.#dedup.indexOf(session, sequence);
   }
 
   /** Returns the result of an applied operation; null if it had none or has been evicted. */
@@ -130,33 +184,45 @@ export class ReplicatedState {
     const head = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
     this.#dedup.write(head);
     head.uint(state.length);
-    // The format is the deduplication table, the state's length and the state. Copy the state once, into a dedicated
-    // buffer.
-    const snapshot = new Uint8Array(head.length + state.length);
+    const tail = new AbiWriter(Number.MAX_SAFE_INTEGER);
+    this.#writeNumbering(tail);
+    // The format is the deduplication table, the state's length, the state and the numbering. Copy the state once, into
+    // a dedicated buffer.
+    const snapshot = new Uint8Array(head.length + state.length + tail.length);
     snapshot.set(head.written());
     snapshot.set(state, head.length);
+    snapshot.set(tail.written(), head.length + state.length);
     return snapshot;
   }
 
   /**
    * Replaces the state with a snapshot.
    *
-   * @param index The last decision that the snapshot includes; 0 at the start of an epoch.
+   * @param index The last log entry that the snapshot includes; 0 at the start of an epoch.
    * @throws RangeError if the snapshot is malformed.
    */
   restore(index: number, snapshot: Uint8Array): void {
     const reader = new AbiReader(snapshot, true);
     const dedup = DedupTable.read(reader);
     const state = reader.bytes();
-    reader.end();
+    const applied = readNumbering(reader, index, dedup);
     this.machine.restore(state);
-    this.#adopt(index, dedup);
+    this.#adopt(index, applied, dedup);
   }
 
-  #adopt(index: number, dedup: DedupTable): void {
+  /** Encodes the number of decisions and the index of each remembered operation, if entries may be packed. */
+  #writeNumbering(writer: AbiWriter): void {
+    if (!this.#isPacking) return;
+    writer.uint(this.#applied);
+    this.#dedup.writeIndexes(writer);
+  }
+
+  #adopt(index: number, applied: number, dedup: DedupTable): void {
     dedup.evictedUntil = this.#dedup.evictedUntil;
     this.#dedup = dedup;
-    this.#applied = index;
+    this.#applied = applied;
+    this.#logIndex = index;
+    this.#entryOffset = 0;
     this.#offers = null;
   }
 
@@ -176,4 +242,16 @@ export class ReplicatedState {
     this.machine.load?.(entries);
     this.#offers = null;
   }
+}
+
+/**
+ * Reads the rest of a snapshot that was taken after the log entry `index`, and returns the number of decisions up to
+ * there. At the start of an epoch the numbering is that of the previous one, and is ignored.
+ */
+function readNumbering(reader: AbiReader, index: number, dedup: DedupTable): number {
+  if (index === 0 || reader.atEnd) return index;
+  const applied = reader.uint();
+  dedup.readIndexes(reader);
+  reader.end();
+  return applied;
 }

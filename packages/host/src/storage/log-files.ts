@@ -23,5 +23,7 @@ export interface LogFile {
    * may keep any parts of the write, in any order.
    */
   write(bytes: Uint8Array, at: number): Promise<void>;
+  /** Does the same as `write` on the calling thread, and returns when the bytes are durable. */
+  writeSync?(bytes: Uint8Array, at: number): void;
   close(): Promise<void>;
 }

@@ -90,6 +90,12 @@ class NodeLogFile implements LogFile {
     if (!WRITES_ARE_DURABLE) await fdatasync(this.#handle);
   }
 
+  writeSync(bytes: Uint8Array, at: number): void {
+    for (let done = 0; done < bytes.length;)
+      done += fs.writeSync(this.#handle, bytes, done, bytes.length - done, at + done);
+    if (!WRITES_ARE_DURABLE) fs.fdatasyncSync(this.#handle);
+  }
+
   async close(): Promise<void> {
     fs.closeSync(this.#handle);
   }

@@ -65,6 +65,12 @@ export function count(usage: Usage, sign: 1 | -1, key: Key, version: Pick<Versio
   usage.bytes += sign * quotaSize(key, version.size);
 }
 
+/**
+ * A full segment is normally sealed by the checkpoint after the current log entry, so that the entry's remaining writes
+ * do not make a small segment of their own.
+ */
+const MAX_FILL = 1.25;
+
 const NO_VALUE = new Uint8Array();
 
 /** The keys with their history, on a log and an index. It checks no limits; its callers do. */
@@ -74,7 +80,7 @@ export class Keyspace {
   readonly state: KeyspaceState;
   /** Called for each put and delete. */
   onChange: (key: Key, locator: Locator, revision: number) => void = () => {};
-  /** Whether a segment has filled up since the last checkpoint. */
+  /** Whether a segment has been sealed since the last checkpoint. */
   hasSealed = false;
 
   constructor(blobs: BlobStore, geometry: Geometry, state: KeyspaceState) {
@@ -173,7 +179,7 @@ export class Keyspace {
   append(record: NewRecord): Version {
     const version = versionOf(record, this.log.append(record));
     this.index.set(record.key, version);
-    if (this.log.isFull) this.seal();
+    if (this.log.fill >= MAX_FILL) this.seal();
     return version;
   }
 

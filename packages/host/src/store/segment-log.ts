@@ -47,8 +47,9 @@ export class SegmentLog {
     return this.#segments;
   }
 
-  get isFull(): boolean {
-    return this.#length >= this.#limits.bytes || this.#records >= this.#limits.records;
+  /** How full the open segment is. It reaches 1 at either limit of the geometry. */
+  get fill(): number {
+    return Math.max(this.#length / this.#limits.bytes, this.#records / this.#limits.records);
   }
 
   /** The locator that the next record gets, unless the segment is sealed first. */

@@ -23,7 +23,7 @@ export const KEY_OVERHEAD = 16;
 
 /** Sizes that shape the log. They are part of the feature version; only tests use others. */
 export interface Geometry {
-  /** A segment is sealed, and a checkpoint is due, at either limit. */
+  /** A segment is full, and a checkpoint is due, at either limit. */
   readonly bytes: number;
   readonly records: number;
 }

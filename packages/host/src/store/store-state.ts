@@ -69,7 +69,7 @@ export class StoreState {
   }
 
   get isCheckpointDue(): boolean {
-    return this.keyspace.hasSealed || this.#wantsCleaning;
+    return this.keyspace.hasSealed || this.keyspace.log.fill >= 1 || this.#wantsCleaning;
   }
 
   get isMerging(): boolean {
