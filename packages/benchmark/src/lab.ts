@@ -53,7 +53,7 @@ export async function withProgram<T>(args: readonly string[], body: (firstLine: 
 }
 
 /** The environment without HyperSync settings or NODE_OPTIONS, which would distort measurements. */
-function cleanEnvironment(): NodeJS.ProcessEnv {
+export function cleanEnvironment(): NodeJS.ProcessEnv {
   const foreign = /^(HYPERSYNC_|CONSENSUS_|NODE_OPTIONS$)/;
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !foreign.test(name)));
 }

@@ -19,13 +19,22 @@ export function median(values: readonly number[]): number {
   return sorted.length % 2 === 1 ? (sorted[middle] ?? 0) : ((sorted[middle - 1] ?? 0) + (sorted[middle] ?? 0)) / 2;
 }
 
+/** Returns the smallest value that at least this fraction of the values do not exceed. */
+export function percentile(values: ArrayLike<number>, fraction: number): number {
+  return Float64Array.from(values).sort()[Math.ceil(fraction * values.length) - 1] ?? Number.NaN;
+}
+
 /**
  * Comparison systems that may not be installed, named as in the rows. Without one, its ratios and budgets are omitted.
  */
 const OPTIONAL_PEERS = [
   { group: 'raft', name: "etcd's library", how: "install Debian's golang-go and golang-etcd-server-dev" },
   { group: 'agents', name: 'raw NATS', how: "install Debian's nats-server" },
-  { group: 'cluster', name: 'etcd', how: "install Debian's etcd-server" },
+  {
+    group: 'cluster',
+    name: 'etcd with TLS',
+    how: "install Debian's etcd-server, and include etcd-tls if you set BENCH_CLUSTER_SYSTEMS",
+  },
   { group: 'state', name: 'etcd', how: "install Debian's etcd-server" },
   {
     group: 'pbft',

@@ -8,7 +8,7 @@ function row(group: string, peer: string | null): BenchmarkRow {
 
 it.each([
   ['raft', "etcd's library", 'golang-etcd-server-dev'],
-  ['cluster', 'etcd', 'etcd-server'],
+  ['cluster', 'etcd with TLS', 'etcd-server'],
   ['pbft', 'BFT-SMaRt', 'BFT_SMART_HOME'],
 ])('the table of %s says when %s was not run, and how to get it', (group, peer, how) => {
   const without = [row(group, null), row(group, 'another variant')];

@@ -3,26 +3,81 @@
  * runs one `Order` at a time.
  */
 import { randomBytes, randomInt } from 'node:crypto';
-import type { Contestant, Measured, Order } from './contestants.ts';
+import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
+import { FEW_KEYS, VALUE_BYTES, type Load, type Measured, type Order } from './client-process.ts';
+import type { Contestant } from './contestants.ts';
 import { TARGETS, type Target } from './load-targets.ts';
 
+/** The interval between attempts while a cluster does not accept writes. */
 const ASK_MS = 50;
 
+/** The connections to one list of addresses. */
+interface Pool {
+  readonly addresses: readonly string[];
+  readonly open: Target[];
+  readonly connect: () => Target;
+}
+
+const connectionAt = (pool: Pool, index: number): Target => (pool.open[index] ??= pool.connect());
+
+/** Spreads consecutive numbers over the key space, so that neither system can just append. */
+const keyAt = (i: number): string => `key-${(Math.imul(i, 2_654_435_761) >>> 0).toString(16)}`;
+
 /** Runs the load and waits for the last requests, so that they do not affect the next measurement. */
-async function measure(request: Target['write'], depth: number, ms: number): Promise<Measured> {
-  const delays: number[] = [];
-  const start = performance.now();
-  const work = Array.from({ length: depth }, async (_, writer) => {
+async function measure({ action, depth, ms, connections = 1, keys = FEW_KEYS }: Load, pool: Pool): Promise<Measured> {
+  const targets = Array.from({ length: depth }, (_, i) => connectionAt(pool, i % connections));
+  const value = randomBytes(VALUE_BYTES);
+  const latencies: number[] = [];
+  let key = '';
+  const [start, used] = [performance.now(), process.cpuUsage()];
+  const work = async ({ write, read }: Target): Promise<void> => {
     for (let called = start; called < start + ms;) {
-      await request(`key-${writer}`);
+      key = keyAt(Math.floor(Math.random() * keys));
+      if (action === 'write') await write(key, value);
+      else if ((await read(key))?.length !== VALUE_BYTES) throw new Error('A read did not return the stored value.');
       const now = performance.now();
-      delays.push(now - called);
+      latencies.push(now - called);
       called = now;
     }
+  };
+  await Promise.all(targets.map(work));
+  const rate = (1000 * latencies.length) / (performance.now() - start);
+  const { user, system } = process.cpuUsage(used);
+  return { rate, latencies: Float64Array.from(latencies), cpu: user + system, key, value };
+}
+
+async function connect(pool: Pool, count: number): Promise<null> {
+  for (const target of pool.open.splice(count)) target.close();
+  if (pool.open.length === count) return null;
+  while (pool.open.length < count) {
+    // A few at a time, because a server limits the connections that have not authenticated yet.
+    const added = Array.from({ length: Math.min(32, count - pool.open.length) }, pool.connect);
+    pool.open.push(...added);
+    await Promise.all(added.map(({ read }) => read('key')));
+  }
+  // A gRPC library may share one connection among its clients.
+  const sockets = socketsTo(pool.addresses[0]!);
+  if (sockets < count) throw new Error(`${count} clients use only ${sockets} TCP connections.`);
+  return null;
+}
+
+/** Counts the TCP connections of this process to the port of an address. */
+function socketsTo(address: string): number {
+  const port = Number(address.split(':')[1]);
+  // One of the listed descriptors is that of the listing, which is closed by now.
+  const files = readdirSync('/proc/self/fd').map((fd) => {
+    try {
+      return readlinkSync(`/proc/self/fd/${fd}`);
+    } catch {
+      return null;
+    }
   });
-  await Promise.all(work);
-  const [requests, seconds] = [delays.length, (performance.now() - start) / 1000];
-  return { rate: requests / seconds, p99: Float64Array.from(delays).sort()[Math.floor(0.99 * requests)]!, requests };
+  const rows = readFileSync('/proc/self/net/tcp', 'utf8').trim().split('\n').slice(1);
+  return rows
+    .map((row) => row.trim().split(/\s+/))
+    .filter((row) => Number.parseInt(row[2]!.split(':')[1]!, 16) === port && files.includes(`socket:[${row[9]}]`))
+    .length;
 }
 
 /**
@@ -30,12 +85,13 @@ async function measure(request: Target['write'], depth: number, ms: number): Pro
  * one succeeds.
  */
 async function failover({ write }: Target, pid: number): Promise<number> {
-  await write('key');
+  const value = randomBytes(VALUE_BYTES);
+  await write('key', value);
   process.kill(pid, 'SIGKILL');
   const start = performance.now();
   await new Promise<void>((resolve) => {
     const ask = (): void =>
-      void write('key').then(
+      void write('key', value).then(
         () => resolve(),
         () => {},
       );
@@ -45,21 +101,17 @@ async function failover({ write }: Target, pid: number): Promise<number> {
   return performance.now() - start;
 }
 
-const KIB_VALUE = randomBytes(1024);
 const KEYS_PER_TRANSACTION = 32;
 
-/** Spreads consecutive numbers over the key space, so that neither system can just append. */
-const keyAt = (i: number): string => `key-${(Math.imul(i, 2_654_435_761) >>> 0).toString(16)}`;
-
-async function fill({ writeAll }: Target, keys: number): Promise<null> {
+async function fill({ writeAll }: Target, keys: number, value: Buffer): Promise<null> {
   let next = 0;
   const work = async (): Promise<void> => {
     while (next < keys) {
       const first = next;
       next += KEYS_PER_TRANSACTION;
       await writeAll(
-        Array.from({ length: KEYS_PER_TRANSACTION }, (_, i) => keyAt(first + i)),
-        KIB_VALUE,
+        Array.from({ length: Math.min(KEYS_PER_TRANSACTION, keys - first) }, (_, i) => keyAt(first + i)),
+        value,
       );
     }
   };
@@ -70,14 +122,17 @@ async function fill({ writeAll }: Target, keys: number): Promise<null> {
 let [answeredAt, longestGap] = [0, 0];
 
 /** Overwrites random keys until the process ends. A failed write counts as no answer. */
-function keepWriting({ write }: Target, keys: number, depth: number): null {
+function keepWriting({ write }: Target, keys: number, value: Buffer, depth: number): null {
   const work = async (): Promise<never> => {
     for (;;) {
-      const isWritten = await write(keyAt(randomInt(keys)), KIB_VALUE).then(
+      const isWritten = await write(keyAt(randomInt(keys)), value).then(
         () => true,
         () => false,
       );
-      if (!isWritten) continue;
+      if (!isWritten) {
+        await setTimeout(ASK_MS);
+        continue;
+      }
       longestGap = Math.max(longestGap, performance.now() - answeredAt);
       answeredAt = performance.now();
     }
@@ -93,29 +148,34 @@ function takeGap(): number {
   return gap;
 }
 
-function perform(order: Order, target: Target): unknown {
+function perform(order: Order, pool: Pool): unknown {
   switch (order.action) {
+    case 'connect':
+      return connect(pool, order.connections);
+    case 'inspect':
+      return connectionAt(pool, 0).inspect(order.key);
     case 'failover':
-      return failover(target, order.pid);
+      return failover(connectionAt(pool, 0), order.pid);
     case 'fill':
-      return fill(target, order.keys);
+      return fill(connectionAt(pool, 0), order.keys, randomBytes(order.bytes));
     case 'keep-writing':
-      return keepWriting(target, order.keys, order.depth);
+      return keepWriting(connectionAt(pool, 0), order.keys, randomBytes(order.bytes), order.depth);
     case 'gap':
       return takeGap();
     case 'read':
     case 'write':
-      return measure(target[order.action], order.depth, order.ms);
+      return measure(order, pool);
   }
 }
 
 const connectTo = TARGETS[process.argv[2] as Contestant['kind']];
-const targets = new Map<string, Target>();
+const pools = new Map<string, Pool>();
 
-async function carryOut(order: Order, [addresses, folder]: ReturnType<Contestant['target']>): Promise<void> {
-  const target = targets.get(addresses) ?? connectTo(addresses.split(','), folder);
-  targets.set(addresses, target);
-  process.send!({ answer: await perform(order, target) });
+async function carryOut(order: Order, [list, folder]: ReturnType<Contestant['target']>): Promise<void> {
+  const addresses = list.split(',');
+  const pool = pools.get(list) ?? { addresses, open: [], connect: () => connectTo(addresses, folder) };
+  pools.set(list, pool);
+  process.send!({ answer: await perform(order, pool) });
 }
 
 process.on('message', (message: Parameters<typeof carryOut>) => void carryOut(...message));

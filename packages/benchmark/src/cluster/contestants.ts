@@ -1,40 +1,34 @@
-import { execFile, fork, spawn, type ChildProcess } from 'node:child_process';
+/** @file The clusters that the benchmarks compare: installed `hypersync serve` nodes, and Debian's etcd. */
+import { execFile, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { connect, type Client } from '@hypersync/client';
-import { askProcess } from '../ask-process.ts';
-import type { Way } from './bare-streams.ts';
 import { mustRun } from '../lab.ts';
+import { freeAddresses, isRunning, startServer } from './processes.ts';
 
-const LOAD = fileURLToPath(new URL('cluster-load.ts', import.meta.url));
-const BARE = fileURLToPath(new URL('bare-replica.ts', import.meta.url));
-const PORTS = {
-  peers: 17_001,
-  clients: 17_011,
-  etcdPeers: 17_021,
-  etcdClients: 17_031,
-  bareTcp: 17_041,
-  bareGrpc: 17_051,
-};
 const NODES = ['n1', 'n2', 'n3'];
 /** The place of the member that `join` adds. */
 export const JOINER = 3;
+const POLL_MS = 20;
+const ELECTION_LIMIT_MS = 60_000;
+/** etcd needs minutes to open a large state. */
+const ETCD_START_LIMIT_MS = 300_000;
 
 /** A cluster of processes on this machine. */
 export interface Contestant {
-  readonly kind: 'hypersync' | 'etcd' | 'bare';
+  /** The protocol that its clients speak. */
+  readonly kind: 'hypersync' | 'etcd';
   readonly processes: ChildProcess[];
   /** Starts the member with this index and waits until it responds. */
   readonly start: (place: number) => Promise<ChildProcess>;
-  /** Returns the leader's index. */
+  /** Waits until there is a leader, and returns its index. */
   readonly leader: () => Promise<number>;
-  /** Returns these members' client addresses and the directory with the credentials. */
-  readonly target: (places: readonly number[]) => readonly [addresses: string, folder: string];
+  /** Returns these members' client addresses and the directory with the credentials, which is null without TLS. */
+  readonly target: (places: readonly number[]) => readonly [addresses: string, folder: string | null];
 }
 
 /** A cluster that can grow and be backed up. */
@@ -47,174 +41,148 @@ export interface Store extends Contestant {
   readonly api: (place: number) => string;
 }
 
-/** A raft cluster run from the installation in `root`. A second one needs a `portOffset`. */
-export function ours(root: string, folder: string, members = NODES, portOffset = 0): Store {
+export interface OurStore extends Store {
+  readonly target: (places: readonly number[]) => readonly [addresses: string, folder: string];
+  /** The same processes as etcd clients see them. It needs `servesEtcdApi`. */
+  readonly etcdApi: Contestant;
+}
+
+export interface OurOptions {
+  /** @default Three members */
+  readonly members?: readonly string[];
+  /** @default 'raft' */
+  readonly mechanism?: string;
+  readonly servesEtcdApi?: boolean;
+  /** The directory in which each member gets a directory for its CPU profiles. */
+  readonly profiles?: string | undefined;
+}
+
+/** A cluster run from the installation in `root`. */
+export async function ours(root: string, folder: string, options: OurOptions = {}): Promise<OurStore> {
+  const { members = NODES, mechanism = 'raft', servesEtcdApi = false, profiles } = options;
   const names = [...members, 'joiner'];
-  const [peers, clients] = [PORTS.peers + portOffset, PORTS.clients + portOffset];
+  const peers = await freeAddresses(names.length);
+  const clients = await freeAddresses(names.length);
+  const etcdClients = await freeAddresses(names.length);
   const program = join(root, 'bin/hypersync');
-  const nodes = members.map((node, i) => `${node}=127.0.0.1:${peers + i}`).join();
-  mustRun([program, 'certs', '--nodes', nodes, '--mechanism', 'raft', '--out', folder]);
+  const nodes = members.map((node, i) => `${node}=${peers[i]}`).join();
+  mustRun([program, 'certs', '--nodes', nodes, '--mechanism', mechanism, '--out', folder]);
+  const credentials = join(folder, names[0]!);
   const apis = new Map<number, string>();
-  const cluster: Store = {
+  const leaderAt = async (api: string): Promise<string | null> =>
+    ((await (await fetch(`${api}/v1/cluster`)).json()) as { readonly leader?: string | null }).leader ?? null;
+  // A member that has just restarted may still name an earlier leader.
+  const leader = (): Promise<number> =>
+    untilLeader(async () => {
+      const named = await Promise.all([...apis.values()].map(leaderAt));
+      return names.findIndex((name) => named.filter((one) => one === name).length > named.length / 2);
+    });
+  const start = (place: number): Promise<ChildProcess> => {
+    const node = names[place]!;
+    const command = [program, 'serve', '--config', join(folder, node, 'node.yaml'), '--output', 'json'];
+    command.push('--data-dir', join(folder, `data-${node}`), '--client-address', clients[place]!);
+    command.push('--api-address', '127.0.0.1:0', ...(servesEtcdApi ? ['--etcd-address', etcdClients[place]!] : []));
+    const files = { log: join(folder, `${node}.log`), profiles: profiles && join(profiles, node) };
+    return startServer(command, files, async (child) => {
+      const [line] = (await once(createInterface({ input: child.stdout! }), 'line')) as [string];
+      const { api } = JSON.parse(line) as { readonly api?: string };
+      if (api === undefined) throw new Error(`${node} did not start: ${line}`);
+      apis.set(place, api);
+    });
+  };
+  const shared = { processes: [], start, leader };
+  return {
+    ...shared,
     kind: 'hypersync',
-    processes: [],
     api: (place) => apis.get(place)!,
     async join() {
-      const member = `joiner=127.0.0.1:${peers + JOINER}`;
+      const member = `joiner=${peers[JOINER]}`;
       const [, key] = /--public-key (\w+)/.exec(mustRun([program, 'certs', '--nodes', member, '--out', folder]))!;
-      const child = await cluster.start(JOINER);
-      await promisify(execFile)(program, ['members', 'add', member, '--public-key', key!, '--api', cluster.api(0)]);
+      const child = await start(JOINER);
+      await promisify(execFile)(program, ['members', 'add', member, '--public-key', key!, '--api', apis.get(0)!]);
       return child;
     },
-    start: async (place) => {
-      const node = names[place]!;
-      const own = ['--data-dir', join(folder, `data-${node}`), '--client-address', `127.0.0.1:${clients + place}`];
-      const args = ['serve', '--config', join(folder, node, 'node.yaml'), ...own, '--api-address', '127.0.0.1:0'];
-      const child = spawn(program, [...args, '--output', 'json'], { stdio: ['ignore', 'pipe', 'ignore'] });
-      const [line] = (await once(createInterface({ input: child.stdout }), 'line')) as [string];
-      apis.set(place, (JSON.parse(line) as { readonly api: string }).api);
-      return child;
-    },
-    leader: async () => {
-      const answer = await fetch(`${apis.get(0)}/v1/cluster`);
-      return names.indexOf(((await answer.json()) as { readonly leader: string }).leader);
-    },
-    target: (places) => [places.map((place) => `127.0.0.1:${clients + place}`).join(), join(folder, 'n1')],
+    target: (places) => [places.map((place) => clients[place]).join(), credentials],
+    etcdApi: { ...shared, kind: 'etcd', target: (places) => [etcdClients[places[0]!]!, credentials] },
   };
-  return cluster;
+}
+
+async function untilLeader(find: () => Promise<number>): Promise<number> {
+  for (const deadline = performance.now() + ELECTION_LIMIT_MS; performance.now() < deadline;) {
+    const place = await find();
+    if (place >= 0) return place;
+    await setTimeout(POLL_MS);
+  }
+  throw new Error('The cluster has no leader.');
+}
+
+/** Reads the certificate in a member's directory. */
+export function credentialsIn(folder: string): Record<'ca' | 'certificate' | 'key', string> {
+  const file = (name: string): string => readFileSync(join(folder, name), 'utf8');
+  return { ca: file('ca.crt'), certificate: file('node.crt'), key: file('node.key') };
 }
 
 /** Connects a HyperSync client with the certificate in a member's directory. */
 export function clientOf(addresses: readonly string[], folder: string): Client {
-  const file = (name: string): string => readFileSync(join(folder, name), 'utf8');
-  const credentials = { ca: file('ca.crt'), certificate: file('node.crt'), key: file('node.key') };
-  return connect({ addresses, credentials, timeoutMs: 30_000 });
+  return connect({ addresses, credentials: credentialsIn(folder), timeoutMs: 30_000 });
 }
 
-export function etcd(folder: string, flags: readonly string[] = []): Store {
+export const isEtcdInstalled = (): boolean => spawnSync('etcd', ['--version']).status === 0;
+
+/** Returns etcd's flags for mutual TLS with peers and clients. */
+function etcdTlsFlags(folder: string): readonly string[] {
+  const files = { 'cert-file': 'node.crt', 'key-file': 'node.key', 'trusted-ca-file': 'ca.crt' };
+  return ['', 'peer-'].flatMap((prefix) => [
+    `--${prefix}client-cert-auth`,
+    ...Object.entries(files).map(([flag, file]) => `--${prefix}${flag}=${join(folder, file)}`),
+  ]);
+}
+
+export interface EtcdOptions {
+  readonly flags?: readonly string[];
+  /** The directory of a HyperSync member, whose certificate turns on mutual TLS with peers and clients. */
+  readonly credentials?: string;
+}
+
+/** A cluster of Debian's etcd. */
+export async function etcd(folder: string, { flags = [], credentials }: EtcdOptions = {}): Promise<Store> {
   const names = [...NODES, 'joiner'];
-  const url = (port: number, i: number): string => `http://127.0.0.1:${port + i}`;
-  const members = names.map((node, i) => `${node}=${url(PORTS.etcdPeers, i)}`);
-  const status = async (
-    place: number,
-  ): Promise<{ readonly header: { member_id: string }; readonly leader: string }> => {
-    const answer = await fetch(`${url(PORTS.etcdClients, place)}/v3/maintenance/status`, {
-      method: 'POST',
-      body: '{}',
-    });
-    return (await answer.json()) as Awaited<ReturnType<typeof status>>;
-  };
+  const [scheme, tls] = credentials === undefined ? ['http', []] : ['https', etcdTlsFlags(credentials)];
+  const peers = (await freeAddresses(names.length)).map((address) => `${scheme}://${address}`);
+  const clients = await freeAddresses(names.length);
+  const metrics = await freeAddresses(names.length);
+  const members = names.map((node, i) => `${node}=${peers[i]}`);
+  const isSet = async (place: number, gauge: string): Promise<boolean> =>
+    (await (await fetch(`http://${metrics[place]}/metrics`)).text()).includes(`\netcd_server_${gauge} 1\n`);
+  mkdirSync(folder, { recursive: true });
   const cluster: Store = {
     kind: 'etcd',
     processes: [],
-    api: (place) => url(PORTS.etcdClients, place),
+    api: (place) => `${scheme}://${clients[place]}`,
     async join() {
-      const body = JSON.stringify({ peerURLs: [url(PORTS.etcdPeers, JOINER)] });
+      const body = JSON.stringify({ peerURLs: [peers[JOINER]] });
       const answer = await fetch(`${cluster.api(0)}/v3/cluster/member/add`, { method: 'POST', body });
       if (!answer.ok) throw new Error(await answer.text());
       return cluster.start(JOINER);
     },
-    start: async (place, more = []) => {
-      const [peer, client] = [url(PORTS.etcdPeers, place), url(PORTS.etcdClients, place)];
+    start: (place, more = []) => {
+      const [name, peer, client] = [names[place]!, peers[place], cluster.api(place)];
       const [initial, state] = place === JOINER ? [members, 'existing'] : [members.slice(0, JOINER), 'new'];
-      const args = `--name ${names[place]} --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}
+      const args = `--name ${name} --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}
         --listen-client-urls ${client} --advertise-client-urls ${client} --initial-cluster ${initial.join()}
-        --initial-cluster-state ${state}`.split(/\s+/);
-      const child = spawn('etcd', [...args, ...flags, ...more, '--data-dir', join(folder, names[place]!)], {
-        stdio: 'ignore',
+        --initial-cluster-state ${state} --listen-metrics-urls http://${metrics[place]}`.split(/\s+/);
+      const command = ['etcd', ...args, ...tls, ...flags, ...more, '--data-dir', join(folder, name)];
+      return startServer(command, { log: join(folder, `${name}.log`) }, async (child) => {
+        const deadline = performance.now() + ETCD_START_LIMIT_MS;
+        while (isRunning(child) && !(await isSet(place, 'has_leader').catch(() => false))) {
+          if (performance.now() > deadline) throw new Error('etcd does not answer.');
+          await setTimeout(POLL_MS);
+        }
       });
-      for (let tries = 0; ; tries++) {
-        const leader = await status(place).then(
-          (said) => said.leader,
-          () => '0',
-        );
-        if (leader !== undefined && leader !== '0') return child;
-        if (tries > 15_000) throw new Error('etcd does not answer');
-        await setTimeout(20);
-      }
     },
-    leader: async () => {
-      const said = await Promise.all(NODES.map((_, place) => status(place)));
-      return said.findIndex(({ header, leader }) => header.member_id === leader);
-    },
-    target: (places) => [`127.0.0.1:${PORTS.etcdClients + places[0]!}`, '-'],
+    leader: () =>
+      untilLeader(async () => (await Promise.all(NODES.map((_, place) => isSet(place, 'is_leader')))).indexOf(true)),
+    target: (places) => [clients[places[0]!]!, credentials ?? null],
   };
   return cluster;
-}
-
-/** The bare replication baseline. The last member is the leader and must be started last. */
-export function bare(folder: string, way: Way): Contestant {
-  const last = NODES.length - 1;
-  const first = way === '-' ? PORTS.bareTcp : PORTS.bareGrpc;
-  return {
-    kind: 'bare',
-    processes: [],
-    start: async (place) => {
-      const ports = (place === last ? [place, 0, 1] : [place]).map((one) => String(first + one));
-      const args = [BARE, join(folder, `bare-${first + place}.log`), way, ...ports];
-      const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-      await once(child.stdout, 'data');
-      return child;
-    },
-    leader: async () => last,
-    target: () => [`127.0.0.1:${first + last}`, way],
-  };
-}
-
-/** Keeps `depth` requests of 256 bytes in flight for `ms` milliseconds. Reads are linearizable. */
-export interface Load {
-  readonly action: 'write' | 'read';
-  readonly depth: number;
-  readonly ms: number;
-}
-
-export type Order =
-  | Load
-  | { readonly action: 'failover'; readonly pid: number }
-  /** Writes this many keys with values of 1 KiB. */
-  | { readonly action: 'fill'; readonly keys: number }
-  /** Starts to overwrite those keys in the background. */
-  | { readonly action: 'keep-writing'; readonly keys: number; readonly depth: number }
-  /** Returns the longest time in ms without an acknowledged background write, since the last such order. */
-  | { readonly action: 'gap' };
-
-export interface Measured {
-  /** Per second. */
-  readonly rate: number;
-  /** Milliseconds. */
-  readonly p99: number;
-  readonly requests: number;
-}
-
-/** One `cluster-load.ts`. */
-export class ClientProcess implements Disposable {
-  readonly #cluster: Contestant;
-  readonly #child: ChildProcess;
-
-  constructor(cluster: Contestant) {
-    this.#cluster = cluster;
-    this.#child = fork(LOAD, [cluster.kind]);
-  }
-
-  /** Sends the load to the leader, so that neither system pays for forwarding. */
-  async measure(load: Load): Promise<Measured> {
-    return (await this.order(load, [await this.#cluster.leader()])) as Measured;
-  }
-
-  /**
-   * Kills a member and returns the milliseconds until the others accept a write. This client cannot be reused
-   * afterwards.
-   */
-  async failover(place: number): Promise<number> {
-    const others = [...NODES.keys()].filter((other) => other !== place);
-    return (await this.order({ action: 'failover', pid: this.#cluster.processes[place]!.pid! }, others)) as number;
-  }
-
-  [Symbol.dispose](): void {
-    this.#child.kill('SIGKILL');
-  }
-
-  order(order: Order, places: readonly number[]): Promise<unknown> {
-    return askProcess(this.#child, [order, this.#cluster.target(places)]);
-  }
 }

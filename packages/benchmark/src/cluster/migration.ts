@@ -17,7 +17,7 @@ export function migrationRows(): Promise<readonly BenchmarkRow[]> {
   return withLab(async ({ folder, installer, licenses }) => {
     const root = join(folder, 'migration-host');
     mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]);
-    const { start, target } = ours(root, join(folder, 'migration'), NODES);
+    const { start, target } = await ours(root, join(folder, 'migration'), { members: NODES });
     const processes = await Promise.all(NODES.map((_, place) => start(place)));
     const clients = NODES.map((_, place) => target([place])).map(([address, keys]) => clientOf([address], keys));
     try {

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { ClientProcess, ours } from './contestants.ts';
+import { ClientProcess } from './client-process.ts';
+import { ours, type Contestant } from './contestants.ts';
 import { mustRun, withLab, withReleasedLab, type Lab, type ReleasedLab } from '../lab.ts';
 import { pairedRatio } from '../paired.ts';
 import { median, type BenchmarkRow } from '../result.ts';
@@ -18,24 +19,26 @@ async function measure({ folder, installer, licenses }: Lab, released: ReleasedL
     [installer, '--license', licenses.PRO],
     [released.installer, '--license', released.license, '--registry', released.registry],
   ];
-  using running = new DisposableStack();
-  const clients: ClientProcess[] = [];
+  await using running = new AsyncDisposableStack();
+  const sides: { cluster: Contestant; client: ClientProcess }[] = [];
   for (const [i, words] of installations.entries()) {
     const root = join(folder, `host-${i}`);
     mustRun([process.execPath, ...words, '--tier', 'PRO', '--root', root]);
-    const cluster = ours(root, join(folder, `cluster-${i}`), undefined, 100 * i);
+    const cluster = await ours(root, join(folder, `cluster-${i}`));
     running.defer(() => cluster.processes.forEach((one) => one.kill('SIGKILL')));
     cluster.processes.push(...(await Promise.all([0, 1, 2].map((place) => cluster.start(place)))));
     const client = running.use(new ClientProcess(cluster));
     for (const depth of [64, 1]) await client.order({ action: 'write', depth, ms: WARM_UP_MS }, [0, 1, 2]);
-    clients.push(client);
+    sides.push({ cluster, client });
   }
   const rows: BenchmarkRow[] = [];
   for (const depth of [1, 16, 256]) {
     const [now, before] = [[], []] as [number[], number[]];
     for (let round = 0; round < ROUNDS; round++)
-      for (const [i, rates] of [now, before].entries())
-        rates.push((await clients[i]!.measure({ action: 'write', depth, ms: ROUND_MS })).rate);
+      for (const [i, rates] of [now, before].entries()) {
+        const { cluster, client } = sides[i]!;
+        rates.push((await client.measure({ action: 'write', depth, ms: ROUND_MS }, await cluster.leader())).rate);
+      }
     const peer = { name: `release ${released.version}`, value: median(before), ratio: pairedRatio(now, before) };
     const budget = { words: 'no loss; required 0.6', met: peer.ratio >= 1 };
     rows.push({

@@ -1,17 +1,19 @@
-import { execFile, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { ClientProcess, etcd, JOINER, ours, type Store } from './contestants.ts';
+import { ClientProcess } from './client-process.ts';
+import { etcd, isEtcdInstalled, JOINER, ours, type Store } from './contestants.ts';
 import { megabytesOf, mustRun, withLab } from '../lab.ts';
 import { backUpEtcd } from './load-targets.ts';
+import { stop } from './processes.ts';
 import type { BenchmarkRow } from '../result.ts';
 
 const SIZES_MIB = (process.env['BENCH_STATE_MIB'] ?? '200,2048').split(',').map(Number);
 const SYSTEMS = (process.env['BENCH_STATE_SYSTEMS'] ?? 'hypersync,etcd').split(',');
 const IN_FLIGHT = 16;
+const VALUE_BYTES = 1024;
 /** Long enough for several snapshots. */
 const STEADY_MS = 10_000;
 const SETTLE_MS = 2000;
@@ -44,7 +46,7 @@ export function stateRows(): Promise<readonly BenchmarkRow[]> {
   return withLab(async ({ folder, installer, licenses }) => {
     const root = join(folder, 'state-host');
     mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]);
-    const hasEtcd = SYSTEMS.includes('etcd') && spawnSync('etcd', ['--version']).status === 0;
+    const hasEtcd = SYSTEMS.includes('etcd') && isEtcdInstalled();
     const data = join(folder, 'state');
     const rows: BenchmarkRow[] = [];
     for (const mebibytes of SIZES_MIB) {
@@ -52,8 +54,8 @@ export function stateRows(): Promise<readonly BenchmarkRow[]> {
         measure(cluster, 1024 * mebibytes, join(root, 'bin/hypersync')).finally(() =>
           rmSync(data, { recursive: true }),
         );
-      const mine = SYSTEMS.includes('hypersync') ? await run(ours(root, data)) : {};
-      rows.push(...rowsOf(mebibytes, mine, hasEtcd ? await run(etcd(data, ETCD_FLAGS)) : {}));
+      const mine = SYSTEMS.includes('hypersync') ? await run(await ours(root, data)) : {};
+      rows.push(...rowsOf(mebibytes, mine, hasEtcd ? await run(await etcd(data, { flags: ETCD_FLAGS })) : {}));
     }
     return rows;
   });
@@ -66,7 +68,7 @@ async function measure(cluster: Store, keys: number, program: string): Promise<F
   const fillFlags = kind === 'etcd' ? ETCD_FILL_FLAGS : [];
   await using running = new AsyncDisposableStack();
   running.defer(async () => {
-    for (const one of processes) if (one.kill('SIGKILL')) await once(one, 'exit');
+    for (const one of processes) await stop(one);
   });
   processes.push(...(await Promise.all([0, 1, 2].map((place) => cluster.start(place, fillFlags)))));
   await untilReadable(cluster, 0);
@@ -78,7 +80,7 @@ async function measure(cluster: Store, keys: number, program: string): Promise<F
   const places = await placesOf(cluster);
   const follower = (places[0]! + 1) % 3;
   const client = running.use(new ClientProcess(cluster));
-  await client.order({ action: 'keep-writing', keys, depth: IN_FLIGHT }, places);
+  await client.order({ action: 'keep-writing', keys, bytes: VALUE_BYTES, depth: IN_FLIGHT }, places);
   const showProgress = (): void => console.error(`bench: ${kind} with ${keys} keys: ${JSON.stringify(figures)}`);
   /** Returns the longest stall during some work and shortly after it, and the duration of the work. */
   const stallDuring = async (work: () => Promise<unknown>): Promise<[number, number]> => {
@@ -93,8 +95,7 @@ async function measure(cluster: Store, keys: number, program: string): Promise<F
   [figures.backup, figures.backupTime] = await stallDuring(() => backUp(cluster, follower));
   figures.memory = Math.max(figures.memory!, peak());
   showProgress();
-  processes[follower]!.kill('SIGKILL');
-  await once(processes[follower]!, 'exit');
+  await stop(processes[follower]!);
   const restart = async (): Promise<boolean> => {
     processes[follower] = await cluster.start(follower);
     return untilReadable(cluster, follower);
@@ -120,13 +121,13 @@ async function placesOf(cluster: Store): Promise<number[]> {
 }
 
 async function fill(cluster: Store, keys: number): Promise<void> {
-  using client = new ClientProcess(cluster);
-  await client.order({ action: 'fill', keys }, await placesOf(cluster));
+  await using client = new ClientProcess(cluster);
+  await client.order({ action: 'fill', keys, bytes: VALUE_BYTES }, await placesOf(cluster));
 }
 
 async function restartAll(cluster: Store): Promise<void> {
   const { processes } = cluster;
-  for (const one of processes) if (one.kill('SIGKILL')) await once(one, 'exit');
+  for (const one of processes) await stop(one);
   processes.splice(0, 3, ...(await Promise.all([0, 1, 2].map((place) => cluster.start(place)))));
   for (const place of [0, 1, 2]) await untilReadable(cluster, place);
 }

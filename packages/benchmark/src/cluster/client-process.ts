@@ -1,0 +1,84 @@
+/** @file The benchmark's side of a load generator, and the messages that the two exchange. */
+import { fork, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
+import { askProcess } from '../ask-process.ts';
+import type { Contestant } from './contestants.ts';
+import { environmentFor, isRunning } from './processes.ts';
+
+const LOAD = fileURLToPath(new URL('cluster-load.ts', import.meta.url));
+export const VALUE_BYTES = 256;
+export const FEW_KEYS = 256;
+
+/** Keeps `depth` requests in flight for `ms` milliseconds. Values have `VALUE_BYTES`, and reads are linearizable. */
+export interface Load {
+  readonly action: 'write' | 'read';
+  readonly depth: number;
+  readonly ms: number;
+  /** The requests in flight are spread evenly over this many connections. @default 1 */
+  readonly connections?: number;
+  /** Each request picks its key at random among this many. @default FEW_KEYS */
+  readonly keys?: number;
+}
+
+export interface Measured {
+  /** Per second. */
+  readonly rate: number;
+  /** The latency of each acknowledged request, in ms. */
+  readonly latencies: Float64Array;
+  /** The client's own CPU time, in µs. */
+  readonly cpu: number;
+  /** The last key that was used. */
+  readonly key: string;
+  /** The value of all writes. It is different in each load. */
+  readonly value: Uint8Array;
+}
+
+/** The result of a linearizable read. */
+export interface Inspected {
+  /** The revision of the whole store. */
+  readonly revision: number;
+  readonly value: Uint8Array | undefined;
+}
+
+export type Order =
+  | Load
+  /** Opens this many connections and closes any others, so that a load does not include handshakes. */
+  | { readonly action: 'connect'; readonly connections: number }
+  | { readonly action: 'inspect'; readonly key: string }
+  | { readonly action: 'failover'; readonly pid: number }
+  /** Writes this many keys with values of this size. */
+  | { readonly action: 'fill'; readonly keys: number; readonly bytes: number }
+  /** Starts to overwrite those keys in the background. */
+  | { readonly action: 'keep-writing'; readonly keys: number; readonly bytes: number; readonly depth: number }
+  /** Returns the longest time in ms without an acknowledged background write, since the last such order. */
+  | { readonly action: 'gap' };
+
+/** One `cluster-load.ts`. */
+export class ClientProcess implements AsyncDisposable {
+  readonly #cluster: Contestant;
+  readonly #child: ChildProcess;
+
+  /** @param profiles The directory for its CPU profile. */
+  constructor(cluster: Contestant, profiles?: string) {
+    this.#cluster = cluster;
+    this.#child = fork(LOAD, [cluster.kind], { serialization: 'advanced', env: environmentFor(profiles) });
+  }
+
+  async measure(load: Load, place: number): Promise<Measured> {
+    return (await this.order(load, [place])) as Measured;
+  }
+
+  async inspect(place: number, key = 'key'): Promise<Inspected> {
+    return (await this.order({ action: 'inspect', key }, [place])) as Inspected;
+  }
+
+  order(order: Order, places: readonly number[]): Promise<unknown> {
+    return askProcess(this.#child, [order, this.#cluster.target(places)]);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#child.connected) this.#child.disconnect();
+    if (isRunning(this.#child)) await once(this.#child, 'exit');
+  }
+}

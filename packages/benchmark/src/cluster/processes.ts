@@ -1,0 +1,65 @@
+/** @file Ports and child processes for the clusters of a benchmark. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, openSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { constants } from 'node:os';
+import { cleanEnvironment } from '../lab.ts';
+
+/**
+ * These ports are below Linux's ephemeral range, so no outgoing connection takes one while its member restarts.
+ * Benchmarks that run at the same time start at different ones.
+ */
+let nextPort = 10_000 + (process.pid % 100) * 200;
+
+/** Returns loopback addresses on which nothing listens. */
+export async function freeAddresses(count: number): Promise<readonly string[]> {
+  const addresses: string[] = [];
+  while (addresses.length < count) {
+    const port = nextPort++;
+    const server = createServer().listen(port, '127.0.0.1');
+    try {
+      await once(server, 'listening');
+      await once(server.close(), 'close');
+      addresses.push(`127.0.0.1:${port}`);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
+    }
+  }
+  return addresses;
+}
+
+/** Returns the environment of a measured process. With a directory, Node writes a CPU profile there when it exits. */
+export function environmentFor(profiles?: string): NodeJS.ProcessEnv {
+  const profiling = profiles !== undefined && { NODE_OPTIONS: `--cpu-prof --cpu-prof-dir=${JSON.stringify(profiles)}` };
+  return { ...cleanEnvironment(), ...profiling };
+}
+
+const servers: ChildProcess[] = [];
+
+/** Starts a server that ends with this process, and waits for `untilReady`. If it exits before, this throws its log. */
+export async function startServer(
+  [program = '', ...args]: readonly string[],
+  { log, profiles }: { readonly log: string; readonly profiles?: string | undefined },
+  untilReady: (child: ChildProcess) => Promise<void>,
+): Promise<ChildProcess> {
+  if (servers.length === 0) {
+    process.once('exit', () => servers.forEach((server) => server.kill('SIGKILL')));
+    for (const name of ['SIGINT', 'SIGTERM'] as const)
+      process.once(name, () => process.exit(128 + constants.signals[name]));
+  }
+  const file = openSync(log, 'a');
+  const child = spawn(program, args, { stdio: ['ignore', 'pipe', file], env: environmentFor(profiles) });
+  closeSync(file);
+  servers.push(child);
+  await Promise.race([untilReady(child), once(child, 'exit')]);
+  if (!isRunning(child)) throw new Error(`${program} did not start:\n${readFileSync(log, 'utf8').slice(-2000)}`);
+  return child;
+}
+
+export const isRunning = (child: ChildProcess): boolean => child.exitCode === null && child.signalCode === null;
+
+/** Sends a signal and waits until the process has exited. */
+export async function stop(child: ChildProcess, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+  if (child.kill(signal)) await once(child, 'exit');
+}
