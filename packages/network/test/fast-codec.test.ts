@@ -2,8 +2,16 @@ import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { committedAnswer, proposeRequest, readRequest, valuesAnswer } from '../src/rpc/codec.ts';
-import { AnswersSchema, RequestsSchema, type Propose, type Read } from '../src/generated/client_pb.ts';
+import {
+  AnswerSchema,
+  AnswersSchema,
+  RequestSchema,
+  RequestsSchema,
+  type Propose,
+  type Read,
+} from '../src/generated/client_pb.ts';
 import { encodeCommitted, encodeProposal, encodeRead, encodeValues } from '../src/rpc/fast-codec.ts';
+import { decodeCommitted, decodeProposal } from '../src/rpc/fast-decoder.ts';
 
 const id = fc.integer({ min: 0, max: 0xffff_ffff });
 const count = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
@@ -74,4 +82,31 @@ it('and its values, empty ones too', () => {
     },
   );
   fc.assert(property);
+});
+
+const key = fc.string({ unit: 'grapheme' });
+const nonZeroId = fc.integer({ min: 1, max: 0xffff_ffff });
+const plainProposals = fc
+  .tuple(
+    nonZeroId,
+    fc.record({ value: bytes, key, session: fc.record({ id: count, sequence: count }) }, { requiredKeys: ['value'] }),
+  )
+  .map(([number, request]) => fromBinary(RequestsSchema, encodeProposal(number, request).slice()).requests[0]!)
+  .map((request) => toBinary(RequestSchema, request));
+const commits = fc
+  .tuple(nonZeroId, fc.record({ position, result: fc.option(bytes), certificate: bytes, node: key }))
+  .map(([number, answer]) => fromBinary(AnswersSchema, encodeCommitted(number, answer).slice()).answers[0]!)
+  .map((answer) => toBinary(AnswerSchema, answer));
+
+it.each([
+  ['a plain proposal', plainProposals, decodeProposal, RequestSchema],
+  ['a commit', commits, decodeCommitted, AnswerSchema],
+] as const)('reads %s as the library does, and a damaged one the same way or not at all', (_, all, decode, schema) => {
+  const property = fc.property(all, fc.nat(), fc.nat(255), (message, at, byte) => {
+    expect(decode(message)).toEqual(fromBinary(schema, message));
+    const damaged = [message.with(at % Math.min(message.length, 24), byte), message.subarray(0, at % message.length)];
+    const accepted = damaged.filter((one) => decode(one) !== null);
+    expect(accepted.map((one) => decode(one))).toEqual(accepted.map((one) => fromBinary(schema, one)));
+  });
+  fc.assert(property, { numRuns: 500 });
 });

@@ -20,7 +20,6 @@ import {
   type StepReply,
   type StopSign,
   type Ticket,
-  type Token,
   type VersionVector,
 } from '@hypersync/interface';
 import { PendingCalls } from '@hypersync/network';
@@ -29,6 +28,7 @@ import { Alarm, endOfTurn, type Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { PackedWrite } from '../state/packed-entry.ts';
 import type { Disk } from '../storage/disk.ts';
+import { DurableReports } from './durable-reports.ts';
 import { GroupCommit } from './group-commit.ts';
 import { InboxQuota } from './inbox-quota.ts';
 import type { KeyRing } from './key-ring.ts';
@@ -84,7 +84,7 @@ const MAX_OVERDUE_STEPS = 1000;
 export class NodeDriver {
   readonly #options: NodeOptions;
   readonly #writer = new AbiWriter(REQUEST_BYTES, 64 * 1024);
-  /** Timers, completed writes and crypto operations, and control messages. They go before all other inputs. */
+  /** Timers, completed crypto operations and control messages. Only completed writes go before them. */
   readonly #urgent: Input[] = [];
   readonly #normal: Input[] = [];
   readonly #pending = new PendingCalls<OutcomeListener>();
@@ -92,6 +92,7 @@ export class NodeDriver {
     this.propose(listener, { kind: 'append', value }, session, sequence),
   );
   readonly #commit: GroupCommit;
+  readonly #durable: DurableReports;
   readonly #inbox = new InboxQuota();
   #nextTicket: Ticket = 1;
   #now: Micros;
@@ -107,9 +108,10 @@ export class NodeDriver {
     this.#options = options;
     this.#now = options.init.now;
     this.#alarm = new Alarm(options.time, () => this.#push({ t: 'time' }, true));
+    this.#durable = new DurableReports(options.time, () => this.#wake());
     this.#commit = new GroupCommit(options.disk, {
       send: ({ to, bytes, lane }) => options.port.send(to, bytes, lane),
-      durable: (tokens) => this.#durable(tokens),
+      durable: (tokens) => this.#durable.add(tokens),
       failed: (thrown) => this.fail(errorFrom(thrown)),
       violation: (what) => this.#violation(what),
     });
@@ -233,6 +235,7 @@ export class NodeDriver {
     this.#urgent.length = 0;
     this.#normal.length = 0;
     this.#commit.stop();
+    this.#durable.take();
     this.#packer.flush();
     for (const ticket of this.#pending.ids()) this.#resolve(ticket, { kind: 'unknown' });
   }
@@ -267,11 +270,15 @@ export class NodeDriver {
   }
 
   get #hasInput(): boolean {
-    return this.#ended === null && (this.#urgent.length > 0 || this.#normal.length > 0 || !this.#packer.isEmpty);
+    return this.#urgent.length > 0 || this.#normal.length > 0 || !this.#packer.isEmpty;
+  }
+
+  get #needsStep(): boolean {
+    return this.#ended === null && (this.#hasInput || this.#durable.isDue);
   }
 
   #wake(): void {
-    if (!this.#started || this.#stepping || !this.#hasInput) return;
+    if (!this.#started || this.#stepping || !this.#needsStep) return;
     this.#stepping = true;
     void this.#run();
   }
@@ -279,11 +286,15 @@ export class NodeDriver {
   async #run(first?: Promise<void>): Promise<void> {
     try {
       if (first !== undefined) await first;
-      while (this.#hasInput) {
+      while (this.#needsStep) {
         await endOfTurn();
         if (this.#ended !== null) break;
-        const reply = await this.#step();
-        const waiting = this.#ended === null ? this.#carryOut(readReply(reply)) : null;
+        const isReportOnly = !this.#hasInput;
+        const bytes = await this.#step();
+        if (this.#ended !== null) break;
+        const reply = readReply(bytes);
+        if (isReportOnly) this.#durable.answered(reply.effects);
+        const waiting = this.#carryOut(reply);
         if (waiting !== null) await waiting;
       }
     } catch (thrown) {
@@ -309,6 +320,7 @@ export class NodeDriver {
       const { at, uncertainty } = time.wall();
       encodeInput(this.#writer, { t: 'clock', earliest: at - uncertainty, latest: at + uncertainty });
     }
+    for (const token of this.#durable.take()) encodeInput(this.#writer, { t: 'durable', token });
     this.#take(this.#urgent);
     this.#take(this.#normal);
     const isLarge = this.#writer.length > BATCH_BYTES;
@@ -370,11 +382,6 @@ export class NodeDriver {
     }
     this.#setDeadline(reply.deadline);
     port.stepped();
-  }
-
-  #durable(tokens: readonly Token[]): void {
-    for (const token of tokens) this.#urgent.push({ t: 'durable', token });
-    this.#wake();
   }
 
   #crypto(request: CryptoRequest): void {

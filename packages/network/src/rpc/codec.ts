@@ -22,13 +22,14 @@ import type {
   ResumePosition,
   ValuesAnswer,
 } from './messages.ts';
+import { decodeCommitted, decodeProposal } from './fast-decoder.ts';
 import { isStoreRefusal } from './store-refusal.ts';
 import {
+  AnswerSchema,
   AnswersSchema,
   RequestSchema,
   RequestsSchema,
   type Answer,
-  type AnswerSchema,
   type Propose,
   type Read,
   type Rejected,
@@ -66,7 +67,7 @@ const DECODING = { readUnknownFields: false, recursionLimit: 2 * LIMITS.txnOpera
 
 /** Decodes a frame of answers, and throws if it is malformed. */
 export function decodeAnswers(frame: Uint8Array): readonly Answer[] {
-  return fromBinary(AnswersSchema, frame, DECODING).answers;
+  return decodeList(frame, Number.POSITIVE_INFINITY, decodeAnswer);
 }
 
 /**
@@ -75,16 +76,24 @@ export function decodeAnswers(frame: Uint8Array): readonly Answer[] {
  */
 export function decodeRequests(frame: Uint8Array): readonly Request[] {
   if (frame.length > 2 * MAX_MESSAGES) countMessages(RequestsSchema, frame, 0);
+  return decodeList(frame, MAX_REQUESTS, decodeRequest);
+}
+
+const decodeAnswer = (bytes: Uint8Array): Answer => decodeCommitted(bytes) ?? fromBinary(AnswerSchema, bytes, DECODING);
+const decodeRequest = (bytes: Uint8Array): Request =>
+  decodeProposal(bytes) ?? fromBinary(RequestSchema, bytes, DECODING);
+
+/** Decodes `Requests` or `Answers`, whose only field is a list. The count is checked before each item is allocated. */
+function decodeList<T>(frame: Uint8Array, maxFields: number, decode: (item: Uint8Array) => T): readonly T[] {
   const reader = new BinaryReader(frame);
-  const requests: Request[] = [];
-  // The list is decoded by hand, so that the count is checked before each request is allocated.
+  const items: T[] = [];
   for (let count = 1; reader.pos < reader.len; count++) {
-    if (count > MAX_REQUESTS) throw new RangeError(`more than ${MAX_REQUESTS} requests in a frame`);
+    if (count > maxFields) throw new RangeError(`more than ${maxFields} requests in a frame`);
     const [field, type] = reader.tag();
-    if (field !== RequestsSchema.field.requests.number) reader.skip(type, field);
-    else requests.push(fromBinary(RequestSchema, reader.bytes(), DECODING));
+    if (field === RequestsSchema.field.requests.number) items.push(decode(reader.bytes()));
+    else reader.skip(type, field);
   }
-  return requests;
+  return items;
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * @file Hand-written encoders for `Propose`, `Read` and their replies in client.proto. The protobuf library allocates
- * for each message, which costs more than deciding it. Decoding still uses the library. A test compares the output with
- * the generated code. Each result is a view that is valid only until the next call.
+ * for each message, which costs more than deciding it. A test compares the output with the generated code.
+ * Each result is a view that is valid only until the next call.
  */
 import { AbiWriter } from '@hypersync/interface';
 import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from './messages.ts';

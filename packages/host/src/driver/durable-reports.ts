@@ -1,0 +1,61 @@
+import type { Effects, Token } from '@hypersync/interface';
+import { Alarm, type Time } from '../primitives/time.ts';
+
+/** The longest that a report waits for other input, in microseconds. */
+const MAX_DELAY = 3000;
+/** Reports wait only after this many steps in a row in which they were the only input and had no effect. */
+const IDLE_STEPS = 8;
+
+/**
+ * Decides when a mechanism is told that its writes are durable. Many mechanisms only take note of that, as a Raft
+ * follower does, and a step for it costs two thread switches. For those, the report goes with the next other input. A
+ * mechanism that acts on a report, such as a leader that is a quorum alone, gets each one at once.
+ */
+export class DurableReports {
+  readonly #time: Time;
+  readonly #alarm: Alarm;
+  readonly #wake: () => void;
+  #tokens: Token[] = [];
+  #idleSteps = 0;
+  #isDue = false;
+
+  /** @param wake Called when the reports need a step of their own. */
+  constructor(time: Time, wake: () => void) {
+    this.#time = time;
+    this.#wake = wake;
+    this.#alarm = new Alarm(time, () => this.#release());
+  }
+
+  /** Whether a step must run for the reports, even without other input. */
+  get isDue(): boolean {
+    return this.#isDue;
+  }
+
+  add(tokens: readonly Token[]): void {
+    if (tokens.length === 0) return;
+    const isFirst = this.#tokens.length === 0;
+    this.#tokens = isFirst ? [...tokens] : this.#tokens.concat(tokens);
+    if (this.#idleSteps < IDLE_STEPS) this.#release();
+    else if (isFirst) this.#alarm.set(this.#time.monotonic() + MAX_DELAY);
+  }
+
+  /** Removes and returns the tokens to report, for the step that is starting. */
+  take(): readonly Token[] {
+    const tokens = this.#tokens;
+    if (tokens.length > 0) this.#tokens = [];
+    this.#isDue = false;
+    this.#alarm.set(null);
+    return tokens;
+  }
+
+  /** Takes note of the effects of a step whose only input was reports. */
+  answered({ persist, send, crypto, deliver, resolve }: Effects): void {
+    const hasEffect = persist.length + send.length + crypto.length + deliver.length + resolve.length > 0;
+    this.#idleSteps = hasEffect ? 0 : this.#idleSteps + 1;
+  }
+
+  #release(): void {
+    this.#isDue = true;
+    this.#wake();
+  }
+}

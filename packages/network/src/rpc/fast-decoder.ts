@@ -1,0 +1,84 @@
+/**
+ * @file Hand-written decoders for the most frequent messages of client.proto: a plain proposal and its reply. They accept
+ * only the canonical encoding and return null for anything else, which is then left to the protobuf library. A test
+ * compares the results with the library's.
+ */
+import { AbiReader } from '@hypersync/interface';
+import type { Answer, Committed, Propose, Request } from '../generated/client_pb.ts';
+
+const EMPTY = new Uint8Array();
+const LARGEST_ID = 0xffff_ffff;
+
+const varint = (field: number): number => field << 3;
+const delimited = (field: number): number => (field << 3) | 2;
+
+/** The tags of `id`, and of `propose` in a request or `committed` in an answer. */
+const [ID, BODY] = [varint(1), delimited(2)];
+const [SESSION, SEQUENCE, KEY, VALUE] = [varint(1), varint(2), delimited(4), delimited(5)];
+const [POSITION, RESULT, CERTIFICATE, NODE] = [delimited(1), delimited(2), delimited(3), delimited(4)];
+
+/** Decodes a `Request` that proposes a value, with at most a key and an operation ID. */
+export function decodeProposal(bytes: Uint8Array): Request | null {
+  return decode(bytes, (id, reader) => {
+    const value = readPropose(reader);
+    return value && { $typeName: 'hypersync.client.v1.Request', id, ask: { case: 'propose', value } };
+  });
+}
+
+/** Decodes an `Answer` that reports a commit, unless it is that of a failed comparison. */
+export function decodeCommitted(bytes: Uint8Array): Answer | null {
+  return decode(bytes, (id, reader) => {
+    const value = readCommitted(reader);
+    return value && { $typeName: 'hypersync.client.v1.Answer', id, outcome: { case: 'committed', value } };
+  });
+}
+
+/** Reads the ID and the length of the body, which must be the rest of the message, and leaves the body to `read`. */
+function decode<T>(bytes: Uint8Array, read: (id: number, body: AbiReader) => T | null): T | null {
+  try {
+    const reader = new AbiReader(bytes, false);
+    if (reader.byte() !== ID) return null;
+    const id = reader.uint();
+    if (id > LARGEST_ID || reader.byte() !== BODY) return null;
+    const body = reader.bytes();
+    return reader.atEnd ? read(id, new AbiReader(body, false)) : null;
+  } catch {
+    return null;
+  }
+}
+
+function readPropose(reader: AbiReader): Propose | null {
+  const message: Propose = {
+    $typeName: 'hypersync.client.v1.Propose',
+    session: 0n,
+    sequence: 0n,
+    kind: '',
+    key: undefined,
+    value: EMPTY,
+    seen: '',
+    repeats: 0,
+    after: '',
+  };
+  while (!reader.atEnd) {
+    const tag = reader.byte();
+    if (tag === SESSION) message.session = BigInt(reader.uint());
+    else if (tag === SEQUENCE) message.sequence = BigInt(reader.uint());
+    else if (tag === KEY) message.key = reader.text();
+    else if (tag === VALUE) message.value = reader.bytes();
+    else return null;
+  }
+  return message;
+}
+
+function readCommitted(reader: AbiReader): Committed | null {
+  const message: Committed = { $typeName: 'hypersync.client.v1.Committed', position: '', certificate: EMPTY, node: '' };
+  while (!reader.atEnd) {
+    const tag = reader.byte();
+    if (tag === POSITION) message.position = reader.text();
+    else if (tag === RESULT) message.result = reader.bytes();
+    else if (tag === CERTIFICATE) message.certificate = reader.bytes();
+    else if (tag === NODE) message.node = reader.text();
+    else return null;
+  }
+  return message;
+}
