@@ -44,18 +44,23 @@ export class Load {
   }
 
   async #write(id: NodeId): Promise<void> {
-    const world = this.#world;
     for (let n = 0; !this.#over; n++) {
-      const [key, node] = [`${id}${n}`, world.node(id)];
-      const done = await node.propose({ key, value: 'v' }, { timeoutMs: this.#timeoutMs }).catch(() => null);
-      // A crashed node acknowledges nothing.
-      if (done !== null && node.ended === null && !world.isDead(id)) {
-        this.acknowledged.push(key);
-        this.#times.push(world.simulation.ms);
-        world.notifier.notify();
-      }
+      // Two writes in one turn make a packed entry.
+      const keys = n % 4 === 3 ? [`${id}${n}`, `${id}${n}+`] : [`${id}${n}`];
+      await Promise.all(keys.map((key) => this.#writeOnce(id, key)));
       await this.#pause();
     }
+  }
+
+  async #writeOnce(id: NodeId, key: string): Promise<void> {
+    const world = this.#world;
+    const node = world.node(id);
+    const done = await node.propose({ key, value: 'v' }, { timeoutMs: this.#timeoutMs }).catch(() => null);
+    // A crashed node acknowledges nothing.
+    if (done === null || node.ended !== null || world.isDead(id)) return;
+    this.acknowledged.push(key);
+    this.#times.push(world.simulation.ms);
+    world.notifier.notify();
   }
 
   async #read(nodes: readonly NodeId[]): Promise<void> {

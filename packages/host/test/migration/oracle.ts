@@ -1,10 +1,11 @@
-import type { NodeId } from '@hypersync/interface';
+import type { Decision, NodeId } from '@hypersync/interface';
 import type { NodeEvent } from '../../src/epoch/node-event.ts';
 
 /** The test oracle: it checks invariants on each member and between members. */
 export class Oracle {
   readonly #signs = new Map<number, string>();
   readonly #mechanisms = new Map<number, string>();
+  readonly #decisions = new Map<string, string>();
   readonly #sealed = new Map<NodeId, number>();
 
   saw(event: NodeEvent): void {
@@ -26,6 +27,15 @@ export class Oracle {
     if (event.type === 'epoch') this.#agree(this.#mechanisms, event.epoch, event.mechanism, 'of two mechanisms'); // M6
     if (event.type === 'decision' && event.decision.position.epoch <= (this.#sealed.get(event.node) ?? 0))
       throw new Error(`${event.node} decides in epoch ${event.decision.position.epoch} after its end`); // M2
+    if (event.type === 'decision') this.#sameNumbering(event.decision);
+  }
+
+  /** Each member numbers the writes of packed entries itself, also after a restart or a state transfer. */
+  #sameNumbering({ position, session, sequence }: Decision): void {
+    if (position.class !== 'total-order') return;
+    const [place, write] = [`${position.epoch}/${position.index}`, `${session}/${sequence}`];
+    if ((this.#decisions.get(place) ?? write) !== write) throw new Error(`members differ in decision ${place}`);
+    this.#decisions.set(place, write);
   }
 
   mechanismOf(epoch: number): string | undefined {
