@@ -33,6 +33,12 @@ export interface Capabilities {
   readonly leader: boolean;
   /** The mechanism accepts the `transfer` input. Since 1.1. */
   readonly transfer?: true;
+  /**
+   * The mechanism accepts the `transfer` input only with a null target, before the leader's node stops. A host also uses
+   * `transfer` to postpone a leader's snapshot, which a mechanism whose members must compact at the same index cannot
+   * allow. A host may ignore this capability.
+   */
+  readonly resign?: true;
   readonly leases: boolean;
   /** The mechanism wants `clock` inputs even though it uses neither leases nor `synchronous-slots`. Since 1.1. */
   readonly clock?: true;

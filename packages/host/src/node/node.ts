@@ -380,9 +380,9 @@ export class Node {
     if (!this.isMember) return;
     const { driver, descriptor } = this.member;
     if (driver.ended !== null) return;
-    const { leader, transfer } = descriptor.capabilities;
+    const { leader, transfer, resign } = descriptor.capabilities;
     const shouldTransfer = !leader || this.leader === this.id;
-    if (shouldTransfer && this.epoch.members.length > 1 && transfer === true) {
+    if (shouldTransfer && this.epoch.members.length > 1 && (transfer === true || resign === true)) {
       void driver.transfer(null);
       await this.#notifier.until(() => this.leader !== this.id, drainMs);
     }

@@ -3,7 +3,7 @@ import type { Descriptor } from '@hypersync/interface';
 export const DESCRIPTOR: Descriptor<'total-order'> = {
   id: 'pbft',
   version: '1.0.1',
-  interfaceVersion: '1.0.0',
+  interfaceVersion: '1.1.0',
   guarantee: 'total-order',
   operations: ['append'],
   reads: ['linearizable', 'sequential'],
@@ -19,6 +19,7 @@ export const DESCRIPTOR: Descriptor<'total-order'> = {
   cost: { normal: 'O(n^2)', worst: 'O(n^3)' },
   capabilities: {
     leader: true,
+    resign: true,
     leases: false,
     learners: false,
     weights: true,

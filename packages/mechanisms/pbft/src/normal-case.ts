@@ -14,7 +14,7 @@ type PrePrepare = Extract<Message, { t: 'PRE-PREPARE' }>;
 /** Returns whether this replica is the primary and may assign the next sequence number. */
 export function mayPropose(s: State): boolean {
   if (!s.isPrimary || !s.active || !s.maySign || s.ledger.sealed !== null) return false;
-  if (s.bootToken > s.fx.durable || !s.slots.isInWindow(s.assigned + 1)) return false;
+  if (s.resignation !== null || s.bootToken > s.fx.durable || !s.slots.isInWindow(s.assigned + 1)) return false;
   return s.assigned - Math.max(s.executed, s.slots.low) < s.flow.depth;
 }
 

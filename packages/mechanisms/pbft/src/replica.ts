@@ -17,9 +17,11 @@ import { encodeMessage } from './messages.ts';
 import { admitRequest, retryIncompleteBatches, propose } from './normal-case.ts';
 import { nextTimerDeadline, runTimers } from './timers.ts';
 import { receive, onVerdict } from './receiving.ts';
+import { advanceResignation, resign, resignationDeadline } from './resignation.ts';
 import { restore } from './restoring.ts';
 import { makeSetup, State } from './state.ts';
 import { bodyDeadline, fetchDeadline, fetchMissing } from './transfer.ts';
+import { onSuspicion } from './view-change-handlers.ts';
 
 type TotalOrderInput = Input<'total-order'>;
 type Request = Extract<TotalOrderInput, { t: 'propose' | 'read' | 'stop' }>;
@@ -52,6 +54,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     for (const { from, bytes } of deferred) receive(s, from, bytes);
     reportMisbehaviour(s, s.maySign);
     s.desk.expire(s.fx, s.now);
+    advanceResignation(s);
     runTimers(s);
     propose(s);
     fetchMissing(s);
@@ -76,13 +79,15 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       case 'signed':
         return this.#signed(input.token, input.signature);
       case 'transfer':
+        return resign(s, input);
       case 'reconfigure':
         s.fx.open(input.ticket);
         return s.fx.reject(input.ticket, 'unsupported');
       case 'compact':
         return compact(s, input.index, input.state);
-      case 'time':
       case 'suspicion':
+        return onSuspicion(s, input.node, input.phi);
+      case 'time':
       case 'clock':
         return;
     }
@@ -124,7 +129,13 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   nextDeadline(): Micros | null {
     const s = this.#s;
     if (!s.started) return s.now;
-    const times = [nextTimerDeadline(s), s.desk.nextDeadline(), fetchDeadline(s), bodyDeadline(s)];
+    const times = [
+      nextTimerDeadline(s),
+      s.desk.nextDeadline(),
+      fetchDeadline(s),
+      bodyDeadline(s),
+      resignationDeadline(s),
+    ];
     if (s.compaction.isComplete) times.push(s.now);
     return Math.min(...times.filter((time) => time !== null));
   }

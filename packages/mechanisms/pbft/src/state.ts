@@ -26,6 +26,7 @@ import { domainOf, genesisOf } from './genesis.ts';
 import { Journal } from './journal.ts';
 import { ExecutedLog, type Savepoint } from './log.ts';
 import type { Message, Shape } from './messages.ts';
+import type { Resignation } from './resignation.ts';
 import { BatchStore, Slots } from './slots.ts';
 import { makeCertificate, type Phase, type StableCheckpoint } from './statements.ts';
 import type { NewView, ViewChange } from './view-change.ts';
@@ -120,6 +121,13 @@ export class State {
   changes = new Map<NodeId, ViewChange>();
   /** When waiting for a NEW-VIEW times out; null until a quorum has left the old view. */
   viewDeadline: Micros | null = null;
+  /** Whether the current view change began because the primary left its view. */
+  isHandover = false;
+  /** When a handover moves past a next primary that is unreachable; null if it is reachable. */
+  skipAt: Micros | null = null;
+  /** The members that the host's failure detector suspects. */
+  unreachable = new Set<NodeId>();
+  resignation: Resignation | null = null;
   /** New primary only: the NEW-VIEW that we have signed, or are signing, for this view. */
   offered: NewView | null = null;
   /** New primary only: keys of the batches that the view will start with. */
@@ -268,6 +276,7 @@ export class State {
     copy.checkpoints = new Map([...this.checkpoints].map(([number, votes]) => [number, new Map(votes)]));
     copy.changes = new Map(this.changes);
     copy.inFlight = new Set(this.inFlight);
+    copy.unreachable = new Set(this.unreachable);
     copy.accused = new Set(this.accused);
     copy.awaiting = new Map(this.awaiting);
     copy.requestTimers = new Map(this.requestTimers);
@@ -300,6 +309,7 @@ export class State {
       this.plan?.first,
       this.plan?.digests.length,
     ]);
+    state.data([this.isHandover, this.skipAt, this.unreachable, this.resignation && { ...this.resignation }]);
     state.data([this.fetch, this.checking, this.resendAt, this.heartbeatAt, this.bootToken, this.floor]);
     state.data([this.delivered, this.heldUntil, this.sealedTold, this.broken, this.dropped]);
     state.data([
@@ -348,6 +358,9 @@ const FIELDS = [
   'active',
   'attempts',
   'viewDeadline',
+  'isHandover',
+  'skipAt',
+  'resignation',
   'offered',
   'chosen',
   'newView',

@@ -17,6 +17,7 @@ const IN_FLIGHT = '';
 export function runTimers(s: State): void {
   noteWaiting(s);
   if (s.maySign && s.active) checkPrimary(s);
+  else if (s.maySign && s.skipAt !== null && s.now >= s.skipAt) startViewChange(s, s.view + 1, 'handover');
   else if (s.maySign && s.viewDeadline !== null && s.now >= s.viewDeadline) startViewChange(s, s.view + 1);
   const lost = !s.active || s.executed < s.slots.low;
   if (!lost && s.requestTimers.size === 0) s.resendAt = null;
@@ -128,6 +129,7 @@ export function nextTimerDeadline(s: State): Micros {
   if (s.resendAt !== null) times.push(s.resendAt);
   const late = s.active ? (s.executed < s.slots.low ? null : suspectAt(s)) : s.viewDeadline;
   if (s.maySign && late !== null) times.push(late);
+  if (s.maySign && s.skipAt !== null) times.push(s.skipAt);
   if (s.heldUntil !== null && mayPropose(s)) times.push(s.heldUntil);
   return Math.min(...times);
 }

@@ -1,9 +1,9 @@
-import type { Micros } from '@hypersync/interface';
+import { SUSPECT_PHI, type Micros, type NodeId } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
 import { sendGated } from './outbox.ts';
 import { becomeStable } from './checkpointing.ts';
 import { executeReady } from './executing.ts';
-import { ACCOUNT } from './messages.ts';
+import { ACCOUNT, encodeMessage } from './messages.ts';
 import { accept } from './normal-case.ts';
 import type { State } from './state.ts';
 import { encodeStatement } from './statements.ts';
@@ -27,13 +27,18 @@ export function viewTimeout(s: State): Micros {
   return s.setup.config.viewChangeTimeoutMs * 1000 * 2 ** Math.min(s.attempts, MAX_DOUBLINGS);
 }
 
-/** Starts a view change to `view`. From now on, only COMMITs and CHECKPOINTs of the old view are accepted. */
-export function startViewChange(s: State, view: number): void {
+/**
+ * Starts a view change to `view`. From now on, only COMMITs and CHECKPOINTs of the old view are accepted. A handover
+ * says nothing about message delays, so it does not double the timeout.
+ */
+export function startViewChange(s: State, view: number, cause: 'failure' | 'handover' = 'failure'): void {
   if (view <= s.view || !s.maySign) return;
   s.view = view;
   s.active = false;
-  s.attempts++;
+  s.isHandover = cause === 'handover';
+  if (!s.isHandover) s.attempts++;
   s.viewDeadline = null;
+  s.skipAt = null;
   s.offered = null;
   s.chosen = [];
   s.awaiting.clear();
@@ -85,8 +90,35 @@ export function recordChange(s: State, change: ViewChange): void {
   const known = s.changes.get(change.sender);
   if (known !== undefined && !isNewer(change, known)) return;
   s.changes.set(change.sender, change);
+  followPrimary(s);
   joinOthers(s);
   considerNewView(s);
+}
+
+/**
+ * Leaves the view once its primary has, because that primary will propose nothing more. The next view is always the
+ * following one, whichever the primary asks for, so a Byzantine primary cannot choose its successor. Its VIEW-CHANGE is
+ * relayed, so it cannot make only some backups leave either.
+ */
+function followPrimary(s: State): void {
+  const change = s.changes.get(s.primaryOf(s.view));
+  if (!s.active || !s.maySign || change === undefined || change.view <= s.view) return;
+  s.fx.send('all', encodeMessage({ t: 'VIEW-CHANGE', change }, s.setup.shape));
+  startViewChange(s, s.view + 1, 'handover');
+}
+
+/** Records a report of the host's failure detector. It only shortens a handover's wait for the next primary. */
+export function onSuspicion(s: State, member: NodeId, phi: number): void {
+  if (member === s.setup.self || !s.setup.table.has(member)) return;
+  if (phi >= SUSPECT_PHI) s.unreachable.add(member);
+  else s.unreachable.delete(member);
+  if (s.viewDeadline !== null) updateSkip(s);
+}
+
+/** In a handover, an unreachable next primary gets a quarter of the timeout. */
+function updateSkip(s: State): void {
+  if (s.isHandover && s.unreachable.has(s.primaryOf(s.view))) s.skipAt ??= s.now + viewTimeout(s) / 4;
+  else s.skipAt = null;
 }
 
 /** Joins a view change once over 1/3 of the weight, and therefore an honest replica, wants a later view. */
@@ -107,6 +139,7 @@ export function considerNewView(s: State): void {
   const leaving = [...s.changes.values()].filter(({ view }) => view >= s.view);
   if (!table.hasByzantineQuorum(leaving.map(({ sender }) => sender))) return;
   s.viewDeadline ??= s.now + viewTimeout(s);
+  updateSkip(s);
   const wanting = leaving.filter(({ view }) => view === s.view);
   if (!s.isPrimary || s.offered !== null || !s.maySign || !wanting.some(({ sender }) => sender === s.setup.self))
     return;
@@ -159,6 +192,7 @@ function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
   s.offered = null;
   s.chosen = [];
   s.viewDeadline = null;
+  s.skipAt = null;
   s.awaiting.clear();
   s.inFlight.clear();
   if (start > s.slots.low) becomeStable(s, plan.stable);
@@ -178,7 +212,10 @@ function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
   for (const [sender, change] of s.changes) if (change.view <= s.view) s.changes.delete(sender);
   s.primaryMonitor.enter(s.now);
   s.resendAt = null;
+  // PRE-PREPAREs that arrived while the NEW-VIEW was being verified were dropped. A STATUS has them resent at once.
+  if (!s.isPrimary) s.heartbeatAt = s.now;
   executeReady(s);
+  followPrimary(s);
 }
 
 export function startOf(view: number, { stable, digests }: NewViewPlan): State['viewStart'] {

@@ -26,22 +26,23 @@ export class Administration<G extends Guarantee> {
 
   plan(): void {
     const { options, duration, plan } = this.#world;
-    const { membership, transfer } = options.plugin.descriptor.capabilities;
+    const { membership, transfer, resign } = options.plugin.descriptor.capabilities;
     if (options.faults === 'none') return;
     const times = (): number => (this.#random.chance(1, 2) ? this.#random.between(1, 3) : 0);
     const at = (act: () => void): void =>
       this.#world.at(this.#random.between(Math.floor(duration / 10), Math.floor((duration * 9) / 10)), act);
-    if (transfer === true) for (let left = times(); left > 0; left--) at(() => this.#handOver());
+    if (transfer === true || resign === true)
+      for (let left = times(); left > 0; left--) at(() => this.#handOver(transfer === true));
     // Skip membership changes if nodes can be lost or kept down, because they could be the majority of a smaller
     // cluster.
     if (membership !== 'joint' || plan['bit-rot'] !== undefined || options.core === true) return;
     for (let left = times(); left > 0; left--) at(() => this.#change());
   }
 
-  #handOver(): void {
+  #handOver(mayName: boolean): void {
     const leader = this.#world.honest.find((node) => node.mechanism?.status().leader === node.id);
     if (leader === undefined || this.#world.healed) return;
-    const to: NodeId | null = this.#random.chance(1, 4) ? null : this.#random.pick(this.#world.nodes).id;
+    const to: NodeId | null = !mayName || this.#random.chance(1, 4) ? null : this.#random.pick(this.#world.nodes).id;
     this.#world.driver.coverage.count('hand-over');
     this.#ask(leader, (ticket) => ({ t: 'transfer', ticket, to }));
   }
