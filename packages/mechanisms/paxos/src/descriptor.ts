@@ -19,6 +19,7 @@ export const descriptor: Descriptor<'total-order'> = {
   cost: { normal: 'O(n)', worst: 'O(n^2)' },
   capabilities: {
     leader: true,
+    transfer: true,
     leases: false,
     learners: false,
     weights: false,

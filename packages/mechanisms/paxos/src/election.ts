@@ -115,6 +115,14 @@ function leadAbove(node: PaxosNode, ballot: Ballot): void {
   lead(node, election.ballot);
 }
 
+/**
+ * Succeeds the leader of `ballot` at its request. A node that misses that leader before it hears of this one raises its
+ * ballot by one, so this skips a number to stay ahead of it.
+ */
+export function takeOver(node: PaxosNode, ballot: Ballot): void {
+  leadAbove(node, { ...ballot, n: ballot.n + 1 });
+}
+
 function raiseAbove(election: Election, ballot: Ballot): void {
   election.ballot = { n: ballot.n + 1, pid: election.ballot.pid };
 }

@@ -230,6 +230,8 @@ export function advanceDecided(node: PaxosNode): void {
   if (accepted >= leading.adopted.length && !leading.opened) {
     leading.opened = true;
     node.opened = { ballot: leading.ballot, initial: leading.adopted.length };
+    // Acceptors resubmit their proposals when a Decide tells them so, which must not wait for the next tick.
+    for (const progress of leading.acceptors.values()) progress.told = 0;
   }
   for (let index = node.decided + 1; index <= accepted; index++)
     leading.undecidedBytes -= sizeOfEntry(node.log.at(index)!);

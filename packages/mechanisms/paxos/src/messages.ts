@@ -12,6 +12,8 @@ export type ElectionMessage =
 
 export type BallotMessage =
   | { readonly type: 'prepare'; readonly ballot: Ballot }
+  /** The leader of `ballot` asks the receiver to lead a higher one. */
+  | { readonly type: 'take-over'; readonly ballot: Ballot }
   | PromiseMessage
   | SyncMessage
   | AcceptMessage
@@ -153,6 +155,7 @@ const TYPES = [
   'confirmed',
   'read',
   'read-reply',
+  'take-over',
 ] as const satisfies readonly Message['type'][];
 
 const REASONS: readonly (RejectReason | null)[] = [null, 'overloaded', 'sealed'];
@@ -182,6 +185,7 @@ function writeElection(w: ByteWriter, m: ElectionMessage): void {
 function writeBody(w: ByteWriter, m: BallotMessage): void {
   switch (m.type) {
     case 'prepare':
+    case 'take-over':
       return;
     case 'promise':
       writeBallot(w, m.accepted);
@@ -277,6 +281,7 @@ function readBody(r: ByteReader, type: BallotMessage['type'], ballot: Ballot): M
   const count = (): number => r.varint(MAX_COUNT);
   switch (type) {
     case 'prepare':
+    case 'take-over':
       return { type, ballot };
     case 'promise':
       return { type, ballot, accepted: readBallot(r), length: count(), decided: count() };

@@ -13,6 +13,7 @@ import { EffectsBuilder, type Sessions } from '@hypersync/consensus-kit';
 import { sameBallot, type Ballot } from './ballot.ts';
 import { readSettings, type Settings } from './config.ts';
 import { initialElection, type Election } from './election.ts';
+import type { Handover } from './handover.ts';
 import type { LeaderState } from './leader.ts';
 import type { SequenceLog } from './log.ts';
 import { encodeMessage, type Message } from './messages.ts';
@@ -63,6 +64,7 @@ export interface PaxosNode {
 
   election: Election;
   leading: LeaderState | null;
+  handover: Handover | null;
   pull: Pull | null;
   /** The snapshot that peers are fetching. It is served until `until`, even if a newer one exists. */
   served: { readonly snapshot: Snapshot; readonly until: Micros } | null;
@@ -120,6 +122,7 @@ export function createNode(init: MechanismInit, image: DurableImage): PaxosNode 
     opened: null,
     election: initialElection(init.self, promise, init.now),
     leading: null,
+    handover: null,
     pull: null,
     served: null,
     keepsLogUntil: init.now,

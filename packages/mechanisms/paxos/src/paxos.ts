@@ -16,6 +16,7 @@ import { decisionsOf, deliver } from './delivery.ts';
 import { descriptor } from './descriptor.ts';
 import type { Entry } from './entry.ts';
 import { endRound, onElectionMessage, onNack, onSuspicion, resendHeartbeats } from './election.ts';
+import { askSuccessor, completeHandover, onTakeOver, onTransfer } from './handover.ts';
 import { advanceDecided, isServing, onAccepted, onPromise, leaderTick, replicate, tryAdopt } from './leader.ts';
 import { decodeMessage, type BallotMessage } from './messages.ts';
 import { createNode, flush, type PaxosNode } from './node.ts';
@@ -72,6 +73,7 @@ export class Paxos implements ConsensusMechanism<'total-order'> {
     const due = [node.election.endsAt];
     for (const first of [node.proposals.values().next().value, node.reads.values().next().value])
       if (first !== undefined) due.push(first.deadline);
+    if (node.handover !== null) due.push(node.handover.deadline);
     if (needsTick(node)) due.push(node.tickAt);
     return Math.min(...due);
   }
@@ -162,11 +164,13 @@ function handle(node: PaxosNode, input: Input<'total-order'>): void {
     case 'suspicion':
       onSuspicion(node, input.node, input.phi);
       return;
+    case 'transfer':
+      onTransfer(node, input);
+      return;
     case 'time':
     case 'signed':
     case 'verified':
-    case 'transfer': // Paxos does not declare these capabilities.
-    case 'reconfigure':
+    case 'reconfigure': // Paxos does not declare these capabilities.
     case 'clock':
       return;
   }
@@ -199,6 +203,9 @@ function onBallotMessage(node: PaxosNode, from: NodeId, m: Exclude<BallotMessage
       return;
     case 'accepted':
       onAccepted(node, from, m);
+      return;
+    case 'take-over':
+      onTakeOver(node, from, m.ballot);
       return;
     case 'nack':
       onNack(node, from, m);
@@ -238,6 +245,7 @@ function fireTimers(node: PaxosNode): void {
   node.tickAt = node.now + node.settings.heartbeatInterval;
   resendHeartbeats(node);
   leaderTick(node);
+  askSuccessor(node);
   retryPull(node);
   resendForwards(node);
   resendReads(node);
@@ -254,6 +262,7 @@ function needsTick(node: PaxosNode): boolean {
 function advance(node: PaxosNode): void {
   tryAdopt(node);
   advanceDecided(node);
+  completeHandover(node); // It reads `opened`, which `deliver` clears.
   deliver(node);
   startRound(node);
   confirmReads(node);

@@ -27,6 +27,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: type('heartbeat'), round: count }),
   fc.record({ type: type('heartbeat-reply'), round: count, ballot, connected: fc.boolean() }),
   fc.record({ type: type('prepare'), ballot }),
+  fc.record({ type: type('take-over'), ballot }),
   fc.record({ type: type('promise'), ballot, accepted: ballot, length: count, decided: count }),
   fc.record({ type: type('sync'), ballot, from: count, to: count, entries }),
   fc.record({ type: type('accept'), ballot, from: count, decided: count, entries }),
