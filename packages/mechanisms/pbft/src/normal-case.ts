@@ -132,6 +132,8 @@ function prePrepare(s: State, slot: Slot, batch: Batch): void {
     slot.prepares.set(s.setup.self, { view, digest, key, signature: new Uint8Array(0), state: 'good' });
   }
   progress(s, slot);
+  // The COMMITs may have arrived before the batch did.
+  if (slot.committed !== null) executeReady(s);
 }
 
 export function keepBody(s: State, slot: Slot, batch: Batch): void {

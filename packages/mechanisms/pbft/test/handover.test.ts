@@ -188,6 +188,16 @@ describe('a VIEW-CHANGE', () => {
   });
 });
 
+it('a batch whose PRE-PREPARE is resent after its COMMITs is executed when it arrives', () => {
+  const cluster = new Cluster();
+  cluster.passes = ({ to, message }) => to !== 'n4' || (message.t !== 'PRE-PREPARE' && message.t !== 'DATA');
+  cluster.decide('n3', 'x');
+  expect(cluster.values('n4')).toEqual([]);
+  cluster.inject('n1', 'n4', cluster.said('n1', 'PRE-PREPARE')[0]!);
+  cluster.settle();
+  expect(cluster.values('n4')).toEqual(['x']);
+});
+
 function permutations(ids: readonly NodeId[]): NodeId[][] {
   if (ids.length === 0) return [[]];
   return ids.flatMap((first) => permutations(ids.filter((id) => id !== first)).map((rest) => [first, ...rest]));
