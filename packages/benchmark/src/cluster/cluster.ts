@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { megabytesOf, mustRun, withLab } from '../lab.ts';
 import { median, type BenchmarkRow } from '../result.ts';
 import { FEW_KEYS, VALUE_BYTES } from './client-process.ts';
@@ -8,10 +9,11 @@ import { isEtcdInstalled } from './contestants.ts';
 import { failoverRows, handoverRow } from './leader-loss.ts';
 import { ETCD_SYSTEMS, planOf, SCENARIOS, type Plan, type RowId, type Scenario } from './plan.ts';
 import { row, scenarioRows, threadRows, titleOf } from './report.ts';
-import { inTurns, runRound } from './rounds.ts';
+import { inTurns, runRound, serverCpu } from './rounds.ts';
 import { entryOf, startSides, type Side } from './sides.ts';
 
-const SIGNED = 'pbft signs each REQUEST (a batch of writes), PRE-PREPARE, PREPARE, COMMIT and CHECKPOINT with Ed25519';
+const SIGNED = 'REQUEST (a batch of writes), PRE-PREPARE, PREPARE, COMMIT and CHECKPOINT are signed with Ed25519';
+const IDLE_MS = 3000;
 
 /** Compares HyperSync end to end with etcd. A quorum syncs every write, and all but one system use mutual TLS. */
 export async function clusterRows(): Promise<readonly BenchmarkRow[]> {
@@ -42,6 +44,7 @@ async function measure(plan: Plan, sides: readonly Side[]): Promise<readonly Ben
   const scenarios = Object.entries(SCENARIOS).flatMap(([id, scenario]) => (wants(id as RowId) ? [scenario] : []));
   const rows: BenchmarkRow[] = [];
   for (const side of sides) await warmUp(side, plan.warmUpMs);
+  if (wants('idle')) rows.push(...(await idleRows(clusters)));
   for (const [keys, group] of Map.groupBy(scenarios, (scenario) => scenario.keys)) {
     for (const side of clusters)
       await side.client.order({ action: 'fill', keys, bytes: VALUE_BYTES }, [await entryOf(side)]);
@@ -50,8 +53,8 @@ async function measure(plan: Plan, sides: readonly Side[]): Promise<readonly Ben
   }
   if (wants('memory') && scenarios.length === 0) rows.push(...clusters.map((side) => memoryRow(side, FEW_KEYS)));
   if (wants('start')) rows.push(...clusters.flatMap(startRows));
-  const pbft = sides.find(({ id }) => id === 'pbft');
-  if (pbft !== undefined) rows.push(row(SIGNED, 'nodes', pbft.cluster.processes.length));
+  for (const { name, certificateBytes } of clusters)
+    if (certificateBytes !== undefined) rows.push(row(`${name}: ${SIGNED}; commit certificate`, 'B', certificateBytes));
 
   for (const { client } of sides) await client[Symbol.asyncDispose]();
   const led = clusters.filter(({ id, hasStableLeader }) => hasStableLeader && id !== 'etcd-plain');
@@ -70,11 +73,21 @@ async function warmUp(side: Side, ms: number): Promise<void> {
 
 async function rateRows(plan: Plan, sides: readonly Side[], scenario: Scenario): Promise<readonly BenchmarkRow[]> {
   console.error(`bench: ${titleOf(scenario)}`);
-  const measured = await inTurns(sides, { ...scenario, ms: plan.roundMs }, plan.rounds);
+  const ms = scenario.action === 'read' ? plan.roundMs / 2 : plan.roundMs;
+  const measured = await inTurns(sides, { ...scenario, ms }, plan.rounds);
   const all = [...measured].map(([side, rounds]) => ({ ...side, rounds }));
   const hasThreads = plan.rows.includes('threads') && scenario.action === 'write';
   const profiled = all.filter(({ cluster }) => hasThreads && cluster.kind === 'hypersync');
   return [...scenarioRows(scenario, all), ...profiled.flatMap((series) => threadRows(scenario, series))];
+}
+
+/** Measures the CPU time that each cluster takes from the others while it waits for its turn. */
+async function idleRows(clusters: readonly Side[]): Promise<readonly BenchmarkRow[]> {
+  const before = clusters.map(({ cluster }) => serverCpu(cluster));
+  await setTimeout(IDLE_MS);
+  return clusters.map(({ name, cluster }, i) =>
+    row(`CPU time of all idle nodes: ${name}`, 'ms/s', (serverCpu(cluster) - before[i]!) / IDLE_MS),
+  );
 }
 
 function memoryRow({ name, cluster }: Side, keys: number): BenchmarkRow {

@@ -19,7 +19,7 @@ const FIRST_DYNAMIC = 62;
 
 interface Call {
   readonly path: string;
-  /** The message with its gRPC prefix. It must fit the default window of a stream. */
+  /** The message with its gRPC prefix. It is sent only when all of it fits the server's window. */
   readonly body: Buffer;
   readonly resolve: (message: Buffer) => void;
   readonly reject: (error: Error) => void;

@@ -55,7 +55,7 @@ export const SCENARIOS = {
   'many-keys': scenario('write', 256, { keys: MANY_KEYS }),
 } as const;
 
-const OTHER_ROWS = ['threads', 'memory', 'start', 'failover', 'handover'] as const;
+const OTHER_ROWS = ['threads', 'idle', 'memory', 'start', 'failover', 'handover'] as const;
 export type RowId = keyof typeof SCENARIOS | (typeof OTHER_ROWS)[number];
 
 const ROWS = [...Object.keys(SCENARIOS), ...OTHER_ROWS] as readonly RowId[];

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { cpuSeconds } from '../lab.ts';
 import type { Inspected, Load, Measured } from './client-process.ts';
+import type { Contestant } from './contestants.ts';
 import { entryOf, type Side } from './sides.ts';
 
 /**
@@ -24,7 +25,7 @@ export interface Round {
   readonly threads: readonly [ThreadTimes, ThreadTimes];
 }
 
-/** Returns the rounds of each side. A first round warms up and is not returned, and the order reverses every round. */
+/** Returns the rounds of each side. A shorter round warms up first, and the order reverses every round. */
 export async function inTurns(
   sides: readonly Side[],
   load: Load,
@@ -33,7 +34,7 @@ export async function inTurns(
   const rounds = new Map(sides.map((side) => [side, [] as Round[]]));
   for (let i = 0; i <= count; i++)
     for (const side of i % 2 === 0 ? sides : sides.toReversed()) {
-      const round = await runRound(side, load);
+      const round = await runRound(side, i === 0 ? { ...load, ms: load.ms / 2 } : load);
       if (i > 0) rounds.get(side)!.push(round);
     }
   return rounds;
@@ -46,8 +47,7 @@ export async function runRound(side: Side, load: Load): Promise<Round> {
   const other = (entry + 1) % pids.length;
   await client.order({ action: 'connect', connections: load.connections ?? 1 }, [entry]);
   const before = await client.inspect(other);
-  const serverCpu = (): number => 1e6 * pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
-  const [used, atEntry, atOther] = [serverCpu(), threadTimes(pids[entry]!), threadTimes(pids[other]!)];
+  const [used, atEntry, atOther] = [serverCpu(cluster), threadTimes(pids[entry]!), threadTimes(pids[other]!)];
   const measured = await client.measure(load, entry);
   // This read also waits for a member that lags.
   const [after] = await Promise.all([client.inspect(other, measured.key), setTimeout(SETTLE_MS)]);
@@ -57,7 +57,7 @@ export async function runRound(side: Side, load: Load): Promise<Round> {
     rate: measured.rate,
     latencies: measured.latencies,
     clientCpu: measured.cpu,
-    serverCpu: serverCpu() - used,
+    serverCpu: serverCpu(cluster) - used,
     threads: [threadTimes(pids[entry]!, atEntry), threadTimes(pids[other]!, atOther)],
   };
 }
@@ -69,6 +69,11 @@ export function discrepancy(before: Inspected, { latencies, key, value }: Measur
   if (after.value === undefined || Buffer.compare(after.value, value) !== 0)
     return `The key ${key} does not have the value that was written.`;
   return null;
+}
+
+/** Returns the CPU time of all members so far, in µs. */
+export function serverCpu({ processes }: Contestant): number {
+  return 1e6 * processes.reduce((sum, { pid }) => sum + cpuSeconds(pid!), 0);
 }
 
 /** Returns the CPU time of a process's threads since an earlier reading. */

@@ -17,6 +17,8 @@ export interface Side {
   readonly hasStableLeader: boolean;
   /** The time in which the last member started while the others were running. Only for HyperSync's clusters. */
   readonly startMs?: number;
+  /** The size of a write's commit certificate. Only for PBFT. */
+  readonly certificateBytes?: number;
 }
 
 /** Returns the member to which the load goes. That is the leader, so that no system pays for forwarding. */
@@ -80,12 +82,16 @@ async function startOurs(
   const begun = performance.now();
   processes.push(await start(size - 1));
   const startMs = performance.now() - begun;
-  if (mechanism === 'pbft') await assertSigned(cluster);
-  return { name: mechanism === 'pbft' ? 'pbft with signatures' : mechanism, cluster, hasStableLeader, startMs };
+  const side = { name: mechanism, cluster, hasStableLeader, startMs };
+  if (mechanism !== 'pbft') return side;
+  return { ...side, name: 'pbft with signatures', certificateBytes: await signedCertificateBytes(cluster) };
 }
 
-/** Throws unless PBFT is configured to sign its votes, and a write's certificate has room for a quorum's signatures. */
-async function assertSigned(cluster: OurStore): Promise<void> {
+/**
+ * Returns the size of a write's commit certificate. Throws unless PBFT is configured to sign its votes and the
+ * certificate has room for a quorum's signatures.
+ */
+async function signedCertificateBytes(cluster: OurStore): Promise<number> {
   const [address, folder] = cluster.target([await cluster.leader()]);
   const client = clientOf([address], folder);
   const { certificate } = await client.propose('key', 'value').finally(() => client.close());
@@ -95,6 +101,7 @@ async function assertSigned(cluster: OurStore): Promise<void> {
     throw new Error(
       `PBFT does not sign its votes: authentication is ${config.authentication}, and a certificate has ${certificate.length} bytes.`,
     );
+  return certificate.length;
 }
 
 async function startEtcd({ root, folder, running }: Setup, id: keyof typeof ETCD_SYSTEMS): Promise<Contestant> {
