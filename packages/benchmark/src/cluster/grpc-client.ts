@@ -1,6 +1,6 @@
 /**
- * @file A minimal gRPC client for unary calls. It writes HTTP/2 frames itself, because `node:http2` spends more CPU on a
- * call than a server does, and the benchmark's client shares its cores with the servers.
+ * @file A minimal gRPC client for unary calls. It writes HTTP/2 frames itself, because `node:http2` spends more CPU on
+ * a call than some servers do, and the benchmark's client shares its cores with the servers.
  */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';

@@ -44,7 +44,8 @@ export async function startServer(
   untilReady: (child: ChildProcess) => Promise<void>,
 ): Promise<ChildProcess> {
   if (servers.length === 0) {
-    process.once('exit', () => servers.forEach((server) => server.kill('SIGKILL')));
+    // This runs before any listener that removes their files.
+    process.prependOnceListener('exit', () => servers.forEach((server) => server.kill('SIGKILL')));
     for (const name of ['SIGINT', 'SIGTERM'] as const)
       process.once(name, () => process.exit(128 + constants.signals[name]));
   }
