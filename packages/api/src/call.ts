@@ -23,6 +23,8 @@ export interface ApiContext {
   /** Returns null if personal data is not enabled. */
   readonly personalData: () => PersonalDataSource | null;
   readonly metrics: Metrics;
+  /** Each returns the metrics of another service, in the Prometheus text format. */
+  readonly otherMetrics: readonly (() => string)[];
   readonly streams: Streams;
 }
 

@@ -45,6 +45,8 @@ export interface Api {
   attach(node: Node): void;
   /** Starts serving personal data. Call it before `attach`. */
   attachPersonalData?(source: PersonalDataSource): void;
+  /** Appends the metrics of another service, in the Prometheus text format, to those of the node. */
+  attachMetrics?(source: () => string): void;
   /**
    * Replaces the certificate for new connections. Open connections are kept.
    * @throws HS-1007 for an invalid certificate; the old one stays in use.
@@ -72,6 +74,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
   let personalData: PersonalDataSource | null = null;
   let certificate = tls?.certificate;
   const streams = new Streams();
+  const otherMetrics: (() => string)[] = [];
   const context: ApiContext = {
     host: options.host,
     catalog: options.catalog,
@@ -85,6 +88,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     audit: options.audit ?? null,
     personalData: () => personalData,
     metrics: metricsOf(options, () => certificate),
+    otherMetrics,
     streams,
   };
   const authenticator = new Authenticator(tokens, clock, options.roster, options.policy);
@@ -101,6 +105,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     address: `${tls === undefined ? 'http' : 'https'}://${name}:${bound.port}`,
     attach: (started) => void (node = started),
     attachPersonalData: (source) => void (personalData = source),
+    attachMetrics: (source) => void otherMetrics.push(source),
     reload: (next) => {
       renew(app, next);
       certificate = next.certificate;

@@ -109,16 +109,21 @@ export async function serveClients(
   });
 }
 
+interface EtcdDeps extends Pick<ApiDeps, 'current' | 'audit' | 'policy' | 'log'> {
+  /** The REST API, which exports the metrics. */
+  readonly api: Api | null;
+}
+
 /** Opens the etcd v3 API; null if it is not configured. It accepts the same clients as the client service. */
 export async function serveEtcd(
   node: Node,
   configuration: NodeConfiguration,
-  { current: { credentials, tokens }, audit, policy }: Pick<ApiDeps, 'current' | 'audit' | 'policy'>,
+  { current: { credentials, tokens }, audit, policy, api, log }: EtcdDeps,
 ): Promise<EtcdApi | null> {
   const { etcdAddress: listen, clusterName, advertisedAddress } = configuration;
   if (listen === undefined) return null;
   const { openEtcdApi } = await import('@hypersync/etcd-api');
-  return openEtcdApi({
+  const etcd = await openEtcdApi({
     node,
     listen,
     clusterName,
@@ -129,6 +134,11 @@ export async function serveEtcd(
     ...(advertisedAddress == null ? {} : { peerAddress: advertisedAddress }),
     ...(credentials === null ? { insecure: true } : { credentials }),
   });
+  api?.attachMetrics?.(() => etcd.metrics());
+  log.info({ event: 'etcd.listening', address: etcd.address }, `The etcd API is listening on ${etcd.address}.`);
+  const unsupported = etcd.unsupported();
+  if (unsupported !== null) log.warn({ event: 'etcd.unsupported', code: unsupported.code }, unsupported.message);
+  return etcd;
 }
 
 /** A listener that counts rejections; null if the listener is not configured. */

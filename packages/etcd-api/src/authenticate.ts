@@ -1,21 +1,31 @@
+import { status } from '@grpc/grpc-js';
 import { codes, LIMITS } from '@hypersync/base';
 import { holderOf, type Refusals } from '@hypersync/network';
 import { failCall, type ClientAuthenticator, type Method } from '@hypersync/network/server';
 import { etcdError, statusOf } from './errors.ts';
 import { AuthenticateRequestSchema, AuthenticateResponseSchema } from './generated/rpc_pb.ts';
 import { decode, encode } from './methods.ts';
+import type { CallMetrics } from './metrics.ts';
+
+const PATH = '/etcdserverpb.Auth/Authenticate';
 
 /**
  * `Authenticate` of the Auth service, which is how most etcd clients obtain the token for their calls. The user is the
  * name of a client and the password is its token, which is returned as it is.
  */
-export function authenticateMethod(access: ClientAuthenticator, refusals: Refusals): Method {
+export function authenticateMethod(access: ClientAuthenticator, refusals: Refusals, metrics: CallMetrics): Method {
+  const counts = metrics.add(PATH);
   return {
-    path: '/etcdserverpb.Auth/Authenticate',
+    path: PATH,
     accept(call, socket) {
       // An unauthenticated caller must not keep its connection by leaving the call open.
       const timer = setTimeout(() => socket.destroy(), LIMITS.handshakeMs).unref();
-      call.once('close', () => clearTimeout(timer));
+      let outcome = status.CANCELLED;
+      counts.begin();
+      call.once('close', () => {
+        clearTimeout(timer);
+        counts.end(outcome);
+      });
       call.once('data', (frame: Buffer) => {
         try {
           const { name, password: token } = decode(AuthenticateRequestSchema, frame);
@@ -25,9 +35,11 @@ export function authenticateMethod(access: ClientAuthenticator, refusals: Refusa
             throw etcdError('authFailed');
           }
           call.write(Buffer.from(encode(AuthenticateResponseSchema, { header: {}, token })));
+          outcome = status.OK;
           call.end();
         } catch (thrown) {
           const { code, message } = statusOf(thrown);
+          outcome = code;
           failCall(call, code, message);
         }
       });

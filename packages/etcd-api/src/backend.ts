@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
-import type { MessageInitShape } from '@bufbuild/protobuf';
+import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { executeFor, type AuditLog, type Node, type StoreOptions } from '@hypersync/host';
 import type { StoreRequest, StoreResponse } from '@hypersync/network';
-import type { ResponseHeaderSchema } from './generated/rpc_pb.ts';
+import { etcdError } from './errors.ts';
+import { ResponseHeaderSchema } from './generated/rpc_pb.ts';
+import { encodeHeaderOnly } from './put-codec.ts';
 
 export type Header = MessageInitShape<typeof ResponseHeaderSchema>;
 
@@ -17,6 +19,8 @@ export class Backend {
   readonly #clusterId: bigint;
   readonly #memberId: bigint;
   #revision = 0;
+  /** The encoded header of an epoch, without a revision. */
+  #encoded: { readonly epoch: number; readonly fields: Uint8Array } | null = null;
 
   constructor(node: Node, clusterName: string, audit: AuditLog | null) {
     this.node = node;
@@ -36,10 +40,40 @@ export class Backend {
     return this.node.descriptor.reads.includes('sequential') ? { level: 'sequential' } : {};
   }
 
+  /** The number of the current epoch, or 0 while the node waits to join a cluster. */
+  get epoch(): number {
+    return this.node.isMember ? this.node.epoch.number : 0;
+  }
+
+  /** Why the cluster's mechanism or feature version rules out the API, or null if they do not. */
+  get unsupported(): HyperSyncError | null {
+    const { node } = this;
+    if (!node.isMember || node.store.isAvailable) return null;
+    const { guarantee, id } = node.descriptor;
+    const needs =
+      guarantee === 'total-order'
+        ? 'the built-in store at feature version 2. Upgrade every member, and then run hypersync feature-version raise'
+        : `a total order, which mechanism "${id}" does not provide. Migrate to a mechanism such as raft`;
+    return new HyperSyncError(codes.unsupportedOperation, `The etcd API needs ${needs}.`);
+  }
+
+  /** @throws Unless this node is a member of a cluster whose store has the revisions on which etcd's clients rely. */
+  requireStore(): void {
+    if (!this.node.store.isAvailable) throw this.unsupported ?? this.node.ended ?? etcdError('noLeader');
+  }
+
   /** Returns the header of a response. The epoch takes the place of the Raft term. */
   header(revision = this.revision): Header {
-    const raftTerm = BigInt(this.node.isMember ? this.node.epoch.number : 0);
+    const raftTerm = BigInt(this.epoch);
     return { clusterId: this.#clusterId, memberId: this.#memberId, revision: BigInt(revision), raftTerm };
+  }
+
+  /** Returns an encoded response that has only a header. */
+  headerOnly(revision: number): Uint8Array {
+    const { epoch } = this;
+    if (this.#encoded?.epoch !== epoch)
+      this.#encoded = { epoch, fields: toBinary(ResponseHeaderSchema, create(ResponseHeaderSchema, this.header(0))) };
+    return encodeHeaderOnly(this.#encoded.fields, revision);
   }
 
   /** Carries out a request. The node gives each command a session, so its own retries take effect once. */
@@ -48,11 +82,7 @@ export class Backend {
     request: Request,
     options?: StoreOptions,
   ): Promise<StoreResponse<Request>> {
-    // The store would otherwise answer some requests without revisions, on which etcd's clients rely.
-    if (this.node.isMember && !this.node.store.isAvailable) {
-      const needs = 'a total-order mechanism, the built-in store and feature version 2';
-      throw new HyperSyncError(codes.unsupportedOperation, `The etcd API needs ${needs}.`);
-    }
+    this.requireStore();
     return executeFor({ by, audit: this.#audit }, this.node, request, options);
   }
 }

@@ -1,7 +1,7 @@
 /** @file `MemberList` of the Cluster service and `Status` of the Maintenance service. */
 import { permissionsFor } from '@hypersync/network/access';
 import { idOf } from './backend.ts';
-import { etcdError } from './errors.ts';
+import { etcdError, statusOf } from './errors.ts';
 import * as etcd from './generated/rpc_pb.ts';
 import { unary, type Service } from './methods.ts';
 
@@ -19,6 +19,7 @@ export function clusterService(url: () => string): Service {
       async (_, { backend, guard }) => {
         guard.require(CLUSTER_READ);
         const { node } = backend;
+        if (!node.isMember) throw etcdError('noLeader');
         const members = node.epoch.members.map(({ id }) => ({
           id: idOf(id),
           name: id,
@@ -33,19 +34,21 @@ export function clusterService(url: () => string): Service {
       etcd.StatusResponseSchema,
       async (_, { backend, guard }) => {
         guard.require(CLUSTER_READ);
-        const { store, leader, epoch, member, isReady } = backend.node;
+        const { node } = backend;
+        const { store, leader } = node;
         const { logBytes = 0, bytes = 0 } = store.status ?? {};
-        const applied = BigInt(member.state.applied);
+        const applied = BigInt(node.isMember ? node.member.state.applied : 0);
+        const fault = backend.unsupported ?? (node.isReady ? null : etcdError('noLeader'));
         return {
           header: backend.header(),
           version: ETCD_VERSION,
           dbSize: BigInt(Math.max(logBytes, bytes)),
           dbSizeInUse: BigInt(bytes),
           leader: leader === null ? 0n : idOf(leader),
-          raftTerm: BigInt(epoch.number),
+          raftTerm: BigInt(backend.epoch),
           raftIndex: applied,
           raftAppliedIndex: applied,
-          errors: isReady ? [] : [etcdError('noLeader').message],
+          errors: fault === null ? [] : [statusOf(fault).message],
         };
       },
     ),

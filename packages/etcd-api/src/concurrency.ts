@@ -66,7 +66,11 @@ function watchable(exchange: Exchange, name: Uint8Array): KeyRange {
   return range;
 }
 
-/** Joins the contenders and waits until all older ones are gone. A call that fails or is cancelled leaves again. */
+/**
+ * Joins the contenders and waits until all older ones are gone. A call that fails or is cancelled leaves again, with two
+ * exceptions. One that repeats an earlier call does not give up what that call may have won. One that the listener ends
+ * as unavailable keeps its place, because its client goes on at another node.
+ */
 async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: Uint8Array) {
   const range = watchable(exchange, name);
   const lease = id === 0n ? (await grant({ id, ttl: DEFAULT_TTL_SECONDS }, exchange)).id : id;
@@ -90,27 +94,32 @@ async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: 
     .catch(asUnknownIfNoLease);
   const [existing] = joined.results;
   const rev = existing?.type === 'range' ? existing.entries[0]!.createRevision : joined.revision;
+  let mayBeHeld = existing?.type === 'range';
   try {
-    const wonAt = await waitForTurn(exchange, range, key, rev);
-    return { contender: { name, key, lease, rev: BigInt(rev) }, joinedAt: joined.revision, wonAt };
+    for (;;) {
+      const { predecessor, revision } = await predecessorOf(exchange, range, key, rev);
+      mayBeHeld &&= predecessor === undefined;
+      if (exchange.isOver) throw etcdError('timeout');
+      if (predecessor === undefined)
+        return { contender: { name, key, lease, rev: BigInt(rev) }, joinedAt: joined.revision, wonAt: revision };
+      // Waiting for one predecessor at a time lets a release wake only the next contender.
+      for await (const { type } of changesAfter(exchange, { key: predecessor.key }, revision))
+        if (type === 'delete') break;
+    }
   } catch (thrown) {
-    // If this fails too, the key goes when its lease ends.
-    await ifCreatedAt(exchange, key, rev, { type: 'delete', key }).catch(() => {});
+    // If the deletion fails too, the key goes when its lease ends.
+    if (!mayBeHeld && exchange.outcome !== status.UNAVAILABLE)
+      await ifCreatedAt(exchange, key, rev, { type: 'delete', key }).catch(() => {});
     throw thrown;
   }
 }
 
-/** Waits for one predecessor at a time, so that a release wakes only the next contender. Returns the revision. */
-async function waitForTurn(exchange: Exchange, range: KeyRange, key: Buffer, created: number): Promise<number> {
-  for (;;) {
-    const { queue, revision } = await queueOf(exchange, range);
-    const place = queue.findIndex((entry) => entry.createRevision === created && key.equals(entry.key));
-    if (place < 0) throw etcdError('sessionExpired');
-    if (exchange.isOver) throw etcdError('timeout');
-    if (place === 0) return revision;
-    for await (const { type } of changesAfter(exchange, { key: queue[place - 1]!.key }, revision))
-      if (type === 'delete') break;
-  }
+/** Returns the contender before the one with this key, if any, and the revision at which that was so. */
+async function predecessorOf(exchange: Exchange, range: KeyRange, key: Buffer, created: number) {
+  const { queue, revision } = await queueOf(exchange, range);
+  const place = queue.findIndex((entry) => entry.createRevision === created && key.equals(entry.key));
+  if (place < 0) throw etcdError('sessionExpired');
+  return { predecessor: queue[place - 1], revision };
 }
 
 async function ifCreatedAt(exchange: Exchange, key: Uint8Array, revision: number, request: KeyRequest) {

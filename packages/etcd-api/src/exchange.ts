@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { status } from '@grpc/grpc-js';
 import { codes, type ErrorCode } from '@hypersync/base';
 import type { StoreOptions } from '@hypersync/host';
 import { isStoreQuery, type ClientIdentity, type StoreRequest, type StoreResponse } from '@hypersync/network';
@@ -6,14 +7,22 @@ import type { AccessGuard } from '@hypersync/network/access';
 import { failCall, type Account, type Call, type Reader } from '@hypersync/network/server';
 import type { Backend } from './backend.ts';
 import { etcdError, statusOf } from './errors.ts';
+import type { MethodCounts } from './metrics.ts';
 
-export interface ExchangeDeps extends Account {
+export interface ExchangeDeps {
+  readonly account: Account;
+  readonly counts: MethodCounts;
   readonly backend: Backend;
   readonly client: ClientIdentity;
   readonly guard: AccessGuard;
   readonly socket: Socket;
   readonly refused: (code: ErrorCode, what: string) => void;
+  /** Called when the transport is done with the call. */
+  readonly closed: (exchange: Exchange) => void;
 }
+
+/** Serves an encoded request. */
+export type ServeFrame = (frame: Buffer, exchange: Exchange) => Promise<Uint8Array | void>;
 
 /** One call of an authenticated client. It applies the client's permissions and limits to all that the call does. */
 export class Exchange implements Reader {
@@ -23,31 +32,41 @@ export class Exchange implements Reader {
   /** The size of the responses that the transport has not taken yet. */
   unread = 0;
   readonly #deps: ExchangeDeps;
-  readonly #cleanups = new Set<() => void>();
-  #isOver = false;
-  #written = Promise.resolve();
+  #cleanups: Set<() => void> | null = null;
+  #outcome: status | null = null;
+  #isAwaitingRequest = false;
+  /** The bytes that the transport has taken, and the callers of `drained` with the total that each waits for. */
+  #taken = 0;
+  readonly #waiting: { readonly until: number; readonly resolve: () => void }[] = [];
 
   constructor(call: Call, deps: ExchangeDeps) {
     this.call = call;
     this.backend = deps.backend;
     this.guard = deps.guard;
     this.#deps = deps;
-    call.once('close', () => {
-      this.#finish();
-      deps.quota.remove(this);
+    deps.counts.begin();
+    call.on('close', () => {
+      this.#finish(status.CANCELLED);
+      deps.account.quota.remove(this);
+      deps.closed(this);
     });
   }
 
   /** Whether the call has been answered, has failed or was cancelled. */
   get isOver(): boolean {
-    return this.#isOver;
+    return this.#outcome !== null;
+  }
+
+  /** The status with which the call has ended, or null. */
+  get outcome(): status | null {
+    return this.#outcome;
   }
 
   /** Calls `cleanup` when the call is over. Returns a function that withdraws it. */
   onEnd(cleanup: () => void): () => void {
-    if (this.#isOver) cleanup();
-    else this.#cleanups.add(cleanup);
-    return () => void this.#cleanups.delete(cleanup);
+    if (this.isOver) cleanup();
+    else (this.#cleanups ??= new Set()).add(cleanup);
+    return () => void this.#cleanups?.delete(cleanup);
   }
 
   /**
@@ -55,17 +74,32 @@ export class Exchange implements Reader {
    * @throws If the quota is exhausted.
    */
   reserve(bytes: number): () => void {
-    const { quota } = this.#deps;
-    if (!quota.open(bytes)) throw this.#overLimit('has too many requests in flight');
-    return () => quota.close(bytes);
+    this.#openQuota(bytes);
+    return () => this.#deps.account.quota.close(bytes);
+  }
+
+  /**
+   * Serves a call that has one request, and ends it with the response that `serve` returns, if any.
+   * @throws If the quota is exhausted.
+   */
+  serveOne(serve: ServeFrame): void {
+    this.#openQuota(0);
+    this.#isAwaitingRequest = true;
+    this.call.on('data', (frame: Buffer) => {
+      if (this.#stopAwaitingRequest()) void this.#answer(frame, serve);
+    });
+    this.call.on('end', () => {
+      if (this.#isAwaitingRequest) this.fail(etcdError('malformed'));
+    });
   }
 
   /** Carries out a store request, if the client is allowed to and within its rate. */
   execute<Request extends StoreRequest>(request: Request, options?: StoreOptions): Promise<StoreResponse<Request>> {
-    const { backend, client, guard, proposals } = this.#deps;
+    const { backend, client, guard, account } = this.#deps;
     return guard.execute(request, {
       run: () => {
-        if (!isStoreQuery(request) && !proposals.take()) throw this.#overLimit('exceeded its proposals per second');
+        if (!isStoreQuery(request) && !account.proposals.take())
+          throw this.#overLimit('exceeded its proposals per second');
         return backend.execute(client.name, request, options);
       },
       query: (query) => backend.execute(client.name, query),
@@ -73,36 +107,33 @@ export class Exchange implements Reader {
   }
 
   send(message: Uint8Array): void {
-    if (this.#isOver) return;
-    const { buffer, byteOffset, length } = message;
+    if (this.isOver) return;
+    const { length } = message;
     this.unread += length;
-    this.#written = new Promise((resolve) => {
-      const withdraw = this.onEnd(resolve);
-      this.call.write(Buffer.from(buffer, byteOffset, length), () => {
+    this.call.write(
+      Buffer.isBuffer(message) ? message : Buffer.from(message.buffer, message.byteOffset, length),
+      () => {
         this.unread -= length;
-        withdraw();
-        resolve();
-      });
-    });
-    this.#deps.quota.onReply(this);
+        this.#taken += length;
+        while (this.#waiting.length > 0 && this.#waiting[0]!.until <= this.#taken) this.#waiting.shift()!.resolve();
+      },
+    );
+    this.#deps.account.quota.onReply(this);
   }
 
   /** Resolves once the transport has taken everything sent so far, or the call is over. */
   drained(): Promise<void> {
-    return this.#written;
+    if (this.unread === 0 || this.isOver) return Promise.resolve();
+    return new Promise((resolve) => this.#waiting.push({ until: this.#taken + this.unread, resolve }));
   }
 
   end(): void {
-    if (this.#isOver) return;
-    this.#finish();
-    this.call.end();
+    if (this.#finish(status.OK)) this.call.end();
   }
 
   fail(thrown: unknown): void {
-    if (this.#isOver) return;
-    this.#finish();
     const { code, message } = statusOf(thrown);
-    failCall(this.call, code, message);
+    if (this.#finish(code)) failCall(this.call, code, message);
   }
 
   disconnect(): void {
@@ -111,14 +142,47 @@ export class Exchange implements Reader {
     this.#deps.socket.destroy();
   }
 
+  /** Holds quota until the work is done, even if the client cancels its call earlier. */
+  async #answer(frame: Buffer, serve: ServeFrame): Promise<void> {
+    let release: (() => void) | undefined;
+    try {
+      release = this.reserve(frame.length);
+      const response = await serve(frame, this);
+      if (response !== undefined) this.send(response);
+      this.end();
+    } catch (thrown) {
+      this.fail(thrown);
+    } finally {
+      release?.();
+    }
+  }
+
+  /** Releases the quota that a call holds until its request arrives. Returns whether it held any. */
+  #stopAwaitingRequest(): boolean {
+    if (!this.#isAwaitingRequest) return false;
+    this.#isAwaitingRequest = false;
+    this.#deps.account.quota.close(0);
+    return true;
+  }
+
+  #openQuota(bytes: number): void {
+    if (!this.#deps.account.quota.open(bytes)) throw this.#overLimit('has too many requests in flight');
+  }
+
   #overLimit(what: string): Error {
     this.#deps.refused(codes.inFlightLimitReached, `client "${this.#deps.client.name}" ${what}`);
     return etcdError('tooManyRequests');
   }
 
-  #finish(): void {
-    this.#isOver = true;
-    for (const cleanup of this.#cleanups) cleanup();
-    this.#cleanups.clear();
+  /** Returns false if the call was over already. */
+  #finish(outcome: status): boolean {
+    if (this.isOver) return false;
+    this.#outcome = outcome;
+    this.#deps.counts.end(outcome);
+    this.#stopAwaitingRequest();
+    for (const { resolve } of this.#waiting) resolve();
+    this.#cleanups?.forEach((cleanup) => cleanup());
+    this.#cleanups = null;
+    return true;
   }
 }

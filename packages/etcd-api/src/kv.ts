@@ -3,7 +3,8 @@ import { permissionsFor } from '@hypersync/network/access';
 import { clamp } from './convert.ts';
 import { etcdError } from './errors.ts';
 import * as etcd from './generated/rpc_pb.ts';
-import { unary, type Service } from './methods.ts';
+import { decodeWith, encode, encoded, unary, type Service } from './methods.ts';
+import { readPutRequest } from './put-codec.ts';
 import { range } from './range.ts';
 import { deleteOf, putOf, txnOf } from './requests.ts';
 import { WriteResponses } from './write-responses.ts';
@@ -11,10 +12,12 @@ import { WriteResponses } from './write-responses.ts';
 export const KV: Service = {
   '/etcdserverpb.KV/Range': unary(etcd.RangeRequestSchema, etcd.RangeResponseSchema, range),
 
-  '/etcdserverpb.KV/Put': unary(etcd.PutRequestSchema, etcd.PutResponseSchema, async (request, exchange) => {
+  '/etcdserverpb.KV/Put': encoded(async (frame, exchange) => {
+    const request = decodeWith(readPutRequest, frame);
     const result = await exchange.execute(putOf(request));
+    if (!request.prevKv) return exchange.backend.headerOnly(result.revision);
     const response = await new WriteResponses(exchange, result).put(request, result);
-    return { ...response, header: exchange.backend.header(result.revision) };
+    return encode(etcd.PutResponseSchema, { ...response, header: exchange.backend.header(result.revision) });
   }),
 
   '/etcdserverpb.KV/DeleteRange': unary(
@@ -39,6 +42,7 @@ export const KV: Service = {
     async (request, exchange) => {
       const { backend, guard } = exchange;
       guard.require(permissionsFor('history:compact'));
+      backend.requireStore();
       // The store accepts the revision of the last compaction again, whereas etcd refuses it.
       await backend.node.read('');
       const compacted = backend.node.store.status?.compactRevision ?? 0;

@@ -10,6 +10,9 @@ import { eachRequest, encode, unary, type Fields, type Service } from './methods
 /** etcd raises a shorter TTL to this, with its default election timeout. */
 const MIN_TTL_SECONDS = 2;
 
+/** The renewals of one stream that may be in the log at the same time. */
+const RENEWALS_IN_FLIGHT = 256;
+
 type LeaseResponse = Fields<typeof etcd.LeaseResponseSchema>;
 
 export async function grant(
@@ -27,6 +30,23 @@ export async function grant(
 async function keepAlive({ id }: etcd.LeaseId, exchange: Exchange): Promise<LeaseResponse> {
   const renewed = await exchange.execute({ type: 'keep-alive', lease: leaseOf(id) }).catch(nullIfMissing);
   return { header: exchange.backend.header(renewed?.revision), id, ttl: BigInt(renewed?.ttlSeconds ?? 0) };
+}
+
+/**
+ * Answers the renewals of a stream in order. A client sends those of all its leases on one stream, so the leases would
+ * expire if each renewal waited for the commit of the previous one.
+ */
+async function keepAllAlive(exchange: Exchange): Promise<void> {
+  const answers: Promise<void>[] = [];
+  await eachRequest(exchange, etcd.LeaseIdSchema, async (request) => {
+    const release = exchange.reserve(0);
+    const answered = Promise.all([keepAlive(request, exchange).finally(release), answers.at(-1)]).then(
+      ([response]) => exchange.send(encode(etcd.LeaseResponseSchema, response)),
+      (thrown: unknown) => exchange.fail(thrown),
+    );
+    if (answers.push(answered) >= RENEWALS_IN_FLIGHT) await answers.shift();
+  });
+  await answers.at(-1);
 }
 
 async function timeToLive(
@@ -57,9 +77,7 @@ export const LEASE: Service = {
 
   '/etcdserverpb.Lease/LeaseKeepAlive': (exchange) => {
     exchange.onEnd(exchange.reserve(0));
-    const renew = async (request: etcd.LeaseId): Promise<void> =>
-      exchange.send(encode(etcd.LeaseResponseSchema, await keepAlive(request, exchange)));
-    eachRequest(exchange, etcd.LeaseIdSchema, renew).then(
+    keepAllAlive(exchange).then(
       () => exchange.end(),
       (thrown: unknown) => exchange.fail(thrown),
     );

@@ -3,7 +3,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { LIMITS } from '@hypersync/base';
 import { etcdError } from './errors.ts';
-import type { Exchange } from './exchange.ts';
+import type { Exchange, ServeFrame } from './exchange.ts';
 
 /** Serves one call. */
 export type Handler = (exchange: Exchange) => void;
@@ -19,12 +19,22 @@ export function encode<Schema extends DescMessage>(schema: Schema, message: Mess
 }
 
 export function decode<Schema extends DescMessage>(schema: Schema, frame: Uint8Array): MessageShape<Schema> {
+  return decodeWith((bytes) => fromBinary(schema, bytes, { readUnknownFields: false }), frame);
+}
+
+/** Decodes a request with `read`, and turns its failure into a status. */
+export function decodeWith<Message>(read: (frame: Uint8Array) => Message, frame: Uint8Array): Message {
   if (frame.length > LIMITS.proposalBytes) throw etcdError('requestTooLarge');
   try {
-    return fromBinary(schema, frame, { readUnknownFields: false });
+    return read(frame);
   } catch {
     throw etcdError('malformed');
   }
+}
+
+/** A method with one request, which does its own decoding and encoding. */
+export function encoded(serve: ServeFrame): Handler {
+  return (exchange) => exchange.serveOne(serve);
 }
 
 /** A method with one request. The call ends when `serve` has sent its responses. */
@@ -32,22 +42,7 @@ export function serverStream<Request extends DescMessage>(
   schema: Request,
   serve: (request: MessageShape<Request>, exchange: Exchange) => Promise<void>,
 ): Handler {
-  return (exchange) => {
-    const releaseCall = exchange.reserve(0);
-    const withdraw = exchange.onEnd(releaseCall);
-    const missing = (): void => exchange.fail(etcdError('malformed'));
-    exchange.call.once('end', missing);
-    exchange.call.once('data', (frame: Buffer) => {
-      if (exchange.isOver) return;
-      exchange.call.off('end', missing);
-      withdraw();
-      releaseCall();
-      metered(exchange, frame, () => serve(decode(schema, frame), exchange)).then(
-        () => exchange.end(),
-        (thrown: unknown) => exchange.fail(thrown),
-      );
-    });
-  };
+  return encoded((frame, exchange) => serve(decode(schema, frame), exchange));
 }
 
 export function unary<Request extends DescMessage, Response extends DescMessage>(
@@ -55,9 +50,7 @@ export function unary<Request extends DescMessage, Response extends DescMessage>
   response: Response,
   serve: (request: MessageShape<Request>, exchange: Exchange) => Promise<MessageInitShape<NoInfer<Response>>>,
 ): Handler {
-  return serverStream(request, async (message, exchange) =>
-    exchange.send(encode(response, await serve(message, exchange))),
-  );
+  return encoded(async (frame, exchange) => encode(response, await serve(decode(request, frame), exchange)));
 }
 
 /** Serves the requests of a stream one at a time. Resolves when the client has sent its last one. */
@@ -68,17 +61,12 @@ export async function eachRequest<Request extends DescMessage>(
 ): Promise<void> {
   for await (const frame of exchange.call.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     if (exchange.isOver) return;
-    await metered(exchange, frame, () => serve(decode(schema, frame)));
+    const release = exchange.reserve(frame.length);
+    try {
+      await serve(decode(schema, frame));
+    } finally {
+      release();
+    }
     await exchange.drained();
-  }
-}
-
-/** Holds quota until the work is done, even if the client cancels its call earlier. */
-async function metered(exchange: Exchange, { length }: Buffer, work: () => Promise<void>): Promise<void> {
-  const release = exchange.reserve(length);
-  try {
-    await work();
-  } finally {
-    release();
   }
 }

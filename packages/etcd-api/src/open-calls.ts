@@ -11,8 +11,8 @@ const DRAIN_POLL_MS = 10;
 interface OpenCall {
   /** Whether the client's credentials still give it the same name and role. */
   readonly isStillValid: () => boolean;
-  /** Whether the call stays open until the client ends it. */
-  readonly isStream: boolean;
+  /** Whether the call may stay open for as long as the client likes. */
+  readonly isLasting: boolean;
 }
 
 /** The calls of a listener, which it ends if their client's access is revoked, the quorum is lost or it closes. */
@@ -26,8 +26,8 @@ export class OpenCalls {
     this.#timer = setInterval(() => {
       this.#failedChecks = node.isReady ? 0 : this.#failedChecks + 1;
       if (this.#failedChecks < MAX_FAILED_CHECKS) return;
-      for (const [exchange, { isStream }] of this.#calls)
-        if (isStream && requiresLeader(exchange)) exchange.fail(etcdError('noLeader'));
+      for (const [exchange, { isLasting }] of this.#calls)
+        if (isLasting && requiresLeader(exchange)) exchange.fail(etcdError('noLeader'));
     }, CHECK_MS).unref();
   }
 
@@ -36,19 +36,20 @@ export class OpenCalls {
     if (this.#isClosing) throw etcdError('stopped');
     if (this.#failedChecks >= MAX_FAILED_CHECKS && requiresLeader(exchange)) throw etcdError('noLeader');
     this.#calls.set(exchange, call);
-    exchange.call.once('close', () => this.#calls.delete(exchange));
   }
+
+  readonly remove = (exchange: Exchange): void => void this.#calls.delete(exchange);
 
   endRevoked(): void {
     for (const [exchange, { isStillValid }] of this.#calls)
       if (!isStillValid()) exchange.fail(etcdError('invalidToken'));
   }
 
-  /** Refuses new calls, ends the streams, and waits at most `drainMs` for the other calls. */
+  /** Refuses new calls, ends the lasting ones, and waits at most `drainMs` for the other calls. */
   async close(drainMs: number): Promise<void> {
     this.#isClosing = true;
     clearInterval(this.#timer);
-    for (const [exchange, { isStream }] of this.#calls) if (isStream) exchange.fail(etcdError('stopped'));
+    for (const [exchange, { isLasting }] of this.#calls) if (isLasting) exchange.fail(etcdError('stopped'));
     const until = performance.now() + drainMs;
     while (this.#calls.size > 0 && performance.now() < until) await sleep(DRAIN_POLL_MS);
   }

@@ -4,14 +4,15 @@ import { checkStoreRequest } from '@hypersync/network';
 import type * as store from '@hypersync/network';
 import { clamp, leaseOf, NO_BYTES, rangeOf, UNREACHED } from './convert.ts';
 import { etcdError, hasCode } from './errors.ts';
-import type { Compare, DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from './generated/rpc_pb.ts';
+import type { Compare, DeleteRangeRequest, RequestOp, TxnRequest } from './generated/rpc_pb.ts';
+import type { PutFields } from './put-codec.ts';
 import { firstPageOf } from './range.ts';
 
 /** In the order of etcd's enumerations. */
 const OPERATORS = ['=', '>', '<', '!='] as const;
 const TARGETS = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
 
-export function putOf({ key, value, lease, prevKv, ignoreValue, ignoreLease }: PutRequest): store.PutRequest {
+export function putOf({ key, value, lease, prevKv, ignoreValue, ignoreLease }: PutFields): store.PutRequest {
   if (key.length === 0) throw etcdError('emptyKey');
   if (ignoreValue && value.length > 0) throw etcdError('valueProvided');
   if (ignoreLease && lease !== 0n) throw etcdError('leaseProvided');

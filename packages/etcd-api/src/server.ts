@@ -15,6 +15,7 @@ import { Exchange, type ExchangeDeps } from './exchange.ts';
 import { KV } from './kv.ts';
 import { LEASE } from './lease.ts';
 import type { Handler } from './methods.ts';
+import { CallMetrics } from './metrics.ts';
 import { OpenCalls } from './open-calls.ts';
 import { watchService } from './watch-stream.ts';
 
@@ -30,10 +31,15 @@ export interface EtcdApiOptions extends Omit<ClientServiceOptions, 'handler'> {
   readonly progressMs?: number;
 }
 
-export type EtcdApi = Omit<ClientService, 'clients'>;
+export interface EtcdApi extends Omit<ClientService, 'clients'> {
+  /** Returns why the cluster's mechanism or feature version rules out the API, or null if they do not. */
+  unsupported(): HyperSyncError | null;
+  /** Returns the counts of calls in the Prometheus text format. */
+  metrics(): string;
+}
 
-/** The methods whose calls stay open until the client ends them. */
-const STREAMS = /\/(Watch|LeaseKeepAlive|Observe)$/;
+/** The methods whose calls may stay open for as long as the client likes. */
+const LASTING = /\/(Watch|LeaseKeepAlive|Observe|Lock|Campaign)$/;
 
 /** etcdctl 3.4 has no TLS 1.3. Of TLS 1.2, only the ciphers that HTTP/2 permits are offered, without renegotiation. */
 function etcdTlsOptions(credentials: Credentials): SecureContextOptions {
@@ -51,7 +57,7 @@ function etcdTlsOptions(credentials: Credentials): SecureContextOptions {
  * @throws HS-2203 for plaintext without `insecure` or on a non-loopback address.
  */
 export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
-  const { node, credentials, progressMs = 5000 } = options;
+  const { node, credentials, clusterName = '', audit = null, progressMs = 5000 } = options;
   if (credentials === undefined && options.insecure !== true)
     throw new HyperSyncError(
       codes.plaintextRejected,
@@ -61,9 +67,11 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
   const access = new ClientAuthenticator(options.tokens, options.roster);
   const refusals = new Refusals();
   const calls = new OpenCalls(node);
+  const backend = new Backend(node, clusterName, audit);
+  const metrics = new CallMetrics();
   const url = (): string => urlOf(listener.address, options);
   const handlers = { ...KV, ...watchService(progressMs), ...LEASE, ...LOCK, ...ELECTION, ...clusterService(url) };
-  const methodOf = authenticated(options, { access, refusals, calls });
+  const methodOf = authenticated(options, { backend, access, refusals, calls, metrics });
   const listener = await listen({
     address: options.listen,
     tls,
@@ -75,7 +83,7 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
     keepalive: true,
     keepsIdle: true,
     refused: (reason, from) => refusals.add(codes.handshakeFailed, reason, from),
-    ...authenticateMethod(access, refusals),
+    ...authenticateMethod(access, refusals, metrics),
     otherMethods: Object.entries(handlers).map(([path, handler]) => methodOf(path, handler)),
   }).catch(async (thrown: unknown) => {
     await calls.close(0);
@@ -89,6 +97,8 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
       calls.endRevoked();
     },
     refusals: () => refusals.counts,
+    unsupported: () => backend.unsupported,
+    metrics: () => metrics.text(),
     async close({ drainMs = 1000 } = {}) {
       await calls.close(drainMs);
       await listener.close();
@@ -97,6 +107,8 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
 }
 
 interface ListenerState {
+  readonly backend: Backend;
+  readonly metrics: CallMetrics;
   readonly access: ClientAuthenticator;
   readonly refusals: Refusals;
   readonly calls: OpenCalls;
@@ -104,14 +116,13 @@ interface ListenerState {
 
 /** Returns a function that turns a handler into a method for authenticated clients. */
 function authenticated(
-  { node, clusterName = '', audit = null, policy = DEFAULT_POLICY, limits, time }: EtcdApiOptions,
-  { access, refusals, calls }: ListenerState,
+  { policy = DEFAULT_POLICY, limits, time }: EtcdApiOptions,
+  { backend, access, refusals, calls, metrics }: ListenerState,
 ): (path: string, handler: Handler) => Method {
-  const backend = new Backend(node, clusterName, audit);
   const accounts = new Accounts(limits, time);
-  return (path, handler) => ({
-    path,
-    accept(call, socket) {
+  return (path, handler) => {
+    const [counts, isLasting] = [metrics.add(path), LASTING.test(path)];
+    const accept: Method['accept'] = (call, socket) => {
       const token = String(call.metadata.get('token')[0] ?? call.metadata.get('authorization')[0] ?? '');
       const refused: ExchangeDeps['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
       let client: ClientIdentity;
@@ -120,21 +131,34 @@ function authenticated(
       } catch (thrown) {
         refused(codes.clientUnauthenticated, errorFrom(thrown).message);
         const { code, message } = etcdError(token === '' ? 'userEmpty' : 'invalidToken');
+        counts.begin();
+        counts.end(code);
         failCall(call, code, message);
         return false;
       }
       const guard = guardOf(policy, client, socket, refusals);
-      const exchange = new Exchange(call, { backend, client, guard, socket, refused, ...accounts.of(client.name) });
+      const account = accounts.of(client.name);
+      const exchange = new Exchange(call, {
+        account,
+        counts,
+        backend,
+        client,
+        guard,
+        socket,
+        refused,
+        closed: calls.remove,
+      });
       const isStillValid = (): boolean => access.isStillValid(client, token, socket);
       try {
-        calls.add(exchange, { isStillValid, isStream: STREAMS.test(path) });
+        calls.add(exchange, { isStillValid, isLasting });
         handler(exchange);
       } catch (thrown) {
         exchange.fail(thrown);
       }
       return true;
-    },
-  });
+    };
+    return { path, accept };
+  };
 }
 
 function urlOf(address: string, { credentials, peerAddress }: EtcdApiOptions): string {

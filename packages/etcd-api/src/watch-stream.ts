@@ -50,6 +50,7 @@ class WatchStream {
 
   async #create(request: WatchCreateRequest): Promise<void> {
     const exchange = this.#exchange;
+    exchange.backend.requireStore();
     const range = rangeOf({
       key: request.key.length === 0 ? Uint8Array.of(0) : request.key,
       rangeEnd: request.rangeEnd,

@@ -11,7 +11,7 @@ import type { Fields } from './methods.ts';
 export type WatchResponse = Omit<Fields<typeof WatchResponseSchema>, 'header'>;
 
 /** The size at which etcd splits a response for a client that accepts fragments, by default. */
-const FRAGMENT_BYTES = 1536 * 1024;
+const FRAGMENT_BYTES = 2 * 1024 * 1024;
 /** An upper bound on what encoding adds to the keys and values of an event. */
 const EVENT_OVERHEAD_BYTES = 100;
 
@@ -30,6 +30,7 @@ export class Watch {
   readonly #start: number;
   #source: StoreWatch;
   #isStopped = false;
+  #sentAt = performance.now();
   /** The error that ends the watch right after its creation. */
   #refusal: HyperSyncError | null = null;
 
@@ -96,15 +97,22 @@ export class Watch {
 
   /** Sends the revisions that are complete, and returns the changes of the one that is not. */
   #deliver(held: readonly KeyChange[], { changes, revision }: KeyWatchBatch): readonly KeyChange[] {
-    const { filters, fragment } = this.#request;
-    if (changes.length === 0 && held.length === 0 && revision >= this.#start - 1) this.#deps.send(revision, {});
+    const { filters, fragment, progressNotify } = this.#request;
     const isWanted = ({ type, entry }: KeyChange): boolean =>
       entry.modRevision >= this.#start && !filters.includes(type === 'put' ? Filter.NOPUT : Filter.NODELETE);
     const all = held.concat(changes.filter(isWanted));
+    // The store reports no progress while there are changes, even if the filters drop them all.
+    const isDue = changes.length === 0 || (progressNotify && performance.now() - this.#sentAt >= this.#deps.progressMs);
+    if (all.length === 0 && isDue && revision >= this.#start - 1) this.#send(revision, {});
     const complete = all.filter(({ entry }) => entry.modRevision <= revision);
     const parts = split(complete, fragment ? FRAGMENT_BYTES : Number.POSITIVE_INFINITY);
-    for (const part of parts) this.#deps.send(revision, { events: part.map(eventOf), fragment: part !== parts.at(-1) });
+    for (const part of parts) this.#send(revision, { events: part.map(eventOf), fragment: part !== parts.at(-1) });
     return all.slice(complete.length);
+  }
+
+  #send(revision: number, response: WatchResponse): void {
+    this.#sentAt = performance.now();
+    this.#deps.send(revision, response);
   }
 }
 

@@ -32,7 +32,7 @@ export class WriteResponses {
     this.#before = response.revision - (hasWritten(response) ? 1 : 0);
   }
 
-  async put({ key }: etcd.PutRequest, result: store.PutResult): Promise<PutResponse> {
+  async put({ key }: Pick<etcd.PutRequest, 'key'>, result: store.PutResult): Promise<PutResponse> {
     const [previous] = result.truncated === true ? await this.#entries({ key }) : [result.previous];
     this.#written.push({ key });
     return { header: this.#header(), ...(previous !== undefined && { prevKv: keyValueOf(previous) }) };

@@ -60,6 +60,8 @@ export class TestClient implements Disposable {
     etcd.LeaseResponseSchema,
   );
   readonly lock = this.method('/v3lockpb.Lock/Lock', etcd.LockRequestSchema, etcd.LockResponseSchema);
+  readonly unlock = this.method('/v3lockpb.Lock/Unlock', etcd.UnlockRequestSchema, etcd.HeaderResponseSchema);
+  readonly status = this.method('/etcdserverpb.Maintenance/Status', etcd.EmptyRequestSchema, etcd.StatusResponseSchema);
 
   /** Opens a stream, and waits until the server has answered the creation of these watches. */
   async watch(...requests: MessageInitShape<typeof etcd.WatchCreateRequestSchema>[]) {

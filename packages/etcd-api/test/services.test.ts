@@ -64,7 +64,7 @@ describe('results beyond one page of the store', () => {
     expect(listed).toEqual([KEYS, [], ['big/0', ...KEYS], KEYS.slice(1), ['big/0', 'big/1']]);
     await expect.poll(() => [whole.keys(), split.keys()]).toEqual([KEYS.slice(1), KEYS.slice(1)]);
     expect(whole.received.slice(1).map(({ fragment }) => fragment)).toEqual([false]);
-    expect(split.received.slice(1).map(({ fragment }) => fragment)).toEqual([true, true, true, false]);
+    expect(split.received.slice(1).map(({ fragment }) => fragment)).toEqual([true, false]);
   });
 });
 
@@ -97,8 +97,7 @@ it('passes a lock on in order, and withdraws a contender that gives up', async (
   await expect.poll(contenders).toBe(3n);
   giveUp.abort();
   await expect.poll(contenders).toBe(2n);
-  const unlock = client.method('/v3lockpb.Lock/Unlock', etcd.UnlockRequestSchema, etcd.HeaderResponseSchema);
-  const { header } = await unlock({ key: first.key });
+  const { header } = await client.unlock({ key: first.key });
   expect([await second, (await third).header!.revision]).toEqual(['cancelled', header!.revision]);
 });
 
@@ -151,5 +150,6 @@ it('applies each write once and keeps a watch across a change of leader and a mi
   await writeDuring(running.nodes.find(({ id }) => id === node!.leader)!.restart());
   await writeDuring(node!.migration.start({ mechanism: 'pbft' }));
   expect(node!.descriptor.id).toBe('pbft');
+  expect((await put('after')).header!.raftTerm).toBe(2n);
   await expect.poll(keys).toEqual(written);
 });

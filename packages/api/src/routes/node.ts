@@ -63,8 +63,10 @@ export const getInstallation: Handler = async (_call, { host, nodeOrNull, audit 
   };
 };
 
-export const getMetrics: Handler = async (_call, { metrics, nodeOrNull }) =>
-  new RawResponse('text/plain; version=0.0.4; charset=utf-8', await metrics.text(nodeOrNull()));
+export const getMetrics: Handler = async (_call, { metrics, otherMetrics, nodeOrNull }) => {
+  const parts = [await metrics.text(nodeOrNull()), ...otherMetrics.map((source) => source())];
+  return new RawResponse('text/plain; version=0.0.4; charset=utf-8', parts.join('\n'));
+};
 
 /** @throws HS-2303 for an unknown code. */
 export const explainError: Handler = async ({ parameters }) => {

@@ -86,7 +86,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     api?.attach(node);
     const clients = await listening('client_address', () => serveClients(node, configuration, access, audit, policy));
     if (clients !== null) opened.defer(() => clients.close());
-    const etcd = await serveEtcd(node, configuration, { current: access, audit, policy });
+    const etcd = await serveEtcd(node, configuration, { current: access, audit, policy, api, log });
     if (etcd !== null) opened.defer(() => etcd.close());
     access.attach({ clients, etcd });
     warnIfSmall(node, log);
@@ -229,6 +229,7 @@ async function announce(
   const { bindAddress: peers, clusterName: cluster } = configuration;
   const api = services.api?.address ?? null;
   const clients = services.clients?.address ?? null;
+  const etcd = services.etcd?.address ?? null;
   const membership = node.isMember ? membershipOf(node) : { epoch: null, mechanism: null, members: [] };
   const { mechanism, epoch, members } = membership;
   const line = [
@@ -237,11 +238,11 @@ async function announce(
       : `Node "${node.id}" is running ${mechanism.id} ${mechanism.version}, epoch ${epoch}, members ${quotedList(members)}`,
     `peers at ${peers}`,
     ...(clients === null ? [] : [`clients at ${clients}`]),
-    ...(services.etcd === null ? [] : [`etcd API at ${services.etcd.address}`]),
+    ...(etcd === null ? [] : [`etcd API at ${etcd}`]),
     ...(api === null ? [] : [`API at ${api}`]),
   ].join('; ');
   context.report.item(
-    { schemaVersion: 1, kind: 'node', node: node.id, cluster, ...membership, peers, clients, api },
+    { schemaVersion: 1, kind: 'node', node: node.id, cluster, ...membership, peers, clients, etcd, api },
     line,
   );
   await notifySystemd(context.environment, 'ready', line);

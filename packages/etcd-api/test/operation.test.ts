@@ -1,0 +1,186 @@
+import { connect } from 'node:http2';
+import { status } from '@grpc/grpc-js';
+import { codes } from '@hypersync/base';
+import type { Node } from '@hypersync/host';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { startRunning, type Running } from '../../api/test/running.ts';
+import * as etcd from '../src/generated/rpc_pb.ts';
+import { openEtcdApi } from '../src/index.ts';
+import { encode } from '../src/methods.ts';
+import { bytes, TestClient, under } from './client.ts';
+
+let running: Running;
+beforeAll(async () => void (running = await startRunning({ nodes: 1 })));
+afterAll(() => running[Symbol.asyncDispose]());
+
+const KEY = { key: bytes('k') };
+const STOPPED = { code: status.UNAVAILABLE, details: 'etcdserver: server stopped' };
+
+async function open(node: Node = running.nodes[0]!) {
+  const api = await openEtcdApi({ node, listen: '127.0.0.1:0', insecure: true, tokens: null, progressMs: 100 });
+  const client = new TestClient(api.address);
+  onTestFinished(async () => {
+    client[Symbol.dispose]();
+    await api.close();
+  });
+  return { api, client, node };
+}
+
+const failureOf = (call: Promise<unknown>): Promise<unknown> => call.catch((error: unknown) => error);
+
+/** Delays the store's requests of one type until `release` is called. */
+function holdBack({ store }: Node, type: string) {
+  const { promise, resolve: release } = Promise.withResolvers<void>();
+  const execute = store.execute.bind(store);
+  let held = 0;
+  const spy = vi.spyOn(store, 'execute').mockImplementation(async (request, options) => {
+    if (request.type === type) await (held++, promise);
+    return execute(request, options);
+  });
+  onTestFinished(() => spy.mockRestore());
+  return { held: () => held, release };
+}
+
+describe('a cluster that cannot serve the API', () => {
+  it.each([
+    ['feature version 1', { node: () => ({ featureVersion: 1 }) }, 'hypersync feature-version raise'],
+    ['no total order', { mechanisms: ['gossip'] }, 'mechanism "gossip" does not provide. Migrate'],
+  ])('says what to do if it has %s', async (_, options, advice) => {
+    await using cluster = await startRunning({ nodes: 1, ...options });
+    const { api, client } = await open(cluster.nodes[0]);
+    const refusal = { code: status.FAILED_PRECONDITION, details: expect.stringContaining(advice) };
+    expect(api.unsupported()?.code).toBe(codes.unsupportedOperation);
+    await expect(client.put(KEY)).rejects.toMatchObject(refusal);
+    await expect(client.compact({})).rejects.toMatchObject(refusal);
+    const { call, failure } = await client.watch();
+    call.write({ requestUnion: { case: 'createRequest', value: KEY } });
+    expect(await failure).toMatchObject(refusal);
+    expect((await client.status({})).errors).toEqual([refusal.details]);
+  });
+
+  it('has no leader while the node waits to be added', async () => {
+    await using cluster = await startRunning({ nodes: 2, node: () => ({ joins: true }) });
+    const { client } = await open(cluster.nodes[0]);
+    await expect(client.put(KEY)).rejects.toMatchObject({ details: 'etcdserver: no leader' });
+    expect(await client.status({})).toMatchObject({ leader: 0n, errors: ['etcdserver: no leader'] });
+  });
+});
+
+describe('a listener that closes', () => {
+  it('ends its watches and waiting locks, and leaves a contender its place for a retry', async () => {
+    const [first, second] = [await open(), await open()];
+    const name = bytes('closing');
+    const holder = await second.client.lock({ name });
+    const { id: lease } = await first.client.grant({ ttl: 600n });
+    const waiting = failureOf(first.client.lock({ name, lease }));
+    const watch = await first.client.watch(KEY);
+    await expect.poll(async () => (await second.client.range(under('closing'))).count).toBe(2n);
+    const { kvs } = await second.client.range(under('closing'));
+    await first.api.close({ drainMs: 60_000 });
+    expect([await waiting, await watch.failure]).toMatchObject([STOPPED, STOPPED]);
+    const retried = second.client.lock({ name, lease });
+    await second.client.unlock({ key: holder.key });
+    const { key } = await retried;
+    expect(kvs).toContainEqual((await second.client.range({ key })).kvs[0]);
+  });
+});
+
+describe('a contender', () => {
+  it('leaves the queue when its connection is lost', async () => {
+    const { api, client } = await open();
+    const name = bytes('lost');
+    const count = async () => (await client.range(under('lost'))).count;
+    await client.lock({ name });
+    const session = connect(`http://${api.address}`);
+    const message = encode(etcd.LockRequestSchema, { name });
+    session
+      .request({ ':method': 'POST', ':path': '/v3lockpb.Lock/Lock', 'content-type': 'application/grpc' })
+      .on('error', () => {})
+      .end(Buffer.concat([Uint8Array.of(0, 0, 0, 0, message.length), message]));
+    await expect.poll(count).toBe(2n);
+    session.destroy();
+    await expect.poll(count).toBe(1n);
+  });
+
+  it('keeps a lock that it holds when it cancels a repetition of its call', async () => {
+    const { api, client, node } = await open();
+    const request = { name: bytes('held'), lease: (await client.grant({ ttl: 600n })).id };
+    const { key } = await client.lock(request);
+    const [reads, giveUp] = [holdBack(node, 'range'), new AbortController()];
+    void failureOf(client.lock(request, giveUp.signal));
+    await expect.poll(reads.held).toBe(1);
+    giveUp.abort();
+    await expect.poll(() => api.metrics()).toContain('{method="Lock",code="CANCELLED"} 1');
+    reads.release();
+    // A deletion would be proposed before the second of these.
+    for (let count = 0; count < 2; count++) await client.put(KEY);
+    expect((await client.range({ key })).count).toBe(1n);
+  });
+});
+
+it('commits the renewals of one stream together, and answers them in order', async () => {
+  const { client, node } = await open();
+  const ids = await Promise.all(Array.from({ length: 20 }, async () => (await client.grant({ ttl: 600n })).id));
+  const renewals = holdBack(node, 'keep-alive');
+  const path = '/etcdserverpb.Lease/LeaseKeepAlive';
+  const { call, received } = client.stream(path, etcd.LeaseIdSchema, etcd.LeaseResponseSchema);
+  for (const id of ids) call.write({ id });
+  call.end();
+  await expect.poll(renewals.held).toBe(ids.length);
+  renewals.release();
+  await expect.poll(() => received.map(({ id }) => id)).toEqual(ids);
+});
+
+describe('a watch', () => {
+  it('is notified of progress while its filter drops every change', async () => {
+    const { client } = await open();
+    const filters = [etcd.WatchCreateRequest_FilterType.NOPUT];
+    const { received } = await client.watch({ ...KEY, filters, progressNotify: true });
+    while (received.length < 3) await client.put(KEY);
+    expect(received[2]).toMatchObject({ events: [] });
+    expect(received[2]!.header!.revision).toBeGreaterThan(received[0]!.header!.revision);
+  });
+
+  it('whose client does not read delays no other, and then gets every event', async () => {
+    const { api, client } = await open();
+    const [slow, prompt] = [await client.watch(under('slow')), await client.watch(under('slow'))];
+    slow.call.pause();
+    const keys = Array.from({ length: 60 }, (_, at) => `slow/${at}`);
+    for (const key of keys) await client.put({ key: bytes(key), value: new Uint8Array(50_000) });
+    await expect.poll(prompt.keys).toEqual(keys);
+    expect(slow.keys()).toEqual([]);
+    slow.call.resume();
+    await expect.poll(slow.keys).toEqual(keys);
+    for (const { call } of [slow, prompt]) call.cancel();
+    await expect.poll(() => api.metrics()).toContain('hypersync_etcd_open_calls{method="Watch"} 0');
+  });
+
+  it('is one of hundreds of streams on a connection, which leave nothing behind', async () => {
+    const { client, node } = await open();
+    const streams = await Promise.all(Array.from({ length: 200 }, () => client.watch({ key: bytes('many') })));
+    await client.put({ key: bytes('many') });
+    await expect.poll(() => streams.flatMap(({ keys }) => keys())).toHaveLength(200);
+    for (const { call } of streams) call.cancel();
+    await expect.poll(() => node.store.status?.watches).toBe(0);
+  });
+});
+
+it('counts calls by method and status, and refuses a request that is missing or malformed', async () => {
+  const { api, client } = await open();
+  const { header } = await client.put(KEY);
+  expect((await client.range(KEY)).header).toEqual(header);
+  await failureOf(client.put({}));
+  const missing = client.stream('/etcdserverpb.KV/Put', etcd.PutRequestSchema, etcd.PutResponseSchema);
+  missing.call.end();
+  // The key of a Put is a number in this message, and is read as the length of bytes that do not follow.
+  const malformed = client.method('/etcdserverpb.KV/Put', etcd.LeaseIdSchema, etcd.PutResponseSchema);
+  for (const failure of [await missing.failure, await failureOf(malformed({ id: 9n }))])
+    expect(failure).toMatchObject({ details: expect.stringContaining(codes.protocolViolation) });
+  await client.watch(KEY);
+  expect(api.metrics().match(/^\w.* [1-9]\d*$/gm)).toEqual([
+    'hypersync_etcd_requests_total{method="Range",code="OK"} 1',
+    'hypersync_etcd_requests_total{method="Put",code="OK"} 1',
+    'hypersync_etcd_requests_total{method="Put",code="INVALID_ARGUMENT"} 3',
+    'hypersync_etcd_open_calls{method="Watch"} 1',
+  ]);
+});
