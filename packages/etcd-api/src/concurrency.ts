@@ -67,9 +67,9 @@ function watchable(exchange: Exchange, name: Uint8Array): KeyRange {
 }
 
 /**
- * Joins the contenders and waits until all older ones are gone. A call that fails or is cancelled leaves again, with two
- * exceptions. One that repeats an earlier call does not give up what that call may have won. One that the listener ends
- * as unavailable keeps its place, because its client goes on at another node.
+ * Joins the contenders and waits until all older ones are gone. A call that fails or is cancelled leaves again, with
+ * two exceptions. One that repeats an earlier call does not give up what that call may have won. One that the listener
+ * ends as unavailable keeps its place, because its client goes on at another node.
  */
 async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: Uint8Array) {
   const range = watchable(exchange, name);
@@ -92,7 +92,9 @@ async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: 
       ],
     })
     .catch(asUnknownIfNoLease);
-  const [existing] = joined.results;
+  const [existing, update] = joined.results;
+  // etcd changes the value of an existing key in a second transaction, and reports the revision of the first.
+  const joinedAt = joined.revision - (update?.type === 'txn' && update.succeeded ? 1 : 0);
   const rev = existing?.type === 'range' ? existing.entries[0]!.createRevision : joined.revision;
   let mayBeHeld = existing?.type === 'range';
   try {
@@ -101,7 +103,7 @@ async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: 
       mayBeHeld &&= predecessor === undefined;
       if (exchange.isOver) throw etcdError('timeout');
       if (predecessor === undefined)
-        return { contender: { name, key, lease, rev: BigInt(rev) }, joinedAt: joined.revision, wonAt: revision };
+        return { contender: { name, key, lease, rev: BigInt(rev) }, joinedAt, wonAt: revision };
       // Waiting for one predecessor at a time lets a release wake only the next contender.
       for await (const { type } of changesAfter(exchange, { key: predecessor.key }, revision))
         if (type === 'delete') break;
