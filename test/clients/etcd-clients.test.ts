@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { blocksOf, runScript } from '../e2e/manual.ts';
-import { NodeHost } from '../e2e/nodes.ts';
+import { NodeHost, type Served } from '../e2e/nodes.ts';
 import { run } from '../e2e/vendor.ts';
 import { IS_STRICT } from '../strict.ts';
 import { startHyperSync, type TlsFiles } from './etcd/servers.ts';
@@ -21,12 +21,13 @@ describe.runIf(IS_STRICT)('etcd clients, with mutual TLS to an installed runtime
   let host: NodeHost;
   let address: string;
   let tls: TlsFiles;
+  let node: Served;
   beforeAll(async () => {
     host = await NodeHost.create();
     const tokens = join(host.folder, 'tokens');
     writeFileSync(tokens, `read viewer ${hash('sha256', TOKEN)}\n`);
     const cluster = await startHyperSync(host, ['n1'], { CONSENSUS_API_TOKENS: tokens });
-    [address, tls] = [cluster.addresses[0]!, cluster.tls];
+    [address, tls, node] = [cluster.addresses[0]!, cluster.tls, cluster.nodes[0]!];
   });
   afterAll(() => host?.remove());
 
@@ -138,7 +139,13 @@ describe.runIf(IS_STRICT)('etcd clients, with mutual TLS to an installed runtime
   it('etcdctl cannot write without a certificate, and is told what is not implemented', async () => {
     expect((await run('etcdctl', [...server(), 'put', 'anonymous', 'yes'])).stderr).toContain('user name is empty');
     expect(await etcdctl('get anonymous')).toBe('');
-    expect((await run('etcdctl', [...flags(), 'user', 'list'])).stderr).toContain('code = Unimplemented');
+    for (const words of [
+      ['user', 'list'],
+      ['alarm', 'list'],
+      ['defrag'],
+      ['snapshot', 'save', join(host.folder, 'db')],
+    ])
+      expect((await run('etcdctl', [...flags(), ...words])).stderr).toContain('code = Unimplemented');
   });
 
   it('etcdctl logs in with a token as its password, and has the role of that token', async () => {
@@ -149,6 +156,21 @@ describe.runIf(IS_STRICT)('etcd clients, with mutual TLS to an installed runtime
     expect(stdout, stderr).toBe('notice\nopen\n');
     expect((await as(TOKEN, 'put', 'notice', 'closed')).stderr).toContain('etcdserver: permission denied');
     expect((await as('wrong', 'get', 'notice')).stderr).toContain('etcdserver: authentication failed');
+  });
+
+  it('the node reports its address, and counts the calls in its metrics', async () => {
+    expect(node.first).toMatchObject({ etcd: address });
+    expect(node.log).toContainEqual(expect.objectContaining({ event: 'etcd.listening', address }));
+    await etcdctl('get anything');
+    const credentials = ['--cacert', tls.ca, '--cert', tls.cert, '--key', tls.key];
+    const { stdout, stderr } = await run('curl', [
+      '-sS',
+      '--noproxy',
+      '*',
+      ...credentials,
+      `${node.first.api}/metrics`,
+    ]);
+    expect(stdout, stderr).toMatch(/^hypersync_etcd_requests_total\{method="Range",code="OK"\} [1-9]/m);
   });
 
   it('the npm package etcd3 uses keys, watches, leases, locks, software transactions and elections', async () => {

@@ -156,6 +156,74 @@ describe.runIf(IS_STRICT)('HyperSync and real etcd', () => {
     for (const stream of streams) stream.cancel();
   });
 
+  /** Waits until both streams have this many replies, and returns them if they agree. */
+  async function compareReplies(streams: readonly RawStream[], count: number): Promise<readonly Message[]> {
+    await vi.waitUntil(() => streams.every(({ replies }) => replies.length >= count), POLLING);
+    expect(streams[1]!.replies).toEqual(streams[0]!.replies);
+    return streams[0]!.replies;
+  }
+
+  const openWatch = (request: Message) => compareStream('Watch.Watch', [[{ create_request: request }, 1]]);
+
+  it('renew many leases on one stream in order, but not one that was revoked', async () => {
+    const ids = Array.from({ length: 20 }, (_, at) => 100 + at);
+    for (const ID of ids) await compare('Lease.LeaseGrant', { ID, TTL: 500 + ID });
+    await compare('Lease.LeaseRevoke', { ID: 110 });
+    const streams = clients.map((client) => client.open('Lease.LeaseKeepAlive'));
+    for (const stream of streams) for (const ID of ids) stream.send({ ID });
+    const replies = await compareReplies(streams, ids.length);
+    expect(replies.map(({ TTL }) => Number(TTL))).toEqual(ids.map((ID) => (ID === 110 ? 0 : 500 + ID)));
+  });
+
+  it('split a large revision into the same fragments', async () => {
+    const range = { key: 'large/', range_end: 'large0' };
+    for (const name of 'abcde') await compare('KV.Put', { key: `large/${name}`, value: name.repeat(800_000) });
+    const streams = await openWatch({ ...range, prev_kv: true, fragment: true });
+    await compare('KV.DeleteRange', range);
+    const parts = (await compareReplies(streams, 4)).slice(1);
+    expect(parts.map(({ events, fragment }) => `${events.length} ${fragment}`)).toEqual([
+      '2 true',
+      '2 true',
+      '1 false',
+    ]);
+  });
+
+  it.each([
+    [[], 3],
+    [['Noput'], 1],
+    [['Nodelete'], 2],
+    [['Noput', 'Nodelete'], 0],
+  ])(
+    'send the same previous values through the filters %j, and then answer a progress request',
+    async (filters, count) => {
+      const key = 'filtered';
+      const streams = await openWatch({ key, filters, prev_kv: true });
+      await compare('Lease.LeaseGrant', { ID: 41, TTL: 600 });
+      for (const value of ['1', '2']) await compare('KV.Put', { key, value, lease: 41 });
+      const revision = await revisionAfter('Lease.LeaseRevoke', { ID: 41 });
+      await compareReplies(streams, 1 + count);
+      for (const stream of streams) stream.send({ progress_request: {} });
+      const replies = await compareReplies(streams, 2 + count);
+      expect(replies.at(-1)).toMatchObject({ watch_id: '-1', header: { revision: `${revision}` }, events: [] });
+      for (const stream of streams) stream.cancel();
+    },
+  );
+
+  it('serve a watch from the compacted revision, cancel one from before it, and keep an idle one', async () => {
+    const key = 'compacted';
+    const idle = await openWatch({ key: 'idle' });
+    await compare('KV.Put', { key, value: '1' });
+    const revision = await revisionAfter('KV.Put', { key, value: '2' });
+    await compare('KV.Put', { key, value: '3' });
+    await compare('KV.Compact', { revision, physical: true });
+    const from = async (start_revision: number) =>
+      (await compareStream('Watch.Watch', [[{ create_request: { key, start_revision } }, 2]]))[1]!;
+    expect(eventsOf(await from(revision)).map(({ kv }) => kv.value)).toEqual(['2', '3']);
+    expect((await from(revision - 1)).replies[1]).toMatchObject({ canceled: true, compact_revision: `${revision}` });
+    await compare('KV.Put', { key: 'idle' });
+    expect((await compareReplies(idle, 2))[1]!['events']).toHaveLength(1);
+  });
+
   /** Waits until both servers have this many keys with the prefix `name/`. */
   async function untilQueued(name: string, count: number): Promise<void> {
     const request = { key: `${name}/`, range_end: `${name}0`, count_only: true };
@@ -188,5 +256,31 @@ describe.runIf(IS_STRICT)('HyperSync and real etcd', () => {
     expect(await compare('Election.Proclaim', { leader, value: 'late' })).toHaveProperty('failure');
     expect(await compare('Election.Resign', {})).toHaveProperty('failure');
     expect(await compare('Election.Leader', { name })).toMatchObject({ kv: { value: 'second' } });
+  });
+
+  it('show an observer the same leaders and values', async () => {
+    const name = 'observed';
+    for (const ID of [51, 52]) await compare('Lease.LeaseGrant', { ID, TTL: 600 });
+    const { leader } = await compare('Election.Campaign', { name, lease: 51, value: 'a' });
+    const streams = clients.map((client) => client.open('Election.Observe'));
+    for (const stream of streams) {
+      stream.send({ name });
+      stream.end();
+    }
+    await compareReplies(streams, 1);
+    await compare('Election.Proclaim', { leader, value: 'b' });
+    await compareReplies(streams, 2);
+    await compare('Election.Campaign', { name, lease: 51, value: 'c' });
+    await compareReplies(streams, 3);
+    const waiting = compare('Election.Campaign', { name, lease: 52, value: 'd' });
+    await untilQueued(name, 2);
+    for (const wrong of [{ rev: 1 }, { key: 'observed/absent' }, { lease: 53 }])
+      expect(await compare('Election.Proclaim', { leader: { ...leader, ...wrong } })).toHaveProperty('failure');
+    expect(await compare('Election.Proclaim', {})).toHaveProperty('failure');
+    await compare('Election.Resign', { leader: { ...leader, rev: 1 } });
+    await compare('Lease.LeaseRevoke', { ID: 51 });
+    await waiting;
+    expect((await compareReplies(streams, 4)).map(({ kv }) => kv.value)).toEqual(['a', 'b', 'c', 'd']);
+    expect(await compare('Election.Leader', { name })).toMatchObject({ kv: { value: 'd', lease: '52' } });
   });
 });

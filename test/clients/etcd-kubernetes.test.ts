@@ -9,12 +9,14 @@ import { startHyperSync } from './etcd/servers.ts';
 const MEMBERS = ['n1', 'n2', 'n3', 'n4'];
 /** The least number of objects of each kind that are created after each disruption. */
 const OBJECTS_PER_PHASE = 4;
+const LISTS = 6;
 
 describe.runIf(IS_STRICT)('kube-apiserver on four members', () => {
   let host: NodeHost;
   let plane: ControlPlane;
   let nodes: readonly Served[];
   let clients: readonly KubernetesClient[] = [];
+  let storage: readonly string[];
   const names: string[] = [];
 
   beforeAll(async () => {
@@ -22,14 +24,15 @@ describe.runIf(IS_STRICT)('kube-apiserver on four members', () => {
     const { addresses, tls, ...cluster } = await startHyperSync(host, MEMBERS);
     nodes = cluster.nodes;
     plane = new ControlPlane(host.folder);
-    await plane.startApiOn([
+    storage = [
       `--etcd-servers=${addresses.map((address) => `https://${address}`).join()}`,
       `--etcd-cafile=${tls.ca}`,
       `--etcd-certfile=${tls.cert}`,
       `--etcd-keyfile=${tls.key}`,
       // Config maps are served from the API server's cache. Each list and watch of secrets reaches the store.
       '--watch-cache-sizes=secrets#0',
-    ]);
+    ];
+    await plane.startApiOn(storage);
     await plane.run(['kubectl', 'create', 'namespace', 'shop']);
     clients = ['configmaps', 'secrets'].map((resource) => new KubernetesClient(plane, 'shop', resource));
     await Promise.all(clients.map((client) => client.startWatch()));
@@ -87,5 +90,36 @@ describe.runIf(IS_STRICT)('kube-apiserver on four members', () => {
       expect(await client.list()).toEqual(names.slice(1));
       await expect.poll(() => client.events).toEqual(expected);
     }
+  });
+
+  it('serves consistent lists from its cache, for which it requests the progress of its watch', async () => {
+    const fromCache = async (): Promise<number> => {
+      const metrics = await clients[0]!.metrics();
+      const sample =
+        /^apiserver_watch_cache_consistent_read_total\{fallback="false".*"configmaps",success="true"\} (\d+)/m;
+      return Number(sample.exec(metrics)?.[1] ?? 0);
+    };
+    const [configMaps, secrets] = clients as [KubernetesClient, KubernetesClient];
+    const before = await fromCache();
+    // The cache sees no event for a secret. It waits 3 s for the revision, and is notified unasked only every 5 s.
+    for (let count = 0; count < LISTS; count++) {
+      await secrets.create(`unrelated-${count}`);
+      expect(await configMaps.list()).toEqual(names.slice(1));
+    }
+    expect((await fromCache()) - before).toBeGreaterThanOrEqual(LISTS - 1);
+  });
+
+  it('compacts the history, and then refuses to list from an old version', async () => {
+    const path = '--raw=/api/v1/namespaces/shop/secrets';
+    const { resourceVersion } = JSON.parse(await plane.run(['kubectl', 'get', path])).metadata;
+    const listOld = () =>
+      plane.run(['kubectl', 'get', `${path}?resourceVersionMatch=Exact&resourceVersion=${resourceVersion}`]);
+    await clients[1]!.create('newer');
+    expect(await listOld()).not.toContain('newer');
+    for (const client of clients) client.close();
+    await plane.killApi();
+    await plane.startApiOn([...storage, '--etcd-compaction-interval=1s']);
+    await eventually(() => expect(listOld()).rejects.toThrow('too old'));
+    expect(await plane.run(['kubectl', 'get', path])).toContain('newer');
   });
 });

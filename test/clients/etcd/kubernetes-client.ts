@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { createInterface } from 'node:readline';
-import { json } from 'node:stream/consumers';
+import { json, text } from 'node:stream/consumers';
 import { eventually, type ControlPlane } from '../../../deployment/test/kubernetes/control-plane.ts';
 
 interface Metadata {
@@ -62,6 +62,11 @@ export class KubernetesClient {
     this.#follow(metadata.resourceVersion).catch((error: Error) => this.events.push(error.message));
   }
 
+  /** Returns the API server's metrics in the Prometheus text format. */
+  async metrics(): Promise<string> {
+    return text(await this.#send('GET', '/metrics', [200], undefined, new URL(this.#url).origin));
+  }
+
   close(): void {
     this.#closed.abort();
     this.#agent.destroy();
@@ -83,9 +88,15 @@ export class KubernetesClient {
     return eventually(async () => json(await this.#send(method, path, statuses, body)));
   }
 
-  async #send(method: string, path: string, statuses: readonly number[], body?: object): Promise<IncomingMessage> {
+  async #send(
+    method: string,
+    path: string,
+    statuses: readonly number[],
+    body?: object,
+    base = this.#url,
+  ): Promise<IncomingMessage> {
     const headers = { authorization: `Bearer ${this.#token}`, 'content-type': 'application/json' };
-    const sent = request(this.#url + path, { method, headers, agent: this.#agent }).end(JSON.stringify(body));
+    const sent = request(base + path, { method, headers, agent: this.#agent }).end(JSON.stringify(body));
     const [response] = (await once(sent, 'response')) as [IncomingMessage];
     if (!statuses.includes(response.statusCode!)) throw new Error(JSON.stringify(await json(response)));
     return response;

@@ -38,6 +38,8 @@ export interface RawStream {
   /** The replies so far. A failure of the call is the last one. */
   readonly replies: readonly Message[];
   send(request: Message): void;
+  /** Tells the server that no more requests follow. */
+  end(): void;
   cancel(): void;
 }
 
@@ -79,7 +81,12 @@ export class RawClient {
     const replies: Message[] = [];
     stream.on('data', (reply) => replies.push(fromWire(reply) as Message));
     stream.on('error', (error) => replies.push(failureOf(error)));
-    return { replies, send: (request) => void stream.write(toWire(request)), cancel: () => stream.cancel() };
+    return {
+      replies,
+      send: (request) => void stream.write(toWire(request)),
+      end: () => void stream.end(),
+      cancel: () => stream.cancel(),
+    };
   }
 
   close(): void {
