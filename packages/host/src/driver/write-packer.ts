@@ -1,4 +1,5 @@
 import { AbiWriter, type Outcome } from '@hypersync/interface';
+import { pooledCopy } from '../primitives/buffer-memory.ts';
 import { MAX_PACKED_WRITES, PACKED_SESSION, packWrite, type PackedWrite } from '../state/packed-entry.ts';
 import type { OutcomeListener } from './outcome-listener.ts';
 
@@ -57,8 +58,7 @@ export class WritePacker {
   #encode(writes: readonly PackedWrite[]): Uint8Array {
     this.#writer.reset();
     for (const write of writes) packWrite(this.#writer, write);
-    const { buffer, byteOffset, length } = Buffer.from(this.#writer.written());
-    return new Uint8Array(buffer, byteOffset, length);
+    return pooledCopy(this.#writer.written());
   }
 
   /**

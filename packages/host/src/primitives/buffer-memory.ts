@@ -11,3 +11,9 @@
 export function freeBuffer(bytes: Uint8Array): void {
   if (bytes.length === bytes.buffer.byteLength) (bytes.buffer as ArrayBuffer).transfer(0);
 }
+
+/** Copies bytes. A small copy is part of Node's buffer pool, which costs much less than a buffer of its own. */
+export function pooledCopy(bytes: Uint8Array): Uint8Array {
+  const { buffer, byteOffset, length } = Buffer.from(bytes);
+  return new Uint8Array(buffer, byteOffset, length);
+}

@@ -26,6 +26,38 @@ class Session {
     this.id = id;
   }
 
+  /** Returns where an operation is in the arrays, or -1. It is usually new, or the latest. */
+  placeOf(sequence: number): number {
+    const { sequences } = this;
+    let at = sequences.length - 1;
+    while (at >= 0 && sequences[at]! > sequence) at--;
+    return at >= 0 && sequences[at] === sequence ? at : -1;
+  }
+
+  /** Adds an operation, in place of the oldest one if the session is full. Returns the size of the dropped result. */
+  add(sequence: number, answer: OperationResult): number {
+    const { sequences, answers, indexes } = this;
+    let [at, dropped] = [sequences.length, 0];
+    if (at < SESSION_DEPTH) for (; at > 0 && sequences[at - 1]! > sequence; at--) this.#move(at - 1, at);
+    else if (sequence < sequences[0]!) return answer?.length ?? 0;
+    else {
+      // Moving in place avoids `shift`, after which the arrays would have to grow again.
+      dropped = answers[0]?.length ?? 0;
+      for (at = 0; at + 1 < SESSION_DEPTH && sequences[at + 1]! <= sequence; at++) this.#move(at + 1, at);
+    }
+    sequences[at] = sequence;
+    answers[at] = answer;
+    indexes[at] = 0;
+    return dropped;
+  }
+
+  #move(from: number, to: number): void {
+    const { sequences, answers, indexes } = this;
+    sequences[to] = sequences[from]!;
+    answers[to] = answers[from]!;
+    indexes[to] = indexes[from]!;
+  }
+
   unlink(): void {
     this.older.newer = this.newer;
     this.newer.older = this.older;
@@ -71,22 +103,22 @@ export class DedupTable {
     const known = this.#sessionOf(session);
     if (known === undefined) return undefined;
     const { sequences, answers } = known;
-    const index = sequences.indexOf(sequence);
-    if (index >= 0) return answers[index];
+    const at = known.placeOf(sequence);
+    if (at >= 0) return answers[at];
     return sequences.length === SESSION_DEPTH && sequence < sequences[0]! ? null : undefined;
   }
 
   /** Returns the index of an operation's decision in the current epoch, or 0 if none is known. */
   indexOf(session: number, sequence: number): number {
     const known = this.#sessionOf(session);
-    const at = known?.sequences.lastIndexOf(sequence) ?? -1;
+    const at = known?.placeOf(sequence) ?? -1;
     return at < 0 ? 0 : known!.indexes[at]!;
   }
 
   /** Sets the index of an operation's decision, if the table has its result. */
   setIndex(session: number, sequence: number, index: number): void {
     const known = this.#sessionOf(session);
-    const at = known?.sequences.lastIndexOf(sequence) ?? -1;
+    const at = known?.placeOf(sequence) ?? -1;
     if (at >= 0) known!.indexes[at] = index;
   }
 
@@ -95,22 +127,8 @@ export class DedupTable {
     if (session === 0) return;
     let known = this.#sessionOf(session);
     if (known === undefined) this.#sessions.set(session, (known = new Session(session)));
-    const { sequences, answers, indexes } = known;
-    let index = sequences.length;
-    for (; index > 0 && sequences[index - 1]! > sequence; index--) {
-      sequences[index] = sequences[index - 1]!;
-      answers[index] = answers[index - 1]!;
-      indexes[index] = indexes[index - 1]!;
-    }
-    sequences[index] = sequence;
-    answers[index] = answer;
-    indexes[index] = 0;
-    this.#bytes += answer?.length ?? 0;
-    if (sequences.length > SESSION_DEPTH) {
-      sequences.shift();
-      indexes.shift();
-      this.#bytes -= answers.shift()?.length ?? 0;
-    } else this.#count++;
+    if (known.sequences.length < SESSION_DEPTH) this.#count++;
+    this.#bytes += (answer?.length ?? 0) - known.add(sequence, answer);
     known.usedAt = now;
     known.moveBefore(this.#sentinel);
     if (this.#count > MAX_OPERATIONS) this.#evictOldest();
@@ -123,8 +141,9 @@ export class DedupTable {
     for (let known = this.#sentinel.newer; known !== this.#sentinel; known = known.newer) {
       writer.uint(known.id);
       writer.uint(known.sequences.length);
-      for (const [index, answer] of known.answers.entries()) {
-        writer.uint(known.sequences[index]!);
+      for (let at = 0; at < known.answers.length; at++) {
+        const answer = known.answers[at]!;
+        writer.uint(known.sequences[at]!);
         writer.flag(answer !== null);
         if (answer !== null) writer.bytes(answer);
       }

@@ -2,6 +2,7 @@
 import { AbiReader, AbiWriter } from '@hypersync/interface';
 import { checkStoreRequest, COMPARISON_OPERATORS, COMPARISON_TARGETS } from '@hypersync/network';
 import type { Comparison, KeyRange, KeyRequest, RangeRequest, StoreCommand } from '@hypersync/network';
+import { pooledCopy } from '../primitives/buffer-memory.ts';
 import { readUptimeReport, writeUptimeReport, type UptimeReport } from './uptime-reports.ts';
 
 /** A command that only a node proposes. */
@@ -39,11 +40,14 @@ export function isCommand(bytes: Uint8Array): boolean {
   return bytes[0] === MARK[0] && MARK.every((byte, i) => bytes[i] === byte);
 }
 
+const scratch = new AbiWriter(Number.MAX_SAFE_INTEGER);
+
+/** A small result is in the Node.js buffer pool, so copy it before keeping it for long. */
 export function encodeCommand(command: Command): Uint8Array {
-  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 256);
-  writer.raw(MARK);
-  write(writer, command);
-  return writer.written();
+  scratch.reset();
+  scratch.raw(MARK);
+  write(scratch, command);
+  return pooledCopy(scratch.written());
 }
 
 /** Decodes a value for which `isCommand` holds, into views. Returns null unless it is a valid command. */

@@ -3,7 +3,7 @@
  * for each message, which costs more than deciding it. A test compares the output with the generated code.
  * Each result is a view that is valid only until the next call.
  */
-import { AbiWriter } from '@hypersync/interface';
+import { AbiWriter, type Position } from '@hypersync/interface';
 import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from './messages.ts';
 
 /** This writer's varints and length-prefixed bytes and strings match the protobuf wire format. */
@@ -39,7 +39,7 @@ export function encodeCommitted(
   { position, result, certificate, node, current }: CommittedAnswer,
 ): Uint8Array {
   fields.reset();
-  text(fields, 1, JSON.stringify(position));
+  text(fields, 1, positionAsJson(position));
   if (result !== null) bytes(fields, 2, result);
   if (certificate.length > 0) bytes(fields, 3, certificate);
   text(fields, 4, node);
@@ -62,10 +62,16 @@ export function encodeRead(id: number, { key, level = '', after }: ReadRequest):
 
 export function encodeValues(id: number, { position, values, node }: ValuesAnswer): Uint8Array {
   fields.reset();
-  text(fields, 1, JSON.stringify(position));
+  text(fields, 1, positionAsJson(position));
   for (const value of values) bytes(fields, 2, value);
   text(fields, 3, node);
   return listOfOne(id, READ);
+}
+
+function positionAsJson(position: Position): string {
+  return position.class === 'total-order'
+    ? `{"class":"total-order","epoch":${position.epoch},"index":${position.index}}`
+    : JSON.stringify(position);
 }
 
 /** Wraps the contents of `fields` in a request or reply, and that in a one-element list. */

@@ -1,7 +1,7 @@
 /** The largest record that is written on the calling thread. Larger ones are better overlapped with other work. */
 const MAX_INLINE_BYTES = 16 * 1024;
 /** Records are written on the calling thread only while the average write takes less than this, in ms. */
-const MAX_AVERAGE_MS = 1;
+const MAX_AVERAGE_MS = 2;
 /** The weight of the latest write in the average. */
 const SMOOTHING = 1 / 8;
 
