@@ -12,7 +12,8 @@ export const FEW_KEYS = 256;
 
 /** Keeps `depth` requests in flight for `ms` milliseconds. Values have `VALUE_BYTES`, and reads are linearizable. */
 export interface Load {
-  readonly action: 'write' | 'read';
+  /** With HyperSync's client library, a `write` is a proposal, and a `put` is a request of the data model. */
+  readonly action: 'write' | 'put' | 'read';
   readonly depth: number;
   readonly ms: number;
   /** The requests in flight are spread evenly over this many connections. @default 1 */

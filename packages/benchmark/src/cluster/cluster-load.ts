@@ -31,11 +31,12 @@ async function measure({ action, depth, ms, connections = 1, keys = FEW_KEYS }: 
   const latencies: number[] = [];
   let key = '';
   const [start, used] = [performance.now(), process.cpuUsage()];
-  const work = async ({ write, read }: Target): Promise<void> => {
+  const work = async (target: Target): Promise<void> => {
     for (let called = start; called < start + ms;) {
       key = keyAt(Math.floor(Math.random() * keys));
-      if (action === 'write') await write(key, value);
-      else if ((await read(key))?.length !== VALUE_BYTES) throw new Error('A read did not return the stored value.');
+      if (action !== 'read') await target[action](key, value);
+      else if ((await target.read(key))?.length !== VALUE_BYTES)
+        throw new Error('A read did not return the stored value.');
       const now = performance.now();
       latencies.push(now - called);
       called = now;
@@ -163,6 +164,7 @@ function perform(order: Order, pool: Pool): unknown {
     case 'gap':
       return takeGap();
     case 'read':
+    case 'put':
     case 'write':
       return measure(order, pool);
   }

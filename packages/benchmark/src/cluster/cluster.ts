@@ -76,7 +76,7 @@ async function rateRows(plan: Plan, sides: readonly Side[], scenario: Scenario):
   const ms = scenario.action === 'read' ? plan.roundMs / 2 : plan.roundMs;
   const measured = await inTurns(sides, { ...scenario, ms }, plan.rounds);
   const all = [...measured].map(([side, rounds]) => ({ ...side, rounds }));
-  const hasThreads = plan.rows.includes('threads') && scenario.action === 'write';
+  const hasThreads = plan.rows.includes('threads') && scenario.action !== 'read';
   const profiled = all.filter(({ cluster }) => hasThreads && cluster.kind === 'hypersync');
   return [...scenarioRows(scenario, all), ...profiled.flatMap((series) => threadRows(scenario, series))];
 }

@@ -11,6 +11,7 @@ import { GrpcConnection } from './grpc-client.ts';
 
 export interface Target {
   readonly write: (key: string, value: Buffer) => Promise<unknown>;
+  readonly put: Target['write'];
   /** Writes the keys in one transaction. */
   readonly writeAll: (keys: readonly string[], value: Buffer) => Promise<unknown>;
   readonly read: (key: string) => Promise<Uint8Array | undefined>;
@@ -22,6 +23,7 @@ function ours(addresses: readonly string[], folder: string | null): Target {
   const client = clientOf(addresses, folder!);
   return {
     write: (key, value) => client.propose(key, value),
+    put: (key, value) => client.kv.put(key, value),
     writeAll(keys, value) {
       const success = keys.map((key) => ({ type: 'put', key: Buffer.from(key), value }) as const);
       return client.execute({ type: 'txn', compare: [], success, failure: [] });
@@ -39,8 +41,10 @@ function etcd([address = '']: readonly string[], folder: string | null): Target 
   const credentials = folder === null ? null : credentialsIn(folder);
   const connection = new GrpcConnection(address, credentials && { ...credentials, cert: credentials.certificate });
   const range = (key: string): Promise<Buffer> => connection.call('/etcdserverpb.KV/Range', rangeRequest(key));
+  const put: Target['put'] = (key, value) => connection.call('/etcdserverpb.KV/Put', putRequest(key, value));
   return {
-    write: (key, value) => connection.call('/etcdserverpb.KV/Put', putRequest(key, value)),
+    write: put,
+    put,
     writeAll: (keys, value) => connection.call('/etcdserverpb.KV/Txn', txnRequest(keys, value)),
     read: async (key) => rangeResponse(await range(key)).value,
     inspect: async (key) => rangeResponse(await range(key)),

@@ -49,6 +49,7 @@ export const SCENARIOS = {
   'writes-256': scenario('write', 256, {
     targets: { raft: times(5, 2.3), pbft: { 'etcd-tls': { ratio: 1, rate: 10_000 } } },
   }),
+  'puts-256': scenario('put', 256),
   connections: scenario('write', 256, { connections: 256, targets: { raft: times(2, 1.3) } }),
   'reads-1': scenario('read', 1),
   'reads-256': scenario('read', 256),

@@ -55,7 +55,7 @@ export function threadRows(scenario: Scenario, { name, rounds }: Series): readon
 }
 
 export function titleOf({ action, depth, connections, keys }: Scenario): string {
-  const what = action === 'write' ? `writes of ${VALUE_BYTES} B` : 'linearizable reads';
+  const what = action === 'read' ? 'linearizable reads' : `${action}s of ${VALUE_BYTES} B`;
   const load = connections > 1 ? `${connections} connections` : `${depth} in flight`;
   return `${what}, ${load}, ${keys.toLocaleString('en-US')} keys`;
 }

@@ -51,7 +51,7 @@ export async function runRound(side: Side, load: Load): Promise<Round> {
   const measured = await client.measure(load, entry);
   // This read also waits for a member that lags.
   const [after] = await Promise.all([client.inspect(other, measured.key), setTimeout(SETTLE_MS)]);
-  const problem = load.action === 'write' ? discrepancy(before, measured, after) : null;
+  const problem = load.action === 'read' ? null : discrepancy(before, measured, after);
   if (problem !== null) throw new Error(`${side.name}: ${problem}`);
   return {
     rate: measured.rate,
