@@ -7,6 +7,7 @@ import type { CreateNodeOptions } from '../src/create-node.ts';
 import type { Node } from '../src/node/node.ts';
 import { watchNode } from '../src/service/watch.ts';
 import { packWrite } from '../src/state/packed-entry.ts';
+import type { WatchItem } from '../src/telemetry/watch-buffer.ts';
 import { handMadeHost } from './hand-made.ts';
 import { ORDERED } from './migration/mechanisms.ts';
 import { realMechanism } from './real.ts';
@@ -78,7 +79,8 @@ describe('under raft', () => {
     await proposeAll(node, numbers(10));
     expect(node.member.state.logIndex).toBe(1);
     const watch = watchNode(node, { epoch: 1, index: 8 });
-    const items = await Array.fromAsync(numbers(4), async () => (await watch.next()).value);
+    const items: WatchItem[] = [];
+    for await (const item of watch) if (items.push(item) === 4) break;
     expect(items).toMatchObject([
       { type: 'bearing', missed: false },
       ...[8, 9, 10].map((index) => ({ decision: { position: { index } } })),
@@ -133,7 +135,8 @@ describe('under raft', () => {
     }
     expect(entries).toEqual([5, 1, 1]);
     await node.stop();
-    const items = await Array.fromAsync(watch);
+    const items: WatchItem[] = [];
+    for await (const item of watch) items.push(item);
     expect(items.filter((item) => item.type === 'bearing' && item.missed)).toEqual([]);
     expect(items.flatMap((item) => (item.type === 'sealed' ? indexOf(item.end) : []))).toEqual([5, 5]);
     expect(items.filter(({ type }) => type === 'decision')).toHaveLength(15);
