@@ -22,7 +22,7 @@ function pack(all: readonly PackedWrite[]): Uint8Array {
 describe('the format', () => {
   it('is fixed', () => {
     const value = pack([write(7), { session: 300, sequence: 2, value: new Uint8Array() }]);
-    expect(Buffer.from(value).toString('hex')).toBe('fc5701' + '07010107' + 'ac020200');
+    expect(Buffer.from(value).toString('hex')).toBe('fc570107010107ac020200');
     expect(unpackWrites({ session: 0, value })).toEqual([
       write(7),
       { session: 300, sequence: 2, value: new Uint8Array() },

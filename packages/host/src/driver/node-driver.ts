@@ -62,9 +62,9 @@ const MAX_OVERDUE_STEPS = 1000;
  * Runs one incarnation of a mechanism. The mechanism is a state machine without I/O: each step takes a batch of inputs
  * and returns effects, which the driver carries out.
  *
- * Inputs queue up while a step runs. A step starts at the end of an event loop turn, so that all input of that turn forms
- * one batch and the turn's outgoing messages leave first. After each step, the driver does the following, in the order
- * that the interface's `Effects` requires:
+ * Inputs queue up while a step runs. A step starts at the end of an event loop turn, so that all input of that turn
+ * forms one batch and the turn's outgoing messages leave first. After each step, the driver does the following, in the
+ * order that the interface's `Effects` requires:
  *
  * 1. Write the `persist` batches and schedule a flush. The disk is the slowest part, so it starts first. Batches
  *    written during a flush share the next one (group commit).

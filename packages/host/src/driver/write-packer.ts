@@ -62,8 +62,8 @@ export class WritePacker {
   }
 
   /**
-   * A final rejection may be due to the entry instead of its writes, for example because the mechanism is configured for
-   * small values. The writes are then tried again in smaller entries, and in the end each alone.
+   * A final rejection may be due to the entry instead of its writes, for example because the mechanism is configured
+   * for small values. The writes are then tried again in smaller entries, and in the end each alone.
    */
   #resolve(listeners: readonly OutcomeListener[], bytes: number, outcome: Outcome): void {
     this.#surplus -= listeners.length - 1;

@@ -223,8 +223,8 @@ export class ReadCall implements RetryableRequest {
 }
 
 /**
- * Whether a write may share a log entry with others. A Byzantine mechanism certifies each entry, so a write whose result
- * includes a certificate needs its own. The results of store commands have none.
+ * Whether a write may share a log entry with others. A Byzantine mechanism certifies each entry, so a write whose
+ * result includes a certificate needs its own. The results of store commands have none.
  */
 function isPackable({ state, descriptor }: EpochMember, op: Op, { id, sequence }: ProposeCall['session']): boolean {
   if (!state.isPacking || descriptor.guarantee !== 'total-order' || !isCount(id) || !isCount(sequence)) return false;

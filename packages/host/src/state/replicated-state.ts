@@ -14,8 +14,9 @@ type Applied = PackedWrite & Partial<Pick<Decision, 'proposer'>>;
  * Wraps a state machine with its applied index and deduplication table. Mechanisms detect retries only for a limited
  * time and within one epoch; this layer makes an operation take effect once across epochs.
  *
- * The mechanism numbers log entries, and applications see numbered decisions. A packed entry holds several decisions, so
- * this layer counts them itself. Both numbers start at 1 in each epoch, and they are equal in an epoch without packing.
+ * The mechanism numbers log entries, and applications see numbered decisions. A packed entry holds several decisions,
+ * so this layer counts them itself. Both numbers start at 1 in each epoch, and they are equal in an epoch without
+ * packing.
  */
 export class ReplicatedState {
   /** It changes only when a raised feature version converts the built-in state. */

@@ -7,8 +7,8 @@ const SMOOTHING = 1 / 8;
 
 /**
  * Decides whether a record is written synchronously or in the thread pool. On a fast disk, waking another thread and
- * being woken by it costs more than the write. On a slow one, a synchronous write would delay heartbeats and replies. One
- * stalled write therefore sends the following ones to the pool, until their times show that the disk has recovered.
+ * being woken by it costs more than the write. On a slow one, a synchronous write would delay heartbeats and replies.
+ * One stalled write therefore sends the following ones to the pool, until their times show that the disk has recovered.
  */
 export class WritePolicy {
   /** Nothing is known about the disk at first, so the first write goes to the pool. */
