@@ -23,11 +23,19 @@ export function runtimeScript(node: LauncherNode, entry: string): string {
   printf 'hypersync: no generation is active in %s.\\nnext: hyper-install status --root "%s"\\n' "$root" "$root" >&2
   exit 78
 }
-# With the glibc and V8 defaults, a busy node uses about 100 MB more memory for at most 20% more write throughput.
-export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_:-131072}"
+case \${HYPERSYNC_OPTIMIZE:-memory} in
+memory) mapped=131072 heap='--max-semi-space-size=2' ;;
+throughput) mapped=8388608 heap='--max-semi-space-size=8 --initial-old-space-size=128 --no-memory-reducer' ;;
+*)
+  printf 'hypersync: HYPERSYNC_OPTIMIZE is invalid.\\nnext: set it to memory or throughput, or unset it.\\n' >&2
+  exit 78
+  ;;
+esac
+# With the glibc and V8 defaults, a busy node uses about 100 MB more memory.
+export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_:-$mapped}"
 # Collecting a young generation this small takes less time than waking helper threads.
-young='--max-semi-space-size=2 --no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
-exec "$node" $young --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
+young='--no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
+exec "$node" $heap $young --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
 `;
 }
 

@@ -59,6 +59,17 @@ it('uses its copy of the Node.js of the installer after the original is removed'
   expect(readdirSync(join(root, 'bin'))).toEqual(['hypersync']);
 });
 
+it('gives the node a larger heap if asked to, and refuses an unknown choice', async () => {
+  await keep(process.execPath);
+  install();
+  const script = 'console.log(process.env.MALLOC_MMAP_THRESHOLD_, process.execArgv[0])';
+  writeFileSync(join(root, 'current/runtime/runtime.mjs'), script);
+  const start = (choice: string) => spawnSync(launcher(), { env: { HYPERSYNC_OPTIMIZE: choice }, encoding: 'utf8' });
+  expect(start('').stdout).toBe('131072 --max-semi-space-size=2\n');
+  expect(start('throughput').stdout).toBe('8388608 --max-semi-space-size=8\n');
+  expect(start('fast')).toMatchObject({ status: 78, stderr: expect.stringContaining('memory or throughput') });
+});
+
 it('without a generation it says so', async () => {
   await keep(process.execPath);
   const { status, stderr } = spawnSync(launcher(), ['list'], { encoding: 'utf8' });
