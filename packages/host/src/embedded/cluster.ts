@@ -124,6 +124,11 @@ export class Cluster {
     return { applied, recent: machine.recent, read: (key) => this.#node(node).member.state.machine.read(key) };
   }
 
+  /** @internal Returns the number of log entries that a node has applied in its epoch. */
+  logIndexOf(node: NodeId): number {
+    return this.#node(node).member.state.logIndex;
+  }
+
   /**
    * Calls {@link Migration.start} on as many nodes as must authorize it, then waits up to 5 s for all running nodes to
    * enter the next epoch.

@@ -4,6 +4,7 @@
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Decision, NodeId } from '@hypersync/interface';
+import { endOfTurn } from '../primitives/time.ts';
 import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -31,10 +32,16 @@ export async function agree(
 async function agreeInOrder(cluster: Cluster, deadline: number): Promise<number> {
   const values = valuesOf(cluster);
   const committed = await Promise.all(
-    values.map((value, i) => cluster.propose(value, { timeoutMs: left(deadline), ...nth(cluster, i) })),
+    values.map(async (value, i) => {
+      // Values of one turn would share a log entry, and leave the mechanism nothing to order.
+      for (let turn = 0; turn < i; turn++) await endOfTurn();
+      return cluster.propose(value, { timeoutMs: left(deadline), ...nth(cluster, i) });
+    }),
   );
   const last = Math.max(...committed.map(({ position }) => (position.class === 'total-order' ? position.index : 0)));
-  const complete = (): boolean => cluster.nodes.every((node) => cluster.state(node).applied >= last);
+  // A node that received a packed entry damaged has too few decisions, so the wait is for the entries.
+  const entries = Math.max(...cluster.nodes.map((node) => cluster.logIndexOf(node)));
+  const complete = (): boolean => cluster.nodes.every((node) => cluster.logIndexOf(node) >= entries);
   if (!(await cluster.until(complete, left(deadline))))
     throw disagreement(cluster, 'a node did not deliver all values');
   const sequences = cluster.nodes.map((node) => {

@@ -1,17 +1,17 @@
 import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { AbiWriter, type Decision } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../../../test/strict.ts';
-import { DecisionDigest } from '../src/audit/decision-digest.ts';
-import type { CreateNodeOptions } from '../src/create-node.ts';
-import type { Node } from '../src/node/node.ts';
-import { watchNode } from '../src/service/watch.ts';
-import { packWrite } from '../src/state/packed-entry.ts';
-import type { WatchItem } from '../src/telemetry/watch-buffer.ts';
-import { handMadeHost } from './hand-made.ts';
-import { ORDERED } from './migration/mechanisms.ts';
-import { realMechanism } from './real.ts';
-import { startNodes } from './running-nodes.ts';
+import { IS_STRICT } from '../../../../test/strict.ts';
+import { DecisionDigest } from '../../src/audit/decision-digest.ts';
+import type { CreateNodeOptions } from '../../src/create-node.ts';
+import type { Node } from '../../src/node/node.ts';
+import { watchNode } from '../../src/service/watch.ts';
+import { packWrite } from '../../src/state/packed-entry.ts';
+import type { WatchItem } from '../../src/telemetry/watch-buffer.ts';
+import { handMadeHost } from '../hand-made.ts';
+import { ORDERED } from '../migration/mechanisms.ts';
+import { realMechanism } from '../real.ts';
+import { startNodes } from '../running-nodes.ts';
 
 const PATIENT = { timeoutMs: 60_000 };
 const numbers = (count: number, first = 1): number[] => Array.from({ length: count }, (_, i) => first + i);

@@ -1,6 +1,6 @@
 import { noEffects } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { DurableReports } from '../src/driver/durable-reports.ts';
+import { DurableReports } from '../../src/driver/durable-reports.ts';
 
 function stage() {
   const timers = new Set<() => void>();
