@@ -137,7 +137,7 @@ export class NodeDriver {
   }
 
   get pendingRequests(): number {
-    return this.#pending.size + this.#packer.surplus;
+    return this.#pending.size + this.#packer.uncountedWrites;
   }
 
   /**

@@ -19,7 +19,8 @@ export class WritePacker {
   #writes: PackedWrite[] = [];
   #bytes = 0;
   #maxBytes = ENTRY_BYTES;
-  #surplus = 0;
+  /** The writes in pending packed entries, without the first of each. */
+  #sharingWrites = 0;
 
   constructor(propose: (listener: OutcomeListener, entry: PackedWrite) => void) {
     this.#propose = propose;
@@ -30,9 +31,9 @@ export class WritePacker {
     return this.#writes.length === 0;
   }
 
-  /** The number of writes without an outcome, less the number of proposals that carry them. */
-  get surplus(): number {
-    return this.#surplus + this.#writes.length;
+  /** Pending writes that a count of proposals misses: those of the open entry, and all but one of each packed one. */
+  get uncountedWrites(): number {
+    return this.#sharingWrites + this.#writes.length;
   }
 
   /** Adds a write to the open entry, or to a new one if it does not fit. */
@@ -50,7 +51,7 @@ export class WritePacker {
     const [listeners, writes, bytes] = [this.#listeners, this.#writes, this.#bytes];
     [this.#listeners, this.#writes, this.#bytes] = [[], [], 0];
     if (writes.length === 1) return this.#propose(listeners[0]!, writes[0]!);
-    this.#surplus += writes.length - 1;
+    this.#sharingWrites += writes.length - 1;
     const resolve = (outcome: Outcome): void => this.#resolve(listeners, bytes, outcome);
     this.#propose({ resolve }, { session: PACKED_SESSION, sequence: 0, value: this.#encode(writes) });
   }
@@ -66,7 +67,7 @@ export class WritePacker {
    * for small values. The writes are then tried again in smaller entries, and in the end each alone.
    */
   #resolve(listeners: readonly OutcomeListener[], bytes: number, outcome: Outcome): void {
-    this.#surplus -= listeners.length - 1;
+    this.#sharingWrites -= listeners.length - 1;
     const isFinal = outcome.kind === 'rejected' && !outcome.retryable;
     if (isFinal) this.#maxBytes = Math.min(this.#maxBytes, Math.floor(bytes / 2));
     const passed = isFinal ? { ...outcome, retryable: true } : outcome;

@@ -71,10 +71,10 @@ describe('the packer', () => {
   it('gives each write the outcome of its entry, and counts it until then', () => {
     const { add, packer, proposed, outcomes } = stage();
     add(writes(3));
-    expect(packer.surplus).toBe(2);
+    expect(packer.uncountedWrites).toBe(2);
     proposed[0]!.resolve({ kind: 'unknown' });
     expect(outcomes).toEqual(writes(3).map(() => ({ kind: 'unknown' })));
-    expect(packer.surplus).toBe(0);
+    expect(packer.uncountedWrites).toBe(0);
   });
 
   it('has the writes of a rejected entry retried in smaller ones', () => {
