@@ -2,7 +2,7 @@
 // checkout. With `-- --keep`, the registry keeps running afterwards.
 import { join } from 'node:path';
 import raft from '../packages/mechanisms/raft/package.json' with { type: 'json' };
-import { freePort } from '../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../packages/runtime/network/src/primitives/free-port.ts';
 import { flipOneBit, json, makeChain, expectExit, StepFailed, type Chain } from './quickstart/chain.ts';
 import { resetWorkDir, keepRegistry, WORK_DIR, stopKeptRegistry } from './quickstart/work-dir.ts';
 import { realCluster } from './quickstart/processes.ts';

@@ -3,7 +3,7 @@
  * SHA-256 has its own tests and is ten times slower under coverage, so it runs here first.
  */
 import { configureGlobal } from 'fast-check';
-import { sha256 } from '../packages/consensus-kit/src/sha256.ts';
+import { sha256 } from '../packages/sdk/consensus-kit/src/sha256.ts';
 
 sha256(new Uint8Array(1));
 

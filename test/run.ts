@@ -113,8 +113,8 @@ function runChecks(): Counts {
   const commands: readonly (readonly string[])[] = [
     ['tsc', '-p', '.'],
     // The dashboard and the federation view run in a browser and have different globals.
-    ['tsc', '-p', 'packages/api/src/dashboard'],
-    ['tsc', '-p', 'packages/federation/src/view'],
+    ['tsc', '-p', 'packages/runtime/api/src/dashboard'],
+    ['tsc', '-p', 'packages/services/federation/src/view'],
     ['oxlint', '--type-aware', '--deny-warnings'],
     ['oxfmt', '--check'],
     ['knip', '--no-progress'],

@@ -28,9 +28,9 @@ function project(name: string, include: string[], timeoutSeconds: number, exclud
 /** Each compliance suite simulates for seconds, so they run with `sim` and without coverage overhead. */
 const COMPLIANCE = 'packages/mechanisms/*/test/compliance.test.ts';
 /** Checks the output of `npm run docs`. It belongs to `tidy` so that `npm run check` finds a stale page. */
-const GENERATED = 'packages/*/test/generated.test.ts';
+const GENERATED = 'packages/**/test/generated.test.ts';
 /** A real browser against a running cluster or forge. */
-const BROWSER = 'packages/{api/test/dashboard,federation/test/view}.test.ts';
+const BROWSER = 'packages/{runtime/api/test/dashboard,services/federation/test/view}.test.ts';
 
 export default defineConfig({
   test: {
@@ -40,7 +40,7 @@ export default defineConfig({
     globalSetup: 'test/e2e/shared.ts',
     projects: [
       project('tidy', ['test/tidy/*.test.ts', GENERATED], 60),
-      project('unit', ['{packages,registry,installer,deployment}/**/test/*.test.ts'], 120, [
+      project('unit', ['{packages,registry,installer,deployment}/**/test/**/*.test.ts'], 120, [
         COMPLIANCE,
         BROWSER,
         GENERATED,
@@ -48,7 +48,7 @@ export default defineConfig({
       project('sim', [COMPLIANCE, '{packages,test}/**/*.sim.ts'], 240),
       project('attacks', ['test/attacks/*.test.ts'], 120),
       project('crash', ['test/crash/*.test.ts'], 400),
-      project('e2e', ['test/e2e/*.test.ts'], 240),
+      project('e2e', ['test/e2e/**/*.test.ts'], 240),
       project('browser', [BROWSER], 120),
       project('chaos', ['test/chaos/*.test.ts'], 240),
       project('compat', ['test/compat/*.test.ts'], 400),
@@ -62,14 +62,14 @@ export default defineConfig({
       exclude: [
         '**/main.ts',
         '**/worker.ts',
-        'packages/host/src/sandbox/prelude/**',
+        'packages/runtime/host/src/sandbox/prelude/**',
         '**/*-validators.mjs',
         '**/compile-validators.ts',
         // Benchmarks and examples run as separate programs, and the dashboard runs in a browser.
         'packages/{benchmark,examples}/**',
-        'packages/{api/src/dashboard,federation/src/view,web/src/browser}/**',
+        'packages/{runtime/api/src/dashboard,services/federation/src/view,runtime/web/src/browser}/**',
       ],
-      include: ['{packages,packages/mechanisms}/*/src/**/*.ts', '{registry,installer}/src/**/*.ts'],
+      include: ['{packages,packages/*}/*/src/**/*.ts', '{registry,installer}/src/**/*.ts'],
     },
   },
 });

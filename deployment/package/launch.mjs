@@ -7,7 +7,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { pinnedNode } from './pinned-node.mjs';
 
-const SOURCES = { 'hyper-publish': 'packages/publisher/src/main.ts', 'hyper-registry': 'registry/src/main.ts' };
+const SOURCES = {
+  'hyper-publish': 'packages/delivery/publisher/src/main.ts',
+  'hyper-registry': 'registry/src/main.ts',
+};
 const FORWARDED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 
 const inPackage = (path) => new URL(`../../${path}`, import.meta.url);

@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 import { create } from 'tar';
-import { SOURCES_ARCHIVE } from '../../packages/publisher/src/build/checkout.ts';
+import { SOURCES_ARCHIVE } from '../../packages/delivery/publisher/src/build/checkout.ts';
 import { buildInputs } from './build-inputs.ts';
 
 const checkout = join(import.meta.dirname, '..', '..');
@@ -15,7 +15,7 @@ const dist = join(checkout, 'deployment', 'dist');
 rmSync(dist, { recursive: true, force: true });
 await build({
   cwd: checkout,
-  input: { 'hyper-publish': 'packages/publisher/src/main.ts', 'hyper-registry': 'registry/src/main.ts' },
+  input: { 'hyper-publish': 'packages/delivery/publisher/src/main.ts', 'hyper-registry': 'registry/src/main.ts' },
   platform: 'node',
   tsconfig: false,
   // rolldown has native code, so npm installs it for the vendor's platform. A vendor who uses an HSM installs pkcs11js

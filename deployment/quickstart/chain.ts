@@ -34,7 +34,7 @@ export function makeChain(): Chain {
     tree: join(workspace, 'tree'),
     license: join(WORK_DIR, 'license.jwt'),
     publish: async (...args) => {
-      const program = join(CHECKOUT, 'packages/publisher/src/main.ts');
+      const program = join(CHECKOUT, 'packages/delivery/publisher/src/main.ts');
       const finished = await runProgram(program, [...args, '--workspace', workspace, '--passphrase-file', passphrase]);
       return expectExit(`hyper-publish ${args[0]}`, finished, 0).stdout;
     },

@@ -1,6 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { json, expectExit, type Chain } from './chain.ts';
 import { WORK_DIR } from './work-dir.ts';
 import { startServer } from './programs.ts';

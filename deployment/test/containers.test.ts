@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { NODE_SETTINGS } from '../../packages/manifest/src/settings/node-setting-names.ts';
+import { NODE_SETTINGS } from '../../packages/delivery/manifest/src/settings/node-setting-names.ts';
 import { CHART, COMPOSE, isInstalled, outputOf, PACKAGE_DIR } from './programs.ts';
 
 const read = (path: string): string => readFileSync(join(PACKAGE_DIR, path), 'utf8');
@@ -120,7 +120,7 @@ describe.skipIf(!isInstalled('helm'))('the Helm chart (needs the conda-forge pac
 
   it('asks for probes that the API answers, at a port that is there', () => {
     const [node] = podOf(render()).containers as [Container];
-    const { paths } = JSON.parse(read('../packages/api/openapi.json')) as { paths: Record<string, unknown> };
+    const { paths } = JSON.parse(read('../packages/runtime/api/openapi.json')) as { paths: Record<string, unknown> };
     const probes = [node.startupProbe, node.livenessProbe, node.readinessProbe].map((probe) => probe!.httpGet);
     expect(probes.map(({ path }) => path)).toEqual(['/startupz', '/livez', '/readyz']);
     expect(

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { nodeFileSystem, openStore } from '../../packages/store/src/index.ts';
+import { nodeFileSystem, openStore } from '../../packages/delivery/store/src/index.ts';
 
 const scripts = fileURLToPath(new URL('..', import.meta.url));
 let box = '';

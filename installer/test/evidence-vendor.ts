@@ -12,9 +12,9 @@ import {
 import { bundleName } from '@hypersync/store';
 import { fakeRegistry, fakeSigningKey, makeArtifact, type FakeArtifact, type FakeSigningKey } from '@hypersync/testkit';
 import { parseSigstoreRoot } from '@hypersync/trust';
-import { signerOf } from '../../packages/publisher/src/signer.ts';
-import { signWitnessed } from '../../packages/publisher/src/sigstore/sign-witnessed.ts';
-import { IDENTITY, ISSUER, startSigstoreServices } from '../../packages/publisher/test/sigstore-services.ts';
+import { signerOf } from '../../packages/delivery/publisher/src/signer.ts';
+import { signWitnessed } from '../../packages/delivery/publisher/src/sigstore/sign-witnessed.ts';
+import { IDENTITY, ISSUER, startSigstoreServices } from '../../packages/delivery/publisher/test/sigstore-services.ts';
 import type { Host } from './fixture.ts';
 
 export const mlDsaKey = (id: string): FakeSigningKey => fakeSigningKey(id, 'ml-dsa-87');

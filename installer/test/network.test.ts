@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { serveSilence } from '../../packages/registry-client/test/loopback.ts';
-import { serve, testAuthority } from '../../packages/registry-client/test/servers.ts';
+import { serveSilence } from '../../packages/delivery/registry-client/test/loopback.ts';
+import { serve, testAuthority } from '../../packages/delivery/registry-client/test/servers.ts';
 import { openBench } from '../../registry/test/fixture.ts';
 import { Host, writeSecret } from './fixture.ts';
 
@@ -50,7 +50,7 @@ it('ends on SIGTERM behind a silent proxy, and otherwise gives up as configured'
 });
 
 it('accepts --ca as a link to a DER file', async () => {
-  const fixtures = new URL('../../packages/registry-client/test/fixtures/', import.meta.url);
+  const fixtures = new URL('../../packages/delivery/registry-client/test/fixtures/', import.meta.url);
   const [cert = '', key = ''] = ['server.pem', 'server.key'].map((name) =>
     readFileSync(new URL(name, fixtures), 'utf8'),
   );

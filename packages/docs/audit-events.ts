@@ -1,5 +1,5 @@
 // Generates the reference page of audit events from their catalogue.
-import { AUDIT_EVENTS } from '../host/src/audit/catalogue.ts';
+import { AUDIT_EVENTS } from '../runtime/host/src/audit/catalogue.ts';
 
 /** Returns the lines of the page. */
 export function auditEvents(): readonly string[] {

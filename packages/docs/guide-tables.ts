@@ -1,9 +1,9 @@
 // Generates the tables inside written pages from the manifests, the descriptors and the host's migration rules.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { judgeMove, type Move } from '../host/src/index.ts';
-import type { Descriptor } from '../interface/src/index.ts';
-import { compareMechanisms, loadCatalog, tierName } from '../manifest/src/index.ts';
+import { judgeMove, type Move } from '../runtime/host/src/index.ts';
+import type { Descriptor } from '../sdk/interface/src/index.ts';
+import { compareMechanisms, loadCatalog, tierName } from '../delivery/manifest/src/index.ts';
 
 const PAGES = ['mechanisms/choosing.md', 'concepts/tiers.md', 'operations/migration.md'];
 

@@ -1,8 +1,8 @@
 // Generates the reference pages for the REST API and the node configuration from their schemas.
 import { readFileSync } from 'node:fs';
-import { errorsOf, type Operation, type Schema } from '../api/src/contract/operation.ts';
-import { OPERATIONS } from '../api/src/contract/operations/index.ts';
-import { NODE_SETTINGS } from '../manifest/src/settings/node-setting-names.ts';
+import { errorsOf, type Operation, type Schema } from '../runtime/api/src/contract/operation.ts';
+import { OPERATIONS } from '../runtime/api/src/contract/operations/index.ts';
+import { NODE_SETTINGS } from '../delivery/manifest/src/settings/node-setting-names.ts';
 import { auditEvents } from './audit-events.ts';
 
 const MARK = '<!-- Generated from the schemas by `npm run docs`. Do not edit. -->';

@@ -2,8 +2,8 @@ import { copyFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { runSigning } from '../../packages/publisher/test/run-cli.ts';
-import { removeTemplates, vendorThat } from '../../packages/publisher/test/test-vendor.ts';
+import { runSigning } from '../../packages/delivery/publisher/test/run-cli.ts';
+import { removeTemplates, vendorThat } from '../../packages/delivery/publisher/test/test-vendor.ts';
 import { createRegistryServer, fsck } from '../src/index.ts';
 import { bundlePath } from '../src/tree-files.ts';
 

@@ -6,7 +6,7 @@ import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { keyOf, openStore, readVersion } from '@hypersync/object-store';
 import { writeVendorTree } from '@hypersync/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { startAzurite, startSeaweed, type StoreServer } from '../../packages/object-store/test/servers.ts';
+import { startAzurite, startSeaweed, type StoreServer } from '../../packages/delivery/object-store/test/servers.ts';
 import { IS_STRICT } from '../../test/strict.ts';
 import { createRegistryServer, runProgram } from '../src/index.ts';
 import { makeTree, vendorWithRevokedLicense } from './fixture.ts';

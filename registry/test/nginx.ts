@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 
 export interface Nginx extends AsyncDisposable {
   readonly url: string;

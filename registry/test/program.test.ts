@@ -85,7 +85,9 @@ test('serve keeps running after its log pipe is closed', async () => {
 });
 
 test('serve speaks TLS', async () => {
-  const certificates = fileURLToPath(new URL('../../packages/registry-client/test/fixtures/', import.meta.url));
+  const certificates = fileURLToPath(
+    new URL('../../packages/delivery/registry-client/test/fixtures/', import.meta.url),
+  );
   const flags = ['--tls-cert', join(certificates, 'server.pem'), '--tls-key', join(certificates, 'server.key')];
   const { exitCode, stdout } = await run([
     'serve',

@@ -1,13 +1,17 @@
 import { afterAll } from 'vitest';
 import { join } from 'node:path';
-import { readCeremony, writeCeremony, type CeremonyFile } from '../../packages/publisher/src/ceremony/ceremony-file.ts';
-import { finishCeremony } from '../../packages/publisher/src/ceremony/finish.ts';
-import { dutiesOf, signCeremony } from '../../packages/publisher/src/ceremony/sign.ts';
-import { renewOfflineRoles, startCeremony } from '../../packages/publisher/src/ceremony/start.ts';
-import { openKeyring } from '../../packages/publisher/src/keyring.ts';
-import { yank } from '../../packages/publisher/src/publish.ts';
-import { rotateKeys } from '../../packages/publisher/src/rotate-keys.ts';
-import { removeTemplates, vendorThat, type VendorBox } from '../../packages/publisher/test/test-vendor.ts';
+import {
+  readCeremony,
+  writeCeremony,
+  type CeremonyFile,
+} from '../../packages/delivery/publisher/src/ceremony/ceremony-file.ts';
+import { finishCeremony } from '../../packages/delivery/publisher/src/ceremony/finish.ts';
+import { dutiesOf, signCeremony } from '../../packages/delivery/publisher/src/ceremony/sign.ts';
+import { renewOfflineRoles, startCeremony } from '../../packages/delivery/publisher/src/ceremony/start.ts';
+import { openKeyring } from '../../packages/delivery/publisher/src/keyring.ts';
+import { yank } from '../../packages/delivery/publisher/src/publish.ts';
+import { rotateKeys } from '../../packages/delivery/publisher/src/rotate-keys.ts';
+import { removeTemplates, vendorThat, type VendorBox } from '../../packages/delivery/publisher/test/test-vendor.ts';
 import { asRun, type AttackCase, type AttackRow } from './fixture.ts';
 
 afterAll(removeTemplates);

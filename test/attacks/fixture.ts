@@ -7,7 +7,7 @@ import { nodeFileSystem, nodeLockFiles, type FileSystem } from '@hypersync/store
 import { createFakeVendor, fakeRegistry, type FakeVendor } from '@hypersync/testkit';
 import { Host, ROOT, type Run } from '../../installer/test/fixture.ts';
 import { bytesAt } from '../../installer/test/vendor-server.ts';
-import { serve, type Handler, type TestServer } from '../../packages/registry-client/test/servers.ts';
+import { serve, type Handler, type TestServer } from '../../packages/delivery/registry-client/test/servers.ts';
 
 /** One attack in the catalog, with one or more cases and their required outcomes. */
 export interface AttackRow {

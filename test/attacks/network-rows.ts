@@ -6,7 +6,7 @@ import {
   serveTls,
   type Handler,
   type TestServer,
-} from '../../packages/registry-client/test/servers.ts';
+} from '../../packages/delivery/registry-client/test/servers.ts';
 import { openBench } from '../../registry/test/fixture.ts';
 import { asRun, demand, type AttackRow, type Bench } from './fixture.ts';
 import { TIER_ESCAPE } from './tier-escape.ts';

@@ -3,8 +3,8 @@ import type { TierManifest } from '@hypersync/manifest';
 import { publishPackage, secretOf } from '@hypersync/registry-client';
 import { publish } from '@hypersync/publisher';
 import { pluginFiles, soloPluginSource } from '@hypersync/testkit';
-import { overwriteBuild, readTree, vendorThat } from '../../packages/publisher/test/test-vendor.ts';
-import { serve } from '../../packages/registry-client/test/servers.ts';
+import { overwriteBuild, readTree, vendorThat } from '../../packages/delivery/publisher/test/test-vendor.ts';
+import { serve } from '../../packages/delivery/registry-client/test/servers.ts';
 import { openBench } from '../../registry/test/fixture.ts';
 import { asRun, demand, type AttackCase, type AttackRow, type Bench } from './fixture.ts';
 

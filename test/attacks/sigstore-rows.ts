@@ -1,11 +1,11 @@
-import { IDENTITY, ISSUER, startSigstoreServices } from '../../packages/publisher/test/sigstore-services.ts';
+import { IDENTITY, ISSUER, startSigstoreServices } from '../../packages/delivery/publisher/test/sigstore-services.ts';
 import {
   EDITS,
   MODES,
   SIGNERS,
   witnessedSamples,
   type WitnessedSamples,
-} from '../../packages/publisher/test/witnessed-samples.ts';
+} from '../../packages/delivery/publisher/test/witnessed-samples.ts';
 import { asRun, type AttackCase, type AttackRow } from './fixture.ts';
 
 async function fromNewServices(): Promise<WitnessedSamples> {

@@ -4,9 +4,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import type { Credentials } from '@hypersync/network';
 import type { Prng } from '@hypersync/consensus-kit';
-import { memberTlsOptions } from '../../packages/network/src/tls/credentials.ts';
-import { encodeFrame } from '../../packages/network/src/peer/frame.ts';
-import { dial, type Dialled } from '../../packages/network/src/grpc/dialer.ts';
+import { memberTlsOptions } from '../../packages/runtime/network/src/tls/credentials.ts';
+import { encodeFrame } from '../../packages/runtime/network/src/peer/frame.ts';
+import { dial, type Dialled } from '../../packages/runtime/network/src/grpc/dialer.ts';
 
 const METHOD = '/hypersync.network.v1.Peers/Exchange';
 const FRAME_BYTES = 64 * 1024;

@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock, toUtf8 } from '@hypersync/base';
-import { runLincheck } from '../../packages/testkit/src/lincheck/program.ts';
-import { checkStoreHistory, type StoreHistory } from '../../packages/testkit/src/lincheck/store-history.ts';
+import { runLincheck } from '../../packages/sdk/testkit/src/lincheck/program.ts';
+import { checkStoreHistory, type StoreHistory } from '../../packages/sdk/testkit/src/lincheck/store-history.ts';
 import type { Load } from './load.ts';
 
 /** Where a history that fails the check is saved. */

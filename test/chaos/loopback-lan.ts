@@ -1,5 +1,5 @@
 import { Prng } from '@hypersync/consensus-kit';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import type { Ability, Lan, Service } from './lan.ts';
 import { LOOPBACK, Proxy, type Way } from './proxy.ts';
 

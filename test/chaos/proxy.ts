@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, Socket, type Server } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 
 export const LOOPBACK = '127.0.0.1';
 /** Maximum bytes in flight per direction before backpressure, like a TCP window. */

@@ -8,7 +8,7 @@ import type {
   RecordedHold,
   RecordedTransaction,
   StoreHistory,
-} from '../../packages/testkit/src/lincheck/store-history.ts';
+} from '../../packages/sdk/testkit/src/lincheck/store-history.ts';
 
 const TIMEOUT = { timeoutMs: 20_000 };
 const KEYS = ['p', 'q', 'r'];

@@ -5,10 +5,10 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startRunning, type Running } from '../../packages/api/test/running.ts';
-import { clientHandler } from '../../packages/host/src/index.ts';
-import { issueCertificates, type ClientService } from '../../packages/network/src/index.ts';
-import { closeAll, serve } from '../../packages/network/test/clients.ts';
+import { startRunning, type Running } from '../../packages/runtime/api/test/running.ts';
+import { clientHandler } from '../../packages/runtime/host/src/index.ts';
+import { issueCertificates, type ClientService } from '../../packages/runtime/network/src/index.ts';
+import { closeAll, serve } from '../../packages/runtime/network/test/clients.ts';
 import { IS_STRICT } from '../strict.ts';
 import { SHIPPED_PROTO } from './protobuf.ts';
 

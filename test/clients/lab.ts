@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CHECKOUT, startServer, type Finished } from '../../deployment/quickstart/programs.ts';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { removeTree } from '../e2e/shared.ts';
 import { stockTools, type Tools } from './tools.ts';
 import { startVerdaccio } from './verdaccio.ts';
@@ -76,10 +76,14 @@ type Publisher = (...args: readonly string[]) => Promise<void>;
 function publisherOf(folder: string): Publisher {
   const where = ['-w', join(folder, 'vendor'), '--passphrase-file', join(folder, 'passphrase')];
   return async (...args) => {
-    const child = spawn(process.execPath, [join(CHECKOUT, 'packages/publisher/src/main.ts'), ...args, ...where], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: PUBLISHER_MS,
-    });
+    const child = spawn(
+      process.execPath,
+      [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...args, ...where],
+      {
+        stdio: ['ignore', 'pipe', 'pipe'],
+        timeout: PUBLISHER_MS,
+      },
+    );
     let said = '';
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8').on('data', (text: string) => (said += text));

@@ -6,7 +6,7 @@ import { openRegistry } from '@hypersync/registry-client';
 import { createFakeVendor, writeVendorTree } from '@hypersync/testkit';
 import { expect, it, onTestFinished } from 'vitest';
 import { Host, writeSecret } from '../../installer/test/fixture.ts';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { makeTree } from '../../registry/test/fixture.ts';
 import { createRegistryServer } from '../../registry/src/index.ts';
 import { stockTools } from './tools.ts';

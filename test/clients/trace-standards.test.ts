@@ -7,9 +7,9 @@ import { inspect } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import protobuf from 'protobufjs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { readTraceSettings } from '../../packages/host/src/telemetry/otel-environment.ts';
-import { parseTraceContext } from '../../packages/host/src/telemetry/trace-context.ts';
-import { Traces } from '../../packages/host/src/telemetry/traces.ts';
+import { readTraceSettings } from '../../packages/runtime/host/src/telemetry/otel-environment.ts';
+import { parseTraceContext } from '../../packages/runtime/host/src/telemetry/trace-context.ts';
+import { Traces } from '../../packages/runtime/host/src/telemetry/traces.ts';
 
 const TRACE = '0af7651916cd43dd8448eb211c80319c';
 const SPAN = 'b7ad6b7169203331';

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startServer } from '../../deployment/quickstart/programs.ts';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import type { Tools } from './tools.ts';
 
 /** The only account of a Verdaccio that the tests start. */

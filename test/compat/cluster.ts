@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Client } from '@hypersync/client';
 import { expect, onTestFinished } from 'vitest';
-import { freePort } from '../../packages/network/src/index.ts';
+import { freePort } from '../../packages/runtime/network/src/index.ts';
 import { temporaryDirectory } from './deployment.ts';
 import { output, runtimeOf, startServer, type Stop } from './programs.ts';
 

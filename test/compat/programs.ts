@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { freePort } from '../../packages/network/src/index.ts';
+import { freePort } from '../../packages/runtime/network/src/index.ts';
 import { run, type Run } from '../e2e/vendor.ts';
 import type { Checkout } from './checkout.ts';
 

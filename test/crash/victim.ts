@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { nodeFileSystem } from '@hypersync/store';
-import { faultyDisk } from '../../packages/testkit/src/fakes/faulty-disk.ts';
+import { faultyDisk } from '../../packages/sdk/testkit/src/fakes/faulty-disk.ts';
 import { runCommand } from './run-command.ts';
 import { loadRelease } from './vendor.ts';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { NatsServer } from '../../packages/agents/test/nats-server.ts';
+import { NatsServer } from '../../packages/services/agents/test/nats-server.ts';
 import { IS_STRICT } from '../strict.ts';
 import { blocksOf, runScript } from './manual.ts';
 import { NodeHost } from './nodes.ts';

@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { writeDeploymentFiles } from '../../packages/publisher/src/installer/deployment-files.ts';
+import { writeDeploymentFiles } from '../../packages/delivery/publisher/src/installer/deployment-files.ts';
 import { IS_STRICT } from '../strict.ts';
 import { Sandbox } from './cloud/sandbox.ts';
 import { blocksOf } from './manual.ts';

@@ -4,11 +4,11 @@
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createNode } from '../../packages/host/src/index.ts';
-import { bundle } from '../../packages/host/test/bundle.ts';
-import { handMadeHost } from '../../packages/host/test/hand-made.ts';
-import type { NodeConfigurationFile } from '../../packages/manifest/src/node-configuration.ts';
-import { parseYaml } from '../../packages/manifest/src/parse-yaml.ts';
+import { createNode } from '../../packages/runtime/host/src/index.ts';
+import { bundle } from '../../packages/runtime/host/test/bundle.ts';
+import { handMadeHost } from '../../packages/runtime/host/test/hand-made.ts';
+import type { NodeConfigurationFile } from '../../packages/delivery/manifest/src/node-configuration.ts';
+import { parseYaml } from '../../packages/delivery/manifest/src/parse-yaml.ts';
 import plugin from './equivocating-plugin.ts';
 
 const [path, config] = process.argv.slice(2) as [string, string];

@@ -5,11 +5,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
-import { startSeaweed } from '../../packages/object-store/test/servers.ts';
-import { checkOutput } from '../../packages/publisher/test/output-schema.ts';
-import { IDENTITY, ISSUER, startSigstoreServices } from '../../packages/publisher/test/sigstore-services.ts';
-import { makeToken, PIN } from '../../packages/publisher/test/softhsm.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
+import { startSeaweed } from '../../packages/delivery/object-store/test/servers.ts';
+import { checkOutput } from '../../packages/delivery/publisher/test/output-schema.ts';
+import { IDENTITY, ISSUER, startSigstoreServices } from '../../packages/delivery/publisher/test/sigstore-services.ts';
+import { makeToken, PIN } from '../../packages/delivery/publisher/test/softhsm.ts';
 import { IS_STRICT } from '../strict.ts';
 import { removeTree } from './shared.ts';
 import { run, type Run } from './vendor.ts';
@@ -58,7 +58,10 @@ async function withVendor(folder: string, use: () => Promise<void>): Promise<voi
   writeFileSync(path('pass'), 'a passphrase for one test run\n');
   const env = { ...store.env, ...token.env, HYPERSYNC_PKCS11_PIN: PIN, HYPERSYNC_WORKSPACE: path('vendor') };
   const publisher = (...args: readonly string[]) =>
-    succeed([join(CHECKOUT, 'packages/publisher/src/main.ts'), ...args, '--passphrase-file', path('pass')], env);
+    succeed(
+      [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...args, '--passphrase-file', path('pass')],
+      env,
+    );
   await publisher('init', '--vendor', 'Acme', '--registry', `http://127.0.0.1:${port}`, '--token', token.uri);
   await publisher(...sigstore.configure, ...sigstore.keyless);
   await publisher('tree', 'move', '--to', location);

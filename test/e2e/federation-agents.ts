@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
-import { LABELS } from '../../packages/federation/src/containers/labels.ts';
-import { startStandInEngine, type StandInEngine } from '../../packages/federation/test/stand-in-engine.ts';
+import { LABELS } from '../../packages/services/federation/src/containers/labels.ts';
+import { startStandInEngine, type StandInEngine } from '../../packages/services/federation/test/stand-in-engine.ts';
 import { Proxy } from '../chaos/proxy.ts';
 import type { NodeHost } from './nodes.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { FederationStatus } from '../../packages/federation/src/protocol/messages.ts';
+import type { FederationStatus } from '../../packages/services/federation/src/protocol/messages.ts';
 import { IS_STRICT } from '../strict.ts';
 import { actsOf, Agent, overlapsIn, startServer } from './federation-agents.ts';
 import { NodeHost } from './nodes.ts';

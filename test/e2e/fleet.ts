@@ -2,8 +2,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
-import { startSeaweed } from '../../packages/object-store/test/servers.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
+import { startSeaweed } from '../../packages/delivery/object-store/test/servers.ts';
 import { startNginx, type Nginx } from '../../registry/test/nginx.ts';
 import { run } from './vendor.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import type { GovernanceReport } from '../../packages/host/src/index.ts';
+import type { GovernanceReport } from '../../packages/runtime/host/src/index.ts';
 import { IS_STRICT } from '../strict.ts';
 import { blocksOf, runScript } from './manual.ts';
 import { NodeHost, type Served } from './nodes.ts';

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { unpackTarball } from '../../installer/src/unpack.ts';
 import { Host, ROOT, writeSecret, type Run } from '../../installer/test/fixture.ts';
 import { fromUtf8, toUtf8 } from '../../packages/base/src/index.ts';
-import { readBounded } from '../../packages/publisher/src/durable-files.ts';
+import { readBounded } from '../../packages/delivery/publisher/src/durable-files.ts';
 import {
   currentAnchor,
   issueWorkspaceLicense,
@@ -14,27 +14,27 @@ import {
   revokeLicense,
   rotateKeys,
   yank,
-} from '../../packages/publisher/src/index.ts';
-import { openKeyring, type KeyRole } from '../../packages/publisher/src/keyring.ts';
-import { packagePath } from '../../packages/publisher/src/npm-metadata.ts';
-import { DAY, isoSeconds, signDocument } from '../../packages/publisher/src/tuf-author.ts';
-import { runSigning } from '../../packages/publisher/test/run-cli.ts';
+} from '../../packages/delivery/publisher/src/index.ts';
+import { openKeyring, type KeyRole } from '../../packages/delivery/publisher/src/keyring.ts';
+import { packagePath } from '../../packages/delivery/publisher/src/npm-metadata.ts';
+import { DAY, isoSeconds, signDocument } from '../../packages/delivery/publisher/src/tuf-author.ts';
+import { runSigning } from '../../packages/delivery/publisher/test/run-cli.ts';
 import {
   NOW,
   readTree,
   removeTemplates,
   vendorThat,
   type VendorBox,
-} from '../../packages/publisher/test/test-vendor.ts';
-import type { Registry } from '../../packages/registry-client/src/index.ts';
-import { loadGeneration } from '../../packages/store/src/index.ts';
-import { createFakeVendor, fakeTarball } from '../../packages/testkit/src/index.ts';
+} from '../../packages/delivery/publisher/test/test-vendor.ts';
+import type { Registry } from '../../packages/delivery/registry-client/src/index.ts';
+import { loadGeneration } from '../../packages/delivery/store/src/index.ts';
+import { createFakeVendor, fakeTarball } from '../../packages/sdk/testkit/src/index.ts';
 import {
   OFFLINE_PERMIT,
   signablePermit,
   type OfflinePermit,
   type TrustAnchor,
-} from '../../packages/trust/src/index.ts';
+} from '../../packages/delivery/trust/src/index.ts';
 
 type Files = Map<string, Uint8Array>;
 

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { copyInstallation } from './installation.ts';
 import { removeTree } from './shared.ts';
 import { run, type Run } from './vendor.ts';

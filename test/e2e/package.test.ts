@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
-import { ownCheckout } from '../../packages/publisher/src/own-checkout.ts';
-import { writeSequencer } from '../../packages/publisher/test/mechanism-folder.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
+import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
+import { writeSequencer } from '../../packages/delivery/publisher/test/mechanism-folder.ts';
 import { IS_STRICT } from '../strict.ts';
 import { removeTree } from './shared.ts';
 
@@ -37,7 +37,7 @@ const npm = (...args: string[]) => run('npm', [...args, '--no-audit', '--no-fund
 const VENDOR = ['-w', 'vendor', '--passphrase-file', 'passphrase'];
 const publisher = (...args: string[]) => run(installed('hyper-publish'), [...args, ...VENDOR]);
 const publisherOfCheckout = (...args: string[]) =>
-  run(process.execPath, [join(CHECKOUT, 'packages/publisher/src/main.ts'), ...args, ...VENDOR]);
+  run(process.execPath, [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...args, ...VENDOR]);
 
 /** Makes a repository of the checkout's current files, with nothing installed. */
 async function makeClone(folder: string): Promise<void> {

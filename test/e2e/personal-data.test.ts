@@ -2,7 +2,11 @@ import { appendFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it, onTestFinished } from 'vitest';
-import { decodeEntries, ENTRY_BYTES, hashSubject } from '../../packages/compliance/src/personal-data/key-entry.ts';
+import {
+  decodeEntries,
+  ENTRY_BYTES,
+  hashSubject,
+} from '../../packages/runtime/compliance/src/personal-data/key-entry.ts';
 import { IS_STRICT } from '../strict.ts';
 import { blocksOf, runScript } from './manual.ts';
 import { NodeHost } from './nodes.ts';

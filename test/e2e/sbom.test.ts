@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { cycloneDxViolations } from '../../packages/publisher/test/cyclonedx.ts';
+import { cycloneDxViolations } from '../../packages/delivery/publisher/test/cyclonedx.ts';
 import { Vendor } from './vendor.ts';
 
 it('ships a valid CycloneDX SBOM with every plugin, the runtime and the installer', async () => {

@@ -9,9 +9,9 @@ import { systemClock } from '@hypersync/base';
 import { loadCatalog } from '@hypersync/manifest';
 import { issueCertificates } from '@hypersync/network';
 import { secretOf } from '@hypersync/registry-client';
-import { freePort } from '../../packages/network/src/primitives/free-port.ts';
-import { publish } from '../../packages/publisher/src/publish.ts';
-import { openWorkspace } from '../../packages/publisher/src/workspace.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
+import { publish } from '../../packages/delivery/publisher/src/publish.ts';
+import { openWorkspace } from '../../packages/delivery/publisher/src/workspace.ts';
 import { madeOnce, removeTree } from './shared.ts';
 
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
@@ -87,7 +87,7 @@ export class Vendor {
   }
 
   async publish(...args: string[]): Promise<Run> {
-    const program = join(CHECKOUT, 'packages/publisher/src/main.ts');
+    const program = join(CHECKOUT, 'packages/delivery/publisher/src/main.ts');
     const done = await run(process.execPath, [
       program,
       ...args,

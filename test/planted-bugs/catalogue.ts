@@ -7,7 +7,7 @@ import { mechanismPath } from '../sim/simulations.ts';
 import type { PlantedBug } from './plant.ts';
 
 /** The files in which a bug may be planted: the sources of mechanisms and of the libraries that they are built from. */
-const PLANTABLE = /^packages\/(mechanisms\/[a-z-]+|consensus-kit|governance)\/src\/[\w./-]+\.ts$/;
+const PLANTABLE = /^packages\/(mechanisms\/[a-z-]+|sdk\/consensus-kit|sdk\/governance)\/src\/[\w./-]+\.ts$/;
 
 /** Returns the ids of the mechanisms that have planted bugs, sorted. */
 export function mechanismsWithBugs(): string[] {
@@ -85,7 +85,7 @@ function parseBug(entry: JsonValue, mechanism: string, index: number, problems: 
   const path = normalize(`packages/mechanisms/${mechanism}/${file}`).replaceAll('\\', '/');
   if (!PLANTABLE.test(path))
     complain(
-      `"file" is ${file}, but bugs go into src/ of the mechanism, ../../consensus-kit/src or ../../governance/src.`,
+      `"file" is ${file}, but bugs go into src/ of the mechanism, ../../sdk/consensus-kit/src or ../../sdk/governance/src.`,
     );
   if (anchor === replacement) complain('"replacement" must not be the anchor itself.');
   const run = parseRun(fields['run'] ?? {}, complain);

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 const SEEDS = 40;
 
-/** What the bug does, the file in packages/host/src/store, the correct text and its replacement. */
+/** What the bug does, the file in packages/runtime/host/src/store, the correct text and its replacement. */
 const BUGS: readonly (readonly [string, string, string, string])[] = [
   ['drops a segment that the history needs', 'cleaner.ts', ' && sweptAt < historyStart', ''],
   ['sweeps away a restore', 'cleaner.ts', ' || record.space === state.staged?.space.id', ''],
@@ -22,14 +22,14 @@ const BUGS: readonly (readonly [string, string, string, string])[] = [
 
 /** Returns how the model test failed, or null if it passed. */
 async function search([, file, correct, wrong]: (typeof BUGS)[number]): Promise<string | null> {
-  const target = new URL(`../../packages/host/src/store/${file}`, import.meta.url);
+  const target = new URL(`../../packages/runtime/host/src/store/${file}`, import.meta.url);
   const source = readFileSync(target, 'utf8');
   if (!source.includes(correct)) throw new Error(`${file} no longer contains "${correct}".`);
   registerHooks({
     load: (url, context, next) =>
       url === target.href ? { ...next(url, context), source: source.replace(correct, wrong) } : next(url, context),
   });
-  const { Trial } = await import('../../packages/host/test/store/trial.ts');
+  const { Trial } = await import('../../packages/runtime/host/test/store/trial.ts');
   try {
     for (let seed = 1; seed <= SEEDS; seed++) await new Trial(seed).run(600);
     return null;

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { parseSync } from 'rolldown/utils';
 import { beforeAll, expect, it } from 'vitest';
 import { ERRORS } from '../../packages/base/src/index.ts';
-import { loadCatalog } from '../../packages/manifest/src/index.ts';
-import { NODE_SETTINGS } from '../../packages/manifest/src/settings/node-setting-names.ts';
+import { loadCatalog } from '../../packages/delivery/manifest/src/index.ts';
+import { NODE_SETTINGS } from '../../packages/delivery/manifest/src/settings/node-setting-names.ts';
 import { filesBelow, read, ROOT } from './source-files.ts';
 
 const PROGRAMS = {
-  hypersync: 'packages/cli/src/main.ts',
+  hypersync: 'packages/runtime/cli/src/main.ts',
   'hyper-install': 'installer/src/main.ts',
-  'hyper-publish': 'packages/publisher/src/main.ts',
+  'hyper-publish': 'packages/delivery/publisher/src/main.ts',
   'hyper-registry': 'registry/src/main.ts',
 };
 
@@ -37,7 +37,7 @@ beforeAll(() => {
   const names = [
     ...[...commands.values()].flat(),
     ...schemas.flatMap((path) => propertiesOf(JSON.parse(read(path)))),
-    ...propertiesOf(JSON.parse(read('packages/api/openapi.json'))),
+    ...propertiesOf(JSON.parse(read('packages/runtime/api/openapi.json'))),
     ...loadCatalog().mechanisms.flatMap(({ defaults }) => Object.keys(defaults)),
     ...NODE_SETTINGS.flatMap(({ name, path }) => [
       `CONSENSUS_${name.toUpperCase().replaceAll('-', '_')}`,

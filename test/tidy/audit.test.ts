@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest';
-import { AUDIT_EVENTS } from '../../packages/host/src/audit/catalogue.ts';
+import { AUDIT_EVENTS } from '../../packages/runtime/host/src/audit/catalogue.ts';
 import { filesBelow, read } from './source-files.ts';
 
 const matchesIn = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, found]) => found!);
 
 /** The events whose names do not appear in a call to the audit log. */
 function describedEvents(): readonly string[] {
-  const descriptions = filesBelow('packages/host/src', (path) => path.endsWith('.ts'))
+  const descriptions = filesBelow('packages/runtime/host/src', (path) => path.endsWith('.ts'))
     .map(read)
     .filter((text) => text.includes('EventDescription'));
-  const listeners = /logRefusals\(\{ (.*?) \}/.exec(read('packages/cli/src/commands/serve.ts'))![1]!;
+  const listeners = /logRefusals\(\{ (.*?) \}/.exec(read('packages/runtime/cli/src/commands/serve.ts'))![1]!;
   return [
     ...matchesIn(descriptions.join('\n'), /\bid: '([a-z-]+\.[a-z.-]+)'/g),
     ...listeners.split(', ').map((listener) => `${listener.split(':')[0]}.refused`),

@@ -56,9 +56,9 @@ describe('the package layers', () => {
     const host = byName.get('@hypersync/host');
     const raft = byName.get('@hypersync/mechanism-raft');
     if (host === undefined || raft === undefined) throw new Error('A package is missing from the table.');
-    expect(violation(host, 'packages/host/src/x.ts', '@hypersync/mechanism-raft')).toContain('may not');
-    expect(violation(host, 'packages/host/src/x.ts', '@hypersync/store/src/journal.ts')).toContain('inside');
-    expect(violation(host, 'packages/host/src/x.ts', '../../store/src/store.ts')).toContain('reaches into');
+    expect(violation(host, 'packages/runtime/host/src/x.ts', '@hypersync/mechanism-raft')).toContain('may not');
+    expect(violation(host, 'packages/runtime/host/src/x.ts', '@hypersync/store/src/journal.ts')).toContain('inside');
+    expect(violation(host, 'packages/runtime/host/src/x.ts', '../../store/src/store.ts')).toContain('reaches into');
     expect(violation(raft, 'packages/mechanisms/raft/src/x.ts', 'node:fs')).toContain('pure');
     expect(violation(raft, 'packages/mechanisms/raft/src/x.ts', 'left-pad')).toContain('library');
   });

@@ -71,7 +71,7 @@ describe('the list of planted bugs', () => {
     ],
     ['an empty anchor', `- ${good.replace('anchor: x', 'anchor: ""')}`, '"anchor" must be a non-empty string'],
     ['a bad id', `- ${good.replace('a-bug', 'A Bug')}`, 'lower-case'],
-    ['a file elsewhere', `- ${good.replace('src/log.ts', '../../testkit/src/index.ts')}`, 'bugs go into src/'],
+    ['a file elsewhere', `- ${good.replace('src/log.ts', '../../sdk/testkit/src/index.ts')}`, 'bugs go into src/'],
     ['a change that changes nothing', `- ${good.replace('replacement: y', 'replacement: x')}`, 'the anchor itself'],
     ['an unknown wish', `- ${good}\n  run: { speed: 1 }`, '"run" has no key "speed"'],
     ['an unknown attacker', `- ${good}\n  run: { attackers: [bob] }`, 'a list of: one of silent'],

@@ -5,7 +5,7 @@ import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { freePort } from '../../../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 
 const PATIENCE_MS = 180_000;
 

@@ -5,9 +5,9 @@ import { copyFileSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { discover } from '../../../packages/network/src/discovery/discovery.ts';
-import type { DiscoveredPeer } from '../../../packages/network/src/discovery/source.ts';
-import { kubernetesSource } from '../../../packages/network/src/discovery/kubernetes.ts';
+import { discover } from '../../../packages/runtime/network/src/discovery/discovery.ts';
+import type { DiscoveredPeer } from '../../../packages/runtime/network/src/discovery/source.ts';
+import { kubernetesSource } from '../../../packages/runtime/network/src/discovery/kubernetes.ts';
 import { CHART, isInstalled, PACKAGE_DIR, REGISTRY_CHART, REGISTRY_VALUES } from '../programs.ts';
 import { ControlPlane, eventually } from './control-plane.ts';
 import { checkRollouts } from './rollout.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { judgeMove } from '../../host/src/index.ts';
+import { judgeMove } from '../../runtime/host/src/index.ts';
 import { descriptors, guidesWithTables } from '../guide-tables.ts';
 
 it('the tables in the guides are current (run `npm run docs`)', async () => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { serveCluster, type ServedCluster } from '../../client/test/served-cluster.ts';
+import { serveCluster, type ServedCluster } from '../../runtime/client/test/served-cluster.ts';
 import { changeSettings, readSettings } from '../src/coordination/configuration.ts';
 import { discover, register } from '../src/coordination/discovery.ts';
 import { nextInvoice } from '../src/coordination/lock.ts';

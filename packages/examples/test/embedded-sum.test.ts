@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createNode, type NewNode, type Node } from '@hypersync/host';
 import { afterAll, expect, it } from 'vitest';
-import { handMadeHost } from '../../host/test/hand-made.ts';
-import { realMechanism } from '../../host/test/real.ts';
-import { freePort } from '../../network/src/primitives/free-port.ts';
+import { handMadeHost } from '../../runtime/host/test/hand-made.ts';
+import { realMechanism } from '../../runtime/host/test/real.ts';
+import { freePort } from '../../runtime/network/src/primitives/free-port.ts';
 import { Sum } from '../src/embedded-sum/sum.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync sum '));

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../../deployment/test/kubernetes/control-plane.ts';
-import { freePort } from '../../../packages/network/src/primitives/free-port.ts';
+import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import type { NodeHost, Served } from '../../e2e/nodes.ts';
 import { run } from '../../e2e/vendor.ts';
 

@@ -59,7 +59,7 @@
     A restarted member forgets that it has joined and broadcasts another value in the same slot.
 
 - id: last-reading-is-forgotten
-  file: ../../consensus-kit/src/agreements/series.ts
+  file: ../../sdk/consensus-kit/src/agreements/series.ts
   anchor: this.#standing = reading.bytes;
   replacement: ""
   story: >-
@@ -95,7 +95,7 @@
     A member outputs its own input.
 
 - id: agrees-before-the-broadcast
-  file: ../../consensus-kit/src/broadcast/reliable-broadcast.ts
+  file: ../../sdk/consensus-kit/src/broadcast/reliable-broadcast.ts
   anchor: if (state.delivered === null && readies > 2 * f) {
   replacement: if (state.delivered === null && readies > 0) {
   story: >-
@@ -103,7 +103,7 @@
   run: { nodes: 4, config: { dimension: 1, maxRounds: 16 }, attackers: [mutating] }
 
 - id: echo-minority
-  file: ../../consensus-kit/src/broadcast/reliable-broadcast.ts
+  file: ../../sdk/consensus-kit/src/broadcast/reliable-broadcast.ts
   anchor: if (!state.saidReady && (2 * echoes > n + f || readies > f)) {
   replacement: if (!state.saidReady && (echoes > f || readies > f)) {
   story: >-
@@ -111,7 +111,7 @@
   run: { nodes: 4, attackers: [equivocating] }
 
 - id: forgets-what-it-said
-  file: ../../consensus-kit/src/agreements/outbox.ts
+  file: ../../sdk/consensus-kit/src/agreements/outbox.ts
   anchor: "for (const bytes of messages) fx.send('all', bytes, { after: token });"
   replacement: "for (const bytes of messages) fx.send('all', bytes);"
   story: >-
@@ -119,14 +119,14 @@
   run: { nodes: 4, config: { dimension: 1, maxRounds: 16 }, faults: { power-cut: 6, crash: 4, slow-disk: 3, partition-symmetric: 3, loss: 0.05 } }
 
 - id: only-own-readings-begin
-  file: ../../consensus-kit/src/agreements/series.ts
+  file: ../../sdk/consensus-kit/src/agreements/series.ts
   anchor: const begun = current?.begun === true && this.#now >= this.#pauseUntil;
   replacement: const begun = false;
   story: >-
     A member without a new reading does not join, so an agreement that only one client requests never ends.
 
 - id: waits-for-what-is-forgotten
-  file: ../../consensus-kit/src/agreements/series.ts
+  file: ../../sdk/consensus-kit/src/agreements/series.ts
   anchor: window.last = provenLast - 1;
   replacement: if (window.last >= 0) return;
   story: >-

@@ -95,7 +95,7 @@
   story: >-
     The local counter is lost in a crash and reused, so peers discard a new rumour as a duplicate.
 - id: acknowledged-before-disk
-  file: ../../consensus-kit/src/convergence/stable-output.ts
+  file: ../../sdk/consensus-kit/src/convergence/stable-output.ts
   anchor: if (this.#lastToken <= this.#effects.durable) this.#release(rest);
   replacement: if (this.#lastToken <= this.#effects.durable || rest.answers.length > 0) this.#release(rest);
   story: >-
@@ -122,7 +122,7 @@
     A clone shares mutable state with its original, which invalidates state exploration.
   run: { check: clone }
 - id: forged-by-a-relay
-  file: ../../consensus-kit/src/authorship.ts
+  file: ../../sdk/consensus-kit/src/authorship.ts
   anchor: "isGenuine: verdict.valid };"
   replacement: "isGenuine: true };"
   story: >-

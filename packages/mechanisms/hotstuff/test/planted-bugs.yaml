@@ -173,7 +173,7 @@
     A leader ignores the evidence in its own blocks, so it starts the next epoch with different members than its peers.
   run: { nodes: 4, attackers: [equivocating], seal: true }
 - id: accuser-convicted-for-the-accused
-  file: ../../governance/src/guard/evidence-register.ts
+  file: ../../sdk/governance/src/guard/evidence-register.ts
   anchor: "const fault = { member: evidence.culprit, offence: evidence.offence, epoch, index };"
   replacement: >-
     const { submitter } = this.#accusations.find((one) => one.evidence === evidence)!;

@@ -131,7 +131,7 @@
   story: >-
     A modified page keeps the cached hash of its predecessor.
 - id: sent-before-it-is-durable
-  file: ../../consensus-kit/src/convergence/stable-output.ts
+  file: ../../sdk/consensus-kit/src/convergence/stable-output.ts
   anchor: "this.#effects.send(to, bytes, { lane, after: this.#lastToken });"
   replacement: "this.#effects.send(to, bytes, { lane });"
   story: >-
@@ -170,7 +170,7 @@
   story: >-
     A deleted key reads as an empty value until its tombstone is collected.
 - id: forged-by-a-relay
-  file: ../../consensus-kit/src/authorship.ts
+  file: ../../sdk/consensus-kit/src/authorship.ts
   anchor: "isGenuine: verdict.valid };"
   replacement: "isGenuine: true };"
   story: >-

@@ -108,7 +108,7 @@
   run: { nodes: 4, attackers: [mutating], config: { checkpointInterval: 1, watermarkWindow: 4 }, faults: { loss: 0.1, partition-symmetric: 12 }, duration: 1000000 }
 
 - id: reply-cache-answers-the-latest
-  file: ../../consensus-kit/src/operations/ledger.ts
+  file: ../../sdk/consensus-kit/src/operations/ledger.ts
   anchor: "return { operation, place, key, result, index: earlier || this.index };"
   replacement: "return { operation, place, key, result, index: this.index };"
   story: >-
@@ -188,7 +188,7 @@
   run: { nodes: 4, attackers: [equivocating], seal: true }
 
 - id: accused-is-convicted
-  file: ../../governance/src/guard/evidence-register.ts
+  file: ../../sdk/governance/src/guard/evidence-register.ts
   anchor: "if (valid !== true || this.hasProvenFault(evidence.culprit)) continue;"
   replacement: "if (this.hasProvenFault(evidence.culprit)) continue;"
   story: >-

@@ -135,7 +135,7 @@
     The proposer that included the evidence is convicted instead of the offender.
   run: { nodes: 4, attackers: [double-voting], seal: true }
 - id: known-bundles-under-any-signature
-  file: ../../consensus-kit/src/operations/signed-batch-pool.ts
+  file: ../../sdk/consensus-kit/src/operations/signed-batch-pool.ts
   anchor: "return known !== undefined && sameBytes(known.signature, signature);"
   replacement: "return known !== undefined;"
   story: >-

@@ -114,7 +114,7 @@
     The binary-value broadcast does not echo, so a split vote gives neither bit enough support.
 
 - id: broadcast-on-the-first-ready
-  file: ../../consensus-kit/src/broadcast/reliable-broadcast.ts
+  file: ../../sdk/consensus-kit/src/broadcast/reliable-broadcast.ts
   anchor: "if (state.delivered === null && readies > 2 * f) {"
   replacement: "if (state.delivered === null && readies > 0) {"
   story: >-
@@ -122,7 +122,7 @@
   run: { nodes: 4, config: { ballRadius: 0.001, quantizationBits: 8 }, attackers: [mutating] }
 
 - id: says-before-it-is-on-disk
-  file: ../../consensus-kit/src/agreements/outbox.ts
+  file: ../../sdk/consensus-kit/src/agreements/outbox.ts
   anchor: "for (const bytes of messages) fx.send('all', bytes, { after: token });"
   replacement: "for (const bytes of messages) fx.send('all', bytes);"
   story: >-
@@ -130,7 +130,7 @@
   run: { nodes: 4, attackers: [equivocating], faults: { power-cut: 6, crash: 4, slow-disk: 3, loss: 0.05 } }
 
 - id: origin-instead-of-the-last-reading
-  file: ../../consensus-kit/src/agreements/series.ts
+  file: ../../sdk/consensus-kit/src/agreements/series.ts
   anchor: "this.#standing = reading.bytes;"
   replacement: ""
   story: >-

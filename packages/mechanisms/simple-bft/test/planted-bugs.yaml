@@ -34,7 +34,7 @@
   story: "A node that restarts, or sees a second proposal, votes for it too."
   run: { attackers: [equivocating], faults: { crash: 20 } }
 - id: majority-for-two-thirds
-  file: ../../consensus-kit/src/weights.ts
+  file: ../../sdk/consensus-kit/src/weights.ts
   anchor: "return 3 * weight > 2 * this.total;"
   replacement: "return 2 * weight > this.total;"
   story: >-
@@ -121,7 +121,7 @@
   replacement: "s.ballots.forgetUpTo(s.iteration);"
   story: "Ballots of heights that are still open are forgotten with those below the tip: the node votes there once more."
 - id: accused-is-convicted
-  file: ../../governance/src/guard/evidence-register.ts
+  file: ../../sdk/governance/src/guard/evidence-register.ts
   anchor: "if (valid !== true || this.hasProvenFault(evidence.culprit)) continue;"
   replacement: "if (this.hasProvenFault(evidence.culprit)) continue;"
   story: >-
@@ -135,7 +135,7 @@
     A node ignores its own accusations in the log, so it starts the next epoch with different members than its peers.
   run: { nodes: 4, attackers: [equivocating], seal: true }
 - id: more-said-than-pools-hold
-  file: ../../consensus-kit/src/operations/request-tracker.ts
+  file: ../../sdk/consensus-kit/src/operations/request-tracker.ts
   anchor: "return this.#nextNumber - oldest < ORIGIN_WINDOW && bytes < ORIGIN_BYTES / 2;"
   replacement: "return this.#nextNumber - oldest < ORIGIN_WINDOW;"
   story: >-

@@ -162,7 +162,7 @@
     Every signature is assumed to be pending, so a duplicate or one for the previous incarnation crashes the process.
   run: { check: stray-completion }
 - id: snapshot-goes-on-where-nothing-is-decided
-  file: ../../consensus-kit/src/operations/snapshot.ts
+  file: ../../sdk/consensus-kit/src/operations/snapshot.ts
   anchor: "if (endIndex > index || reached === index) return true;"
   replacement: "if (endIndex > index) return true;"
   story: >-

@@ -84,7 +84,7 @@
     Wuu and Bernstein 1984. The sender's vector is recorded for all members, so the stable vector is too high.
   run: { faults: {} }
 - id: sent-before-it-is-durable
-  file: ../../consensus-kit/src/convergence/stable-output.ts
+  file: ../../sdk/consensus-kit/src/convergence/stable-output.ts
   anchor: "this.#effects.send(to, bytes, { lane, after: this.#lastToken });"
   replacement: "this.#effects.send(to, bytes, { lane });"
   story: >-
@@ -123,7 +123,7 @@
     A clone shares its store with the original and modifies it.
   run: { check: clone }
 - id: forged-by-a-relay
-  file: ../../consensus-kit/src/authorship.ts
+  file: ../../sdk/consensus-kit/src/authorship.ts
   anchor: "isGenuine: verdict.valid };"
   replacement: "isGenuine: true };"
   story: >-

@@ -1,0 +1,199 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  canonicalJsonBytes,
+  codes,
+  HyperSyncError,
+  LIMITS,
+  parseJson,
+  sha512Hex,
+  type JsonValue,
+} from '@hypersync/base';
+import type { Catalog } from '@hypersync/manifest';
+import { withMlDsaKey } from './additional-evidence/anchor-key.ts';
+import { buildPlugin, buildRuntime, type BuildRequest, type BuiltArtifact } from './build/artifact.ts';
+import { readSourcePackage } from './build/bundle.ts';
+import { withCheckout } from './build/checkout.ts';
+import { findRuntimeSource } from './build/layout.ts';
+import { typesOfLibraries } from './build/libraries.ts';
+import { isFolderArgument, readMechanismFolder } from './build/mechanism-folder.ts';
+import { isVersion } from './build/version.ts';
+import { readState } from './catalog-state.ts';
+import { readBounded, writeDurably } from './durable-files.ts';
+import { fileBase } from './npm-metadata.ts';
+import { anchorFrom } from './self-check.ts';
+import { lockTree } from './tree-lock.ts';
+import { recoverTree } from './tree-transaction.ts';
+import { readHeads } from './tuf-author.ts';
+import { catalogOf, storeCatalogEntry } from './workspace-catalog.ts';
+import type { Workspace } from './workspace.ts';
+
+/** A build stored in the workspace, ready for `publish`. */
+export type StoredBuild = BuiltArtifact;
+
+export interface BuildOptions {
+  /** The root of a HyperSync checkout or of the installed npm package. */
+  readonly source: string;
+  /**
+   * What to build: mechanism IDs, `runtime`, and paths of folders with the vendor's own mechanisms. Defaults to the
+   * runtime and every mechanism in the checkout.
+   */
+  readonly only?: readonly string[];
+  /** Overrides the version in each source package.json. */
+  readonly version?: string;
+  /** Called for each build that is not stored because its version is already published with other content. */
+  readonly onSkipped?: (build: StoredBuild) => void;
+}
+
+const LOCK_WAIT_MS = 60_000;
+
+/**
+ * Builds packages reproducibly, stores them in the workspace and returns those that it stored. It never replaces the
+ * build of a published version with other content, because revoking a key re-signs only what matches these builds.
+ * @throws HS-1708, HS-1709, HS-1711, HS-1713 or HS-1714.
+ */
+export async function buildPackages(workspace: Workspace, options: BuildOptions): Promise<readonly StoredBuild[]> {
+  const stamp = options.version === undefined ? {} : { version: checkVersion(options.version) };
+  const named = [...new Set(options.only)];
+  const folders = named.filter(isFolderArgument).map(readMechanismFolder);
+  const catalog = catalogOf(workspace, folders);
+  const { made, ids } = await withCheckout(options.source, async (checkout) => {
+    const ids = wantedIds(checkout, named);
+    const types = await typesOfLibraries(
+      checkout,
+      ids.map((id) => sourceOf(checkout, id)),
+    );
+    const made: StoredBuild[] = [];
+    for (const id of ids) {
+      workspace.onProgress({ step: 'build', detail: id });
+      const request = { checkout, directory: sourceOf(checkout, id), types, ...stamp };
+      made.push(id === 'runtime' ? await runtime(workspace, request, catalog) : await buildPlugin(request));
+    }
+    for (const { directory, entry } of folders) {
+      workspace.onProgress({ step: 'build', detail: entry.id });
+      made.push(await buildPlugin({ checkout, directory, entry, ...stamp }));
+    }
+    return { made, ids };
+  });
+  const before = catalogOf(workspace);
+  const stored = await storeBuilds(workspace, made, options);
+  for (const { entry } of folders) {
+    if (stored.some(({ mechanism }) => mechanism === entry.id)) storeCatalogEntry(workspace, entry);
+  }
+  if (!ids.includes('runtime') && !isDeepStrictEqual(catalogOf(workspace), before)) {
+    const detail =
+      'the catalog has changed, and the runtime contains it: run hyper-publish build runtime, with a new --version if it is published';
+    workspace.onProgress({ step: 'note', detail });
+  }
+  return stored;
+}
+
+/** Stores the builds that change no published version. The lock keeps a publication from slipping in between. */
+async function storeBuilds(
+  workspace: Workspace,
+  builds: readonly StoredBuild[],
+  { onSkipped }: BuildOptions,
+): Promise<readonly StoredBuild[]> {
+  const { tree } = workspace.paths;
+  const unlock = await lockTree(tree, LOCK_WAIT_MS);
+  try {
+    // The versions of a committed publication count as published, even if it was interrupted.
+    recoverTree(tree);
+    const { packages } = readState(tree, workspace.vendor);
+    const stored: StoredBuild[] = [];
+    for (const build of builds) {
+      const published = packages[build.name]?.[build.version]?.entry.tarball.sha512;
+      if (published !== undefined && published !== build.sha512) {
+        onSkipped?.(build);
+        continue;
+      }
+      storeBuild(workspace, build);
+      stored.push(build);
+    }
+    return stored;
+  } finally {
+    unlock();
+  }
+}
+
+function sourceOf(checkout: string, id: string): string {
+  return id === 'runtime' ? findRuntimeSource(checkout) : join(checkout, 'packages', 'mechanisms', id);
+}
+
+function runtime(workspace: Workspace, request: BuildRequest, catalog: Catalog): Promise<BuiltArtifact> {
+  const root = readHeads(workspace.paths.tree).root?.document.signed.version ?? 1;
+  // The runtime has no minimum release, which would change its bytes with every release. Only installers have one.
+  const anchor = JSON.stringify(withMlDsaKey(anchorFrom(workspace.paths.tree, workspace, root, 0), workspace));
+  const { hypersync } = readSourcePackage(request.directory) as { hypersync?: { interfaceRange?: string } };
+  const interfaceRange = hypersync?.interfaceRange ?? '^1.0.0';
+  const offer = JSON.stringify(catalog);
+  return buildRuntime({ ...request, name: '@hypersync/runtime', interfaceRange, anchor, offer });
+}
+
+/** Lists the IDs that can be built from a checkout, starting with `runtime`. */
+export function buildable(checkout: string): readonly string[] {
+  const folder = join(checkout, 'packages', 'mechanisms');
+  const ids = readdirSync(folder).filter((id) => existsSync(join(folder, id, 'src', 'index.ts')));
+  return ['runtime', ...ids.sort()];
+}
+
+function wantedIds(checkout: string, named: readonly string[]): readonly string[] {
+  const known = buildable(checkout);
+  if (named.length === 0) return known;
+  const ids = named.filter((argument) => !isFolderArgument(argument));
+  const unknown = ids.find((id) => !known.includes(id));
+  if (unknown === undefined) return ids;
+  throw new HyperSyncError(
+    codes.packageNotFound,
+    `The checkout has no package with the ID ${JSON.stringify(unknown.slice(0, 64))}.`,
+    {
+      hint: `Use one or more of: ${known.join(', ')}. For your own mechanism, give its folder as a path, such as ./sequencer.`,
+    },
+  );
+}
+
+function checkVersion(version: string): string {
+  if (isVersion(version)) return version;
+  throw new HyperSyncError(
+    codes.versionStampFailed,
+    `${JSON.stringify(version.slice(0, 64))} is not a valid version such as 1.2.3.`,
+  );
+}
+
+function storeBuild(workspace: Workspace, build: StoredBuild): void {
+  const { tarball, ...facts } = build;
+  const base = join(workspace.paths.builds, fileBase(build.name, build.version));
+  writeDurably(`${base}.tgz`, tarball);
+  writeDurably(`${base}.json`, canonicalJsonBytes(facts as unknown as JsonValue));
+}
+
+/**
+ * Reads all builds in the workspace.
+ * @throws HS-1710 if a tarball is missing or has changed since it was built.
+ */
+export function readBuilds(workspace: Pick<Workspace, 'paths'>): readonly StoredBuild[] {
+  const folder = workspace.paths.builds;
+  if (!existsSync(folder)) return [];
+  return readdirSync(folder)
+    .filter((name) => name.endsWith('.json'))
+    .sort()
+    .map((name) => readBuild(join(folder, name)));
+}
+
+function readBuild(path: string): StoredBuild {
+  const bytes = readBounded(path, LIMITS.manifestBytes) ?? new Uint8Array();
+  const facts = parseJson(bytes, { maxBytes: LIMITS.manifestBytes, maxDepth: 16, source: path }) as unknown as Omit<
+    StoredBuild,
+    'tarball'
+  >;
+  const file = path.replace(/\.json$/, '.tgz');
+  const tarball = readBounded(file, LIMITS.tarballBytes);
+  if (tarball === null || sha512Hex(tarball) !== facts.sha512) {
+    throw new HyperSyncError(
+      codes.treeInconsistent,
+      `${file} is missing or has changed since it was built. Run hyper-publish build again.`,
+    );
+  }
+  return { ...facts, tarball };
+}

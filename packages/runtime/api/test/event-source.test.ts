@@ -1,0 +1,84 @@
+import { existsSync } from 'node:fs';
+import type { Node } from '@hypersync/host';
+import { chromium } from 'playwright-core';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { IS_STRICT } from '../../../../test/strict.ts';
+import { openApi, type Api } from '../src/index.ts';
+import { ask, catalog, startRunning, type Running } from './running.ts';
+
+let running: Running;
+const write = (value: string) => running.nodes[0]!.propose({ key: 'n', value }, { timeoutMs: 20_000 });
+const open = (node: Node | null, listen = '127.0.0.1:0'): Promise<Api> =>
+  openApi({ host: running.host, catalog, node, listen, tokens: null });
+
+beforeAll(async () => {
+  running = await startRunning();
+  await write('first');
+});
+afterAll(() => running[Symbol.asyncDispose]());
+
+/** Returns the first block of a stream that has an event ID. */
+async function firstBlock(query: string, headers: Record<string, string> = {}): Promise<string> {
+  const { body } = await fetch(`${running.apis[0]!.address}/v1/decisions${query}`, { headers });
+  let text = '';
+  for await (const part of body!.pipeThrough(new TextDecoderStream())) {
+    text += part;
+    const block = /^id: .*?\n\n/ms.exec(text)?.[0];
+    if (block !== undefined) return block;
+  }
+  return text;
+}
+
+it.each(['/v1/decisions', '/v1/cluster/events'])('a starting node asks an EventSource on %s to retry', async (path) => {
+  const api = await open(null);
+  const streamed = await ask(api, path, { headers: { accept: 'text/event-stream' } });
+  expect([streamed.status, streamed.text]).toEqual([200, ': HS-2311 Node is not ready\nretry: 1000\n\n']);
+  expect((await ask(api, path)).status).toBe(503);
+  await api.close();
+});
+
+it.each(['1-5000', '7-1', '1-1-00000000', 'not an ID'])('resuming after %j gives a gap', async (id) => {
+  expect(await firstBlock('', { 'last-event-id': id })).toContain('event: gap');
+});
+
+it('event IDs have checksums on request, and resume without a gap', async () => {
+  expect(await firstBlock('')).toMatch(/^id: 1-\d+\n\n$/);
+  const block = await firstBlock('?ids=checksum');
+  expect(block).toMatch(/^id: 1-\d+-[0-9a-f]{8}\n\n$/);
+  expect(await firstBlock(`?ids=checksum&after=${block.slice('id: '.length).trim()}`)).toBe(block);
+});
+
+const executablePath = ['/usr/bin/chromium', '/usr/bin/chromium-browser'].find((path) => existsSync(path));
+
+it.runIf(IS_STRICT)(
+  'an EventSource in Chromium misses nothing while its node restarts',
+  async () => {
+    const node = running.nodes[0]!;
+    const before = await open(node);
+    await using browser = await chromium.launch({ executablePath: executablePath!, args: ['--no-sandbox'] });
+    const page = await browser.newPage();
+    await page.goto(before.address);
+    await page.evaluate(`new Promise((resolve) => {
+    globalThis.seen = [];
+    const source = new EventSource('/v1/decisions?ids=checksum');
+    source.addEventListener('decision', ({ data }) => seen.push(JSON.parse(data).value));
+    source.addEventListener('gap', () => seen.push('gap'));
+    source.onopen = () => resolve();
+  })`);
+    const sees = (...values: string[]) =>
+      vi.waitFor(async () => expect(await page.evaluate('seen')).toEqual(values), 20_000);
+    await write('1');
+    await sees('1');
+    await before.close();
+    const refused = page.waitForResponse((response) => response.url().includes('/v1/decisions'));
+    const after = await open(null, new URL(before.address).host);
+    await node.restart();
+    await write('2');
+    await refused;
+    after.attach(node);
+    await write('3');
+    await sees('1', '2', '3');
+    await after.close();
+  },
+  60_000,
+);

@@ -1,0 +1,72 @@
+import { checkOutput } from '@hypersync/manifest/output-schemas';
+import { expect, it } from 'vitest';
+import { IS_STRICT } from '../../../../test/strict.ts';
+import { hostWith } from '../../api/test/running.ts';
+import { Workspace, type Variables } from './served-nodes.ts';
+
+/** Starts a cluster, and returns functions that run commands on the host of its first node. */
+async function clusterOf(ids: readonly string[], mechanism: string, settings: Variables) {
+  const space = new Workspace(hostWith(mechanism));
+  await space.certify(ids, mechanism);
+  const nodes = ids.map((id) => space.serve({ ...space.on(id), ...settings }));
+  await Promise.all(nodes.map(({ started }) => started));
+  for (const id of ids) await space.succeed(space.on(id), 'status --wait 60');
+  const host = space.on(ids[0]!);
+  const json = async (line: string): Promise<unknown> => {
+    const result: unknown = JSON.parse((await space.succeed(host, `${line} --output json`)).out);
+    checkOutput(result);
+    return result;
+  };
+  return { nodes, json, run: (line: string) => space.run(host, line) };
+}
+
+const VERSION_1 = { CONSENSUS_FEATURE_VERSION: '1' };
+
+it('raises the feature version only when confirmed, and then changes the quota', async () => {
+  const { json, run } = await clusterOf(['a'], 'raft', VERSION_1);
+  await json(`propose big ${'x'.repeat(70_000)}`);
+  expect((await run('status')).out).toMatch(/0% of its quota of 192 MiB[^]*Every member supports version 2/);
+  expect((await run('quota 1GiB')).err).toMatch(/HS-2019[^]*feature-version raise/);
+  expect((await run('feature-version raise')).err).toMatch(/HS-1612[^]*cannot be undone[^]*--yes/);
+  expect(await json('feature-version')).toMatchObject({ featureVersion: 1, changed: false, reason: null });
+  expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 2, changed: true });
+  expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 2, changed: false });
+
+  expect(await json('quota')).toMatchObject({ bytes: 70_019, quotaBytes: 2 ** 31, historyRevisions: 100_000 });
+  expect((await run('quota 64KiB')).err).toMatch(/HS-2053[^]*exceeds the new quota of 64 KiB/);
+  for (const wrong of ['9GiB', '1KiB', 'lots', '--history 0']) expect((await run(`quota ${wrong}`)).code).toBe(64);
+  expect(await json('quota 80KiB')).toMatchObject({ quotaBytes: 81_920 });
+  expect(await json('quota --history 5')).toMatchObject({ quotaBytes: 81_920, historyRevisions: 5 });
+  expect((await run('status --wait 30')).out).toContain('85% of its quota of 80 KiB. Delete keys');
+  expect(await json('status')).toMatchObject({ running: { featureVersion: 2, state: { bytes: 70_019 } } });
+}, 60_000);
+
+it('bootstraps with the configured quota and history', async () => {
+  const { json } = await clusterOf(['a'], 'raft', { CONSENSUS_STATE_QUOTA: '1.5GiB', CONSENSUS_STATE_HISTORY: '7' });
+  expect(await json('quota')).toMatchObject({ quotaBytes: 1.5 * 2 ** 30, historyRevisions: 7 });
+}, 30_000);
+
+it.each([
+  [{ CONSENSUS_STATE_QUOTA: '9GiB' }, /CONSENSUS_STATE_QUOTA.*64 KiB to 8 GiB/],
+  [{ CONSENSUS_STATE_QUOTA: '2 gigs' }, /CONSENSUS_STATE_QUOTA.*not a size/],
+  [{ CONSENSUS_FEATURE_VERSION: '3' }, /CONSENSUS_FEATURE_VERSION/],
+  [{ ...VERSION_1, CONSENSUS_STATE_HISTORY: '7' }, /need feature version 2/],
+])('refuses the settings %j', async (settings, message) => {
+  const space = new Workspace(hostWith('raft'));
+  await space.certify(['a'], 'raft');
+  expect(await space.run({ ...space.on('a'), ...settings }, 'serve')).toMatchObject({
+    code: 78,
+    err: expect.stringMatching(message),
+  });
+});
+
+it.runIf(IS_STRICT)(
+  'raises a Byzantine cluster from one host',
+  async () => {
+    const { json } = await clusterOf(['a', 'b', 'c', 'd'], 'simple-bft', VERSION_1);
+    await json('propose color blue');
+    expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 2, changed: true });
+    expect(await json('quota 1GiB')).toMatchObject({ bytes: 25, quotaBytes: 2 ** 30 });
+  },
+  90_000,
+);

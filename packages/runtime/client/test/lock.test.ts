@@ -1,0 +1,144 @@
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clientHandler } from '@hypersync/host';
+import type { ClientHandler } from '@hypersync/network';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { IS_STRICT } from '../../../../test/strict.ts';
+import { op, type Client } from '../src/index.ts';
+import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
+
+let cluster: ServedCluster;
+beforeAll(async () => void (cluster = await serveCluster('raft', 3)));
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+const real = () => clientHandler(cluster.nodes[0]!) as Required<ClientHandler>;
+const queued = (client: Client, name: string) => async () => (await client.kv.count({ prefix: `${name}/` })).count;
+
+/** Lets each client take the lock three times, and checks that the holders neither overlap nor repeat a token. */
+async function contend(clients: readonly Client[]): Promise<void> {
+  const tokens: number[] = [];
+  let holders = 0;
+  const work = async (client: Client): Promise<void> => {
+    for (let turn = 0; turn < 3; turn++) {
+      await using lock = await client.lock('shared');
+      expect(++holders).toBe(1);
+      tokens.push(lock.fencingToken);
+      await sleep(5);
+      holders--;
+    }
+  };
+  await Promise.all(clients.map(work));
+  expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b));
+  expect(await queued(clients[0]!, 'shared')()).toBe(0);
+}
+
+it('a lock has one holder at a time, also within one client, and its tokens grow', async () => {
+  const clients = cluster.addresses.map((address) => clientOf([address]));
+  await contend([...clients, clients[0]!]);
+});
+
+it.runIf(IS_STRICT)('a lock works for clients that tolerate a Byzantine node', async () => {
+  await using byzantine = await serveCluster('pbft', 4);
+  await contend([1, 2, 3].map(() => byzantine.client({ faulty: 1 })));
+});
+
+it('the lock of a dead holder passes on when its lease expires, and its writes are fenced off', async () => {
+  const [dead, next] = [cluster.client(), cluster.client()];
+  const old = await dead.lock('job', { ttlSeconds: 2 });
+  dead.close();
+  expect(old.signal.aborted).toBe(true);
+  await using lock = await next.lock('job');
+  expect(lock.fencingToken).toBeGreaterThan(old.fencingToken);
+  const write = next.kv.txn().success(op.put('result', 1));
+  expect(await write.if(old.isHeld).commit()).toMatchObject({ succeeded: false });
+  expect(await write.if(lock.isHeld).commit()).toMatchObject({ succeeded: true });
+});
+
+it('a waiter watches only its predecessor, and an aborted wait leaves the queue without passing the lock on', async () => {
+  const watched: string[] = [];
+  const watchKeys: ClientHandler['watchKeys'] = (request, who) => {
+    watched.push(request.end === undefined ? Buffer.from(request.key).toString() : 'a range');
+    return real().watchKeys(request, who);
+  };
+  const [client, last] = [cluster.client(), clientOf([await serve({ ...real(), watchKeys })])];
+  const holder = await client.lock('queue');
+  const stop = new AbortController();
+  const aborted = client.lock('queue', { signal: stop.signal });
+  await expect.poll(queued(client, 'queue')).toBe(2);
+  const waiting = last.lock('queue');
+  await expect.poll(() => watched.length).toBe(1);
+  expect(watched).not.toContain(holder.key);
+  stop.abort(new Error('given up'));
+  await expect(aborted).rejects.toThrow('given up');
+  await expect.poll(() => watched.at(1)).toBe(holder.key);
+  expect(await Promise.race([waiting, sleep(50, 'waits')])).toBe('waits');
+  await holder.release();
+  await (await waiting).release();
+});
+
+it('a waiter whose watch has been compacted still gets the lock', async () => {
+  const client = cluster.client();
+  const holder = await client.lock('compacted');
+  const errors: unknown[] = [];
+  const handler: ClientHandler = {
+    ...real(),
+    async *watchKeys(request, who) {
+      if (errors.length === 0) {
+        await holder.release();
+        await client.kv.put('other', 1);
+        await client.kv.compact((await client.kv.put('other', 2)).revision);
+      }
+      try {
+        yield* real().watchKeys(request, who);
+      } catch (error) {
+        errors.push(error);
+        throw error;
+      }
+    },
+  };
+  await (await clientOf([await serve(handler)]).lock('compacted')).release();
+  expect(errors).toMatchObject([{ code: 'HS-2401' }]);
+});
+
+it('a holder and a waiter learn at once that their keys are gone', async () => {
+  const client = cluster.client();
+  const holder = await client.lock('cleared');
+  const waiting = client.lock('cleared').catch((error: unknown) => error);
+  await expect.poll(queued(client, 'cleared')).toBe(2);
+  await Promise.all([once(holder.signal, 'abort'), client.kv.delete({ prefix: 'cleared/' })]);
+  expect([holder.signal.reason, await waiting]).toMatchObject([{ code: 'HS-2403' }, { code: 'HS-2403' }]);
+  await expect(holder.proclaim('late')).rejects.toMatchObject({ code: 'HS-2403' });
+});
+
+it('other keys under the name of a lock do not block it', async () => {
+  const client = cluster.client();
+  await client.kv.put('jobs/abc', 'data');
+  await using inner = await client.lock('jobs/nightly');
+  await using outer = await client.lock('jobs');
+  expect([inner.signal.aborted, outer.signal.aborted]).toEqual([false, false]);
+});
+
+it('of candidates that were created in one revision, the one with the lowest key leads', async () => {
+  const client = cluster.client();
+  await using lease = await client.leases.grant(30);
+  await client.kv
+    .txn()
+    .success(op.put('tie/b', 'b', { lease }), op.put('tie/a', 'a', { lease }))
+    .commit();
+  expect((await client.election('tie').leader())?.value.text()).toBe('a');
+});
+
+it('an observer follows the leaders of an election and their values', async () => {
+  const election = cluster.client().election('primary');
+  const observed = election.observe();
+  const next = async () => (await observed.next()).value?.value.text();
+  expect(await next()).toBeUndefined();
+  const first = await election.campaign('a');
+  expect(await next()).toBe('a');
+  await first.proclaim('a2');
+  expect(await next()).toBe('a2');
+  const [second] = await Promise.all([election.campaign('b'), first.release()]);
+  expect(await next()).toBe('b');
+  await second.release();
+  expect(await next()).toBeUndefined();
+});

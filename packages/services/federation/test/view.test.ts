@@ -1,0 +1,122 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { chromium, type Browser, type Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { accessibilityProblems, executablePath } from '../../../runtime/web/test/chromium.ts';
+import { startForge } from '../src/forge/forge.ts';
+import { ForgeClient } from '../src/protocol/forge-client.ts';
+import type { Heartbeat } from '../src/protocol/messages.ts';
+import { Seals } from '../src/protocol/seal.ts';
+
+const beat = (nodeId: string, more: Partial<Heartbeat> = {}): Heartbeat => ({
+  environment: 'production',
+  nodeId,
+  instanceId: `${nodeId}-1`,
+  epoch: 1,
+  priority: 0,
+  preferred: false,
+  method: 'highest-epoch',
+  address: `http://${nodeId}.example:7878`,
+  staleAfterMs: 300_000,
+  contactIntervalMs: 10_000,
+  leadingTerm: null,
+  ...more,
+});
+
+describe.skipIf(executablePath === undefined)('the federation view (needs the Debian package chromium)', () => {
+  let browser: Browser;
+  beforeAll(async () => void (browser = await chromium.launch({ executablePath: executablePath! })));
+  afterAll(() => browser.close());
+
+  /** Starts a forge on a clock that the test advances, and opens its view. */
+  async function open(options: Parameters<Browser['newContext']>[0] = {}) {
+    const dataDir = mkdtempSync(join(tmpdir(), 'hypersync-view-'));
+    let skippedMs = 0;
+    const clock = { now: () => Date.now() + skippedMs };
+    const seals = new Seals(['a-seal-for-the-view-test']);
+    const forge = await startForge({ host: '127.0.0.1', port: 0, dataDir, seals, clock });
+    const client = new ForgeClient({ address: forge.url, seals, clock });
+    const context = await browser.newContext(options);
+    onTestFinished(async () => {
+      await context.close();
+      client.close();
+      await forge.close();
+      rmSync(dataDir, { recursive: true });
+    });
+    const page = await context.newPage();
+    const faults: string[] = [];
+    page.on('pageerror', ({ message }) => faults.push(message));
+    page.on('console', (message) => message.type() === 'error' && faults.push(message.text()));
+    await page.goto(forge.url);
+    const elect = async (nodeId: string, more: Partial<Heartbeat> = {}) =>
+      (await client.report({ ...beat(nodeId, more), leader: nodeId })).leader.term;
+    return { page, faults, forge, client, elect, skip: (ms: number) => (skippedMs += ms) };
+  }
+
+  const headline = (page: Page) => expect.poll(() => page.textContent('.headline'));
+
+  it('follows an election and a failover without a reload', async () => {
+    const { page, faults, client, elect, skip } = await open();
+    await headline(page).toBe('No agent has reported yet.');
+    await client.heartbeat(beat('web-2'));
+    await elect('web-1');
+    await headline(page).toBe('Node "web-1" leads.');
+    expect(await page.textContent('.reason')).toBe('Two nodes are active.');
+
+    skip(200_000);
+    await client.heartbeat(beat('web-2'));
+    skip(200_000);
+    await elect('web-2');
+    await headline(page).toBe('Node "web-2" leads.');
+    expect(await page.textContent('.reason')).toBe('One node is stale.');
+    expect(await page.textContent('tr:has(th:text("web-1")) td')).toBe('stale');
+    expect(await page.locator('.timeline .key').allTextContents()).toEqual(['web-1', 'web-2']);
+    expect(await page.locator('td:text("became the leader")').allTextContents()).toEqual([
+      'Node "web-2" became the leader.',
+      'Node "web-1" became the leader.',
+    ]);
+    expect(faults).toEqual([]);
+  });
+
+  it.each([
+    ['light', 1280],
+    ['dark', 390],
+  ] as const)('shows a split brain and its end legibly: %s, %i pixels wide', async (colorScheme, width) => {
+    const { page, client, elect, skip } = await open({ colorScheme, viewport: { width, height: 900 } });
+    const leadingTerm = await elect('web-1');
+    await client.heartbeat(beat('web-1', { leadingTerm }));
+    await client.heartbeat(beat('web-2', { leadingTerm, ledOffline: { startedMsAgo: 5000, endedMsAgo: 0 } }));
+    await headline(page).toBe('The environment has a split brain.');
+    expect(await page.textContent('.reason')).toContain('"web-1", "web-2"');
+    expect(await page.title()).toMatch(/^!/);
+    expect(await accessibilityProblems(page)).toEqual([]);
+
+    skip(1000);
+    await client.heartbeat(beat('web-2'));
+    await headline(page).toBe('Node "web-1" leads.');
+    expect(await page.locator('td:text("The split brain ended.")').count()).toBe(1);
+    expect(await accessibilityProblems(page)).toEqual([]);
+  });
+
+  it('switches between environments, and shows what an agent sent as text', async () => {
+    const { page, elect } = await open();
+    const address = 'http://web-1.example/<img/src=x>';
+    await elect('web-1');
+    await elect('test-1', { environment: 'staging', address });
+    await page.click('nav a:text("staging")');
+    await headline(page).toBe('Node "test-1" leads.');
+    expect(await page.textContent('main')).toContain(address);
+    expect(await page.locator('img').count()).toBe(0);
+  });
+
+  it('never shows old data as current', async () => {
+    const { page, elect } = await open();
+    await elect('web-1');
+    await page.waitForSelector('header.healthy');
+    await page.context().setOffline(true);
+    await headline(page).toBe('The forge does not respond.');
+    await page.context().setOffline(false);
+    await page.waitForSelector('header.healthy');
+  });
+});
