@@ -37,7 +37,7 @@ export default defineConfig({
     root,
     // Vitest defaults to one worker fewer than there are cores. Cluster tests mostly wait, so two cores can run three.
     maxWorkers: Math.max(3, availableParallelism() - 1),
-    globalSetup: 'test/e2e/shared.ts',
+    globalSetup: 'test/e2e/harness/shared.ts',
     projects: [
       project('tidy', ['test/tidy/*.test.ts', GENERATED], 60),
       project('unit', ['{packages,registry,installer,deployment}/**/test/**/*.test.ts'], 120, [

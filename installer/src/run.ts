@@ -4,7 +4,7 @@ import type { Context } from './context.ts';
 import type { InstallerEnvironment } from './environment.ts';
 import { mendInstallation } from './launchers.ts';
 import { readCommandLine, type CommandLine, type Request } from './program.ts';
-import { withRepairHint } from './repair-hint.ts';
+import { withRepairHint } from './diagnosis/repair-hint.ts';
 import { createReporter } from './report.ts';
 import { resolveSettings, type OutputForm } from './settings.ts';
 

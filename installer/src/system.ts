@@ -43,7 +43,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       interrupted: interrupted.signal,
       openRegistry: async (options, unpack) =>
         (await import('@hypersync/registry-client')).openRegistry(options, unpack),
-      spawnSelfTest: async (request) => (await import('./spawn-self-test.ts')).spawnSelfTest(request),
+      spawnSelfTest: async (request) => (await import('./activation/spawn-self-test.ts')).spawnSelfTest(request),
       confirm: canAsk ? async (question) => (await import('./confirm.ts')).confirm(question) : null,
     },
     line,

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { tierCovers, tierName, yankOf, type TierId } from '@hypersync/manifest';
 import type { Identity } from './authentication.ts';
-import type { Tree } from './tree.ts';
+import type { Tree } from './tree/tree.ts';
 
 /** What a resource requires: nothing (`open`) or a tier. Null means that the resource does not exist. */
 export type Needed = 'open' | TierId | null;

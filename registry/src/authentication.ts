@@ -4,7 +4,7 @@ import { licenseState, verifyLicense, type License } from '@hypersync/entitlemen
 import { TIERS, type TierId } from '@hypersync/manifest';
 import { LRUCache } from 'lru-cache';
 import { createHash } from 'node:crypto';
-import type { Tree } from './tree.ts';
+import type { Tree } from './tree/tree.ts';
 
 /** The caller of a request. `refused` means that it sent a token that is not a currently valid license. */
 export type Identity =

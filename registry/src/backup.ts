@@ -5,8 +5,8 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Pack } from 'tar';
 import { fsck, type FsckReport } from './fsck.ts';
-import { treeFingerprint } from './tree-files.ts';
-import { listTree } from './tree-listing.ts';
+import { treeFingerprint } from './tree/tree-files.ts';
+import { listTree } from './tree/tree-listing.ts';
 
 /** The result of {@link backup}. */
 export interface BackupReport {

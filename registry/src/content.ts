@@ -1,6 +1,6 @@
 import { sha256Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import type { Readable } from 'node:stream';
-import type { Tarball } from './tarball-store.ts';
+import type { Tarball } from './tree/tarball-store.ts';
 
 /** The HTTP caching policy of a response. */
 export type Caching =

@@ -2,11 +2,19 @@ import { codes, errorFrom, isHyperSyncError, LIMITS, sha512Hex, type Clock, type
 import { demandedBundles, yankOf, type ArtifactEntry, type TierManifest } from '@hypersync/manifest';
 import { verifyEvidence, type TrustedCatalog } from '@hypersync/trust';
 import { createHash, createPublicKey, verify, type KeyObject } from 'node:crypto';
-import { expiriesOf, type Expiry } from './expiry.ts';
-import { openSignedState } from './signed-state.ts';
-import { baseOf, bundlePath, bundlePaths, JOURNAL_PATH, packumentPath, readFileOf, tarballPath } from './tree-files.ts';
-import { readTree, type Package, type Tree } from './tree.ts';
-import { listTree } from './tree-listing.ts';
+import { expiriesOf, type Expiry } from './tree/expiry.ts';
+import { openSignedState } from './tree/signed-state.ts';
+import {
+  baseOf,
+  bundlePath,
+  bundlePaths,
+  JOURNAL_PATH,
+  packumentPath,
+  readFileOf,
+  tarballPath,
+} from './tree/tree-files.ts';
+import { readTree, type Package, type Tree } from './tree/tree.ts';
+import { listTree } from './tree/tree-listing.ts';
 
 /** A problem that fsck found. `path` is relative to the tree. */
 export interface Fault {

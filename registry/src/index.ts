@@ -6,6 +6,6 @@ export {
   type RegistryServerOptions,
 } from './server.ts';
 export { fsck, type Fault, type FsckReport } from './fsck.ts';
-export type { Expiry } from './expiry.ts';
+export type { Expiry } from './tree/expiry.ts';
 export { backup, type BackupReport } from './backup.ts';
 export { runProgram, type ProgramEnvironment } from './program.ts';

@@ -1,14 +1,14 @@
 import type { Clock } from '@hypersync/base';
 import { createResolver, type Resolver } from './resolver.ts';
 import { createAuthenticator, type Authenticator } from './authentication.ts';
-import { expiriesOf } from './expiry.ts';
+import { expiriesOf } from './tree/expiry.ts';
 import { createExpiryLog } from './expiry-log.ts';
 import { createMetadataPackages } from './metadata-package.ts';
 import type { RegistryLogger } from './server.ts';
-import type { SignedRole } from './signed-roles.ts';
-import { createTarballStore, type TarballStore } from './tarball-store.ts';
-import { readTree } from './tree.ts';
-import { treeFingerprint } from './tree-files.ts';
+import type { SignedRole } from './tree/signed-roles.ts';
+import { createTarballStore, type TarballStore } from './tree/tarball-store.ts';
+import { readTree } from './tree/tree.ts';
+import { treeFingerprint } from './tree/tree-files.ts';
 
 /** One snapshot of the tree and everything derived from it. It is replaced atomically. */
 export interface TreeState {

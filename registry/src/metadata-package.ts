@@ -15,8 +15,8 @@ import {
 import { LRUCache } from 'lru-cache';
 import { createHash } from 'node:crypto';
 import { packTarball } from './pack-tarball.ts';
-import { baseOf, bundlePath, readFileOf } from './tree-files.ts';
-import type { Tree } from './tree.ts';
+import { baseOf, bundlePath, readFileOf } from './tree/tree-files.ts';
+import type { Tree } from './tree/tree.ts';
 
 export const METADATA_PACKAGE = '@hypersync/metadata';
 

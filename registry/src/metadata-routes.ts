@@ -4,8 +4,8 @@ import { jsonContent, tarballContent, type Content, type Redirect } from './cont
 import { METADATA_PACKAGE, type MetadataPackages } from './metadata-package.ts';
 import { tarballAddress, type Visibility } from './packument-view.ts';
 import type { Resource } from './resource.ts';
-import { versionIn } from './tree-files.ts';
-import type { Tree } from './tree.ts';
+import { versionIn } from './tree/tree-files.ts';
+import type { Tree } from './tree/tree.ts';
 
 /** Serves the npm routes of `@hypersync/metadata`. Its packument lists one version: the caller's current one. */
 export async function resolveMetadataPackage(

@@ -1,6 +1,6 @@
 import { toUtf8, type Clock } from '@hypersync/base';
 import { Counter, Gauge, Histogram, Registry } from '@prometheus-io/client';
-import { expiriesOf, worstState } from './expiry.ts';
+import { expiriesOf, worstState } from './tree/expiry.ts';
 import type { LiveTree } from './live-tree.ts';
 import { uncachedReply, type Reply } from './respond.ts';
 

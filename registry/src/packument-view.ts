@@ -1,8 +1,8 @@
 import { toUtf8, type JsonObject, type JsonValue } from '@hypersync/base';
 import { newestVersion, tiersCoveredBy, yankOf, type TierId } from '@hypersync/manifest';
-import { baseOf } from './tree-files.ts';
+import { baseOf } from './tree/tree-files.ts';
 import { isObject } from './json.ts';
-import type { Package, Tree } from './tree.ts';
+import type { Package, Tree } from './tree/tree.ts';
 
 /**
  * What a caller can see: all versions for its tier, or, within a tier view, only those promoted to that view's tier.

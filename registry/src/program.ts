@@ -5,7 +5,7 @@ import { Command, CommanderError, Option } from 'commander';
 import { stat } from 'node:fs/promises';
 import about from '../package.json' with { type: 'json' };
 import { addBucketCommands, storeOptionsOf, wholeNumber, withTree, type TreeFlags } from './bucket/commands.ts';
-import { describeExpiry } from './expiry.ts';
+import { describeExpiry } from './tree/expiry.ts';
 import { parseRateLimits } from './http/rate-limits.ts';
 
 /** The external dependencies of the program. `main.ts` supplies the real ones. */

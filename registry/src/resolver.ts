@@ -10,9 +10,9 @@ import { resolveMetadataPackage } from './metadata-routes.ts';
 import { distTags, renderPackument, versionManifest, visibleVersions, type Visibility } from './packument-view.ts';
 import type { Address, Resource } from './resource.ts';
 import { searchResults } from './search.ts';
-import type { TarballStore } from './tarball-store.ts';
-import { baseOf, bundlePath, readFileOf, tarballPath, versionIn } from './tree-files.ts';
-import type { Package, Tree } from './tree.ts';
+import type { TarballStore } from './tree/tarball-store.ts';
+import { baseOf, bundlePath, readFileOf, tarballPath, versionIn } from './tree/tree-files.ts';
+import type { Package, Tree } from './tree/tree.ts';
 
 export interface ResourceRequest {
   readonly address: Address;

@@ -2,7 +2,7 @@ import type { JsonObject } from '@hypersync/base';
 import { tierCovers } from '@hypersync/manifest';
 import { distTags, visibleVersions, type Visibility } from './packument-view.ts';
 import { isObject } from './json.ts';
-import type { Package, Tree } from './tree.ts';
+import type { Package, Tree } from './tree/tree.ts';
 
 const MOST = 250;
 

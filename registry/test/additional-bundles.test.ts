@@ -5,7 +5,7 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { runSigning } from '../../packages/delivery/publisher/test/run-cli.ts';
 import { removeTemplates, vendorThat } from '../../packages/delivery/publisher/test/test-vendor.ts';
 import { createRegistryServer, fsck } from '../src/index.ts';
-import { bundlePath } from '../src/tree-files.ts';
+import { bundlePath } from '../src/tree/tree-files.ts';
 
 const RAFT = bundlePath('@hypersync/mechanism-raft', '1.0.0', 'ml-dsa');
 

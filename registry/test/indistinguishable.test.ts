@@ -5,7 +5,7 @@ import { createMetadataPackages } from '../src/metadata-package.ts';
 import { createResolver } from '../src/resolver.ts';
 import type { Identity } from '../src/authentication.ts';
 import { parseAddress } from '../src/resource.ts';
-import { readTree, type Tree } from '../src/tree.ts';
+import { readTree, type Tree } from '../src/tree/tree.ts';
 import { makeTree } from './fixture.ts';
 
 /** Every kind of URL for a package. `entitlement.test.ts` covers their alternative spellings. */

@@ -4,7 +4,7 @@ import { nodeFileSystem, type FileSystem } from '@hypersync/store';
 import { pluginFiles, soloPluginSource } from '@hypersync/testkit';
 import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { archive, END, member, type Member } from '../../installer/test/archives.ts';
+import { archive, END, member, type Member } from '../../installer/test/sources/archives.ts';
 import type { AttackCase, AttackRow, Bench } from './fixture.ts';
 
 const RAFT = '@hypersync/mechanism-raft';

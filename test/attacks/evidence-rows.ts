@@ -1,8 +1,8 @@
 import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { fakeSigningKey, type SignedJson } from '@hypersync/testkit';
-import { mlDsaKey, withEvidence, type EvidenceVendor } from '../../installer/test/evidence-vendor.ts';
+import { mlDsaKey, withEvidence, type EvidenceVendor } from '../../installer/test/evidence/evidence-vendor.ts';
 import { serializeChecksums } from '../../packages/delivery/store/src/checksum-manifest.ts';
-import { ISSUER } from '../../packages/delivery/publisher/test/sigstore-services.ts';
+import { ISSUER } from '../../packages/delivery/publisher/test/sigstore/sigstore-services.ts';
 import type { AttackCase, AttackRow, Bench } from './fixture.ts';
 
 const ML_DSA = 'mechanism-raft-1.0.0.ml-dsa.sigstore.json';

@@ -1,11 +1,15 @@
-import { IDENTITY, ISSUER, startSigstoreServices } from '../../packages/delivery/publisher/test/sigstore-services.ts';
+import {
+  IDENTITY,
+  ISSUER,
+  startSigstoreServices,
+} from '../../packages/delivery/publisher/test/sigstore/sigstore-services.ts';
 import {
   EDITS,
   MODES,
   SIGNERS,
   witnessedSamples,
   type WitnessedSamples,
-} from '../../packages/delivery/publisher/test/witnessed-samples.ts';
+} from '../../packages/delivery/publisher/test/sigstore/witnessed-samples.ts';
 import { asRun, type AttackCase, type AttackRow } from './fixture.ts';
 
 async function fromNewServices(): Promise<WitnessedSamples> {

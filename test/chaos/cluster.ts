@@ -5,8 +5,8 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { JsonValue } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
-import { copyInstallation } from '../e2e/installation.ts';
-import { run, type Run, type Vendor } from '../e2e/vendor.ts';
+import { copyInstallation } from '../e2e/harness/installation.ts';
+import { run, type Run, type Vendor } from '../e2e/harness/vendor.ts';
 import type { Lan } from './lan.ts';
 
 /** Size of the disk that the disk-full fault fills, in MiB. Several times the size of the log. */

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Prng } from '@hypersync/consensus-kit';
 import { issueCertificates } from '@hypersync/network';
-import type { Vendor } from '../e2e/vendor.ts';
+import type { Vendor } from '../e2e/harness/vendor.ts';
 import { hasSmallDisk, type HostCluster } from './cluster.ts';
 import { Attacker, type Target } from './hostile.ts';
 import type { Lan } from './lan.ts';
 import { damageLog, tearLog } from './log-end.ts';
 import { missingPrograms } from './programs.ts';
-import { versionsOf } from '../e2e/versions.ts';
+import { versionsOf } from '../e2e/harness/versions.ts';
 
 const RAFT = versionsOf('raft');
 /** The target of a fault. */

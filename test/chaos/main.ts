@@ -2,8 +2,8 @@
 // checked for linearizability. At the end, all keys are read again.
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { setup } from '../e2e/shared.ts';
-import { Vendor } from '../e2e/vendor.ts';
+import { setup } from '../e2e/harness/shared.ts';
+import { Vendor } from '../e2e/harness/vendor.ts';
 import { FAULTS, sortOut, type Fault } from './faults.ts';
 import { LEDGER, ledgerText } from './ledger.ts';
 import { BUSY } from './load.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, it } from 'vitest';
-import { Vendor } from '../e2e/vendor.ts';
+import { Vendor } from '../e2e/harness/vendor.ts';
 import { QUICK_FAULTS, sortOut } from './faults.ts';
 import { SPARING } from './load.ts';
 import { openLan } from './open-lan.ts';

@@ -1,6 +1,6 @@
 import type { Client } from '@hypersync/client';
 import { Prng } from '@hypersync/consensus-kit';
-import type { Vendor } from '../e2e/vendor.ts';
+import type { Vendor } from '../e2e/harness/vendor.ts';
 import { HostCluster } from './cluster.ts';
 import type { Fault } from './faults.ts';
 import { judge, judgeStore } from './judge.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { NodeHost } from '../e2e/nodes.ts';
+import { NodeHost } from '../e2e/harness/nodes.ts';
 import { IS_STRICT } from '../strict.ts';
 import { RawClient, type Message, type RawStream } from './etcd/raw-client.ts';
 import { startEtcd, startHyperSync } from './etcd/servers.ts';

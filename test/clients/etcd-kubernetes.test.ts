@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ControlPlane, eventually } from '../../deployment/test/kubernetes/control-plane.ts';
-import { NodeHost, type Served } from '../e2e/nodes.ts';
+import { NodeHost, type Served } from '../e2e/harness/nodes.ts';
 import { IS_STRICT } from '../strict.ts';
 import { KubernetesClient } from './etcd/kubernetes-client.ts';
 import { startHyperSync } from './etcd/servers.ts';

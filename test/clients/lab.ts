@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CHECKOUT, startServer, type Finished } from '../../deployment/quickstart/programs.ts';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
-import { removeTree } from '../e2e/shared.ts';
+import { removeTree } from '../e2e/harness/shared.ts';
 import { stockTools, type Tools } from './tools.ts';
 import { startVerdaccio } from './verdaccio.ts';
 

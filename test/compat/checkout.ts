@@ -4,7 +4,7 @@ import { globSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { madeOnce } from '../e2e/shared.ts';
+import { madeOnce } from '../e2e/harness/shared.ts';
 import type { Release } from './releases.ts';
 
 const execute = promisify(execFile);

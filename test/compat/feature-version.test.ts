@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { run } from '../e2e/vendor.ts';
+import { run } from '../e2e/harness/vendor.ts';
 import { Cluster } from './cluster.ts';
 import { releasedDeployment, upgradedDeployment } from './deployment.ts';
 import { output, runtimeOf } from './programs.ts';

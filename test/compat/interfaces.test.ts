@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { run } from '../e2e/vendor.ts';
+import { run } from '../e2e/harness/vendor.ts';
 import { checkOut, CURRENT, type Checkout } from './checkout.ts';
 import { RELEASES } from './releases.ts';
 import { commandLineSurface } from './surface/command-line.ts';

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { freePort } from '../../packages/runtime/network/src/index.ts';
-import { run, type Run } from '../e2e/vendor.ts';
+import { run, type Run } from '../e2e/harness/vendor.ts';
 import type { Checkout } from './checkout.ts';
 
 export type Stop = (signal?: NodeJS.Signals) => Promise<void>;

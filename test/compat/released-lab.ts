@@ -1,7 +1,7 @@
 // Builds and serves the first release for the install benchmark. It prints one line of JSON, and stops when stdin
 // closes.
 import { once } from 'node:events';
-import { setup } from '../e2e/shared.ts';
+import { setup } from '../e2e/harness/shared.ts';
 import { checkOut } from './checkout.ts';
 import { releasedDeployment } from './deployment.ts';
 import { withRegistry } from './programs.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { versionsOf } from '../e2e/versions.ts';
+import { versionsOf } from '../e2e/harness/versions.ts';
 import { Cluster, EVENTUALLY } from './cluster.ts';
 import { releasedDeployment, upgradedDeployment } from './deployment.ts';
 import { RELEASES } from './releases.ts';

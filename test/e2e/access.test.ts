@@ -2,8 +2,8 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
-import { blocksOf, runScript } from './manual.ts';
-import { NodeHost } from './nodes.ts';
+import { blocksOf, runScript } from './harness/manual.ts';
+import { NodeHost } from './harness/nodes.ts';
 
 const ACCESS = 'packages/docs/operations/access-policy.md';
 const AUDIT = 'packages/docs/operations/audit-log.md';

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NatsServer } from '../../packages/services/agents/test/nats-server.ts';
 import { IS_STRICT } from '../strict.ts';
-import { blocksOf, runScript } from './manual.ts';
-import { NodeHost } from './nodes.ts';
-import { run } from './vendor.ts';
+import { blocksOf, runScript } from './harness/manual.ts';
+import { NodeHost } from './harness/nodes.ts';
+import { run } from './harness/vendor.ts';
 
 const PAGE = 'packages/docs/applications/agents.md';
 const EXAMPLE = 'packages/examples/src/agent-signatures';

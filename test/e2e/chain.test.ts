@@ -16,9 +16,9 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { copyInstallation } from './installation.ts';
-import { run, Vendor } from './vendor.ts';
-import { versionsOf } from './versions.ts';
+import { copyInstallation } from './harness/installation.ts';
+import { run, Vendor } from './harness/vendor.ts';
+import { versionsOf } from './harness/versions.ts';
 
 const RAFT = versionsOf('raft');
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { writeDeploymentFiles } from '../../packages/delivery/publisher/src/installer/deployment-files.ts';
 import { IS_STRICT } from '../strict.ts';
 import { Sandbox } from './cloud/sandbox.ts';
-import { blocksOf } from './manual.ts';
+import { blocksOf } from './harness/manual.ts';
 
 const MODULE = 'deployment/cloud/placeholder';
 

@@ -4,9 +4,9 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { IS_STRICT } from '../strict.ts';
 import { Sandbox, type Background } from './cloud/sandbox.ts';
-import { copyInstallation } from './installation.ts';
-import { blocksOf } from './manual.ts';
-import { Vendor } from './vendor.ts';
+import { copyInstallation } from './harness/installation.ts';
+import { blocksOf } from './harness/manual.ts';
+import { Vendor } from './harness/vendor.ts';
 
 const PAGE = 'deployment/cloud/README.md';
 const [AWS, AZURE] = ['deployment/cloud/aws', 'deployment/cloud/azure'];

@@ -8,11 +8,15 @@ import { expect, it } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { startSeaweed } from '../../packages/delivery/object-store/test/servers.ts';
 import { checkOutput } from '../../packages/delivery/publisher/test/output-schema.ts';
-import { IDENTITY, ISSUER, startSigstoreServices } from '../../packages/delivery/publisher/test/sigstore-services.ts';
-import { makeToken, PIN } from '../../packages/delivery/publisher/test/softhsm.ts';
+import {
+  IDENTITY,
+  ISSUER,
+  startSigstoreServices,
+} from '../../packages/delivery/publisher/test/sigstore/sigstore-services.ts';
+import { makeToken, PIN } from '../../packages/delivery/publisher/test/signing/softhsm.ts';
 import { IS_STRICT } from '../strict.ts';
-import { removeTree } from './shared.ts';
-import { run, type Run } from './vendor.ts';
+import { removeTree } from './harness/shared.ts';
+import { run, type Run } from './harness/vendor.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
 

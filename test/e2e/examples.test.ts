@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { AT_ONCE, NodeHost } from './nodes.ts';
-import { run } from './vendor.ts';
+import { AT_ONCE, NodeHost } from './harness/nodes.ts';
+import { run } from './harness/vendor.ts';
 
 vi.setConfig(AT_ONCE);
 

@@ -7,7 +7,7 @@ import { onTestFinished } from 'vitest';
 import { LABELS } from '../../packages/services/federation/src/containers/labels.ts';
 import { startStandInEngine, type StandInEngine } from '../../packages/services/federation/test/stand-in-engine.ts';
 import { Proxy } from '../chaos/proxy.ts';
-import type { NodeHost } from './nodes.ts';
+import type { NodeHost } from './harness/nodes.ts';
 
 type Variables = Readonly<Record<string, string>>;
 

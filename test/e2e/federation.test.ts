@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { FederationStatus } from '../../packages/services/federation/src/protocol/messages.ts';
 import { IS_STRICT } from '../strict.ts';
 import { actsOf, Agent, overlapsIn, startServer } from './federation-agents.ts';
-import { NodeHost } from './nodes.ts';
+import { NodeHost } from './harness/nodes.ts';
 
 const TTL_MS = 3000;
 const STALE_MS = 2000;

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { startSeaweed } from '../../packages/delivery/object-store/test/servers.ts';
 import { startNginx, type Nginx } from '../../registry/test/nginx.ts';
-import { run } from './vendor.ts';
+import { run } from './harness/vendor.ts';
 
 const REGISTRY = fileURLToPath(new URL('../../registry/src/main.ts', import.meta.url));
 

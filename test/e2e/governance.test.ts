@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { GovernanceReport } from '../../packages/runtime/host/src/index.ts';
 import { IS_STRICT } from '../strict.ts';
-import { blocksOf, runScript } from './manual.ts';
-import { NodeHost, type Served } from './nodes.ts';
+import { blocksOf, runScript } from './harness/manual.ts';
+import { NodeHost, type Served } from './harness/nodes.ts';
 
 const PAGE = 'packages/docs/operations/governance.md';
 const IDS = ['n1', 'n2', 'n3', 'n4'];

@@ -2,7 +2,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { unpackTarball } from '../../installer/src/unpack.ts';
+import { unpackTarball } from '../../installer/src/sources/unpack.ts';
 import { Host, ROOT, writeSecret, type Run } from '../../installer/test/fixture.ts';
 import { fromUtf8, toUtf8 } from '../../packages/base/src/index.ts';
 import { readBounded } from '../../packages/delivery/publisher/src/durable-files.ts';
@@ -16,8 +16,8 @@ import {
   yank,
 } from '../../packages/delivery/publisher/src/index.ts';
 import { openKeyring, type KeyRole } from '../../packages/delivery/publisher/src/keyring.ts';
-import { packagePath } from '../../packages/delivery/publisher/src/npm-metadata.ts';
-import { DAY, isoSeconds, signDocument } from '../../packages/delivery/publisher/src/tuf-author.ts';
+import { packagePath } from '../../packages/delivery/publisher/src/tree/npm-metadata.ts';
+import { DAY, isoSeconds, signDocument } from '../../packages/delivery/publisher/src/tree/tuf-author.ts';
 import { runSigning } from '../../packages/delivery/publisher/test/run-cli.ts';
 import {
   NOW,

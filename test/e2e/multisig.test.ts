@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it, onTestFinished } from 'vitest';
 import { IS_STRICT } from '../strict.ts';
-import { blocksOf, runScript } from './manual.ts';
-import { NodeHost } from './nodes.ts';
+import { blocksOf, runScript } from './harness/manual.ts';
+import { NodeHost } from './harness/nodes.ts';
 
 const PAGE = 'packages/docs/operations/multi-signatures.md';
 

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { ANY_PORT, AT_ONCE, NodeHost, type Served } from './nodes.ts';
+import { ANY_PORT, AT_ONCE, NodeHost, type Served } from './harness/nodes.ts';
 import { COMMANDS, REQUESTS } from './example-session.ts';
 
 vi.setConfig(AT_ONCE);

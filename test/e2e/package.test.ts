@@ -9,7 +9,7 @@ import { freePort } from '../../packages/runtime/network/src/primitives/free-por
 import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
 import { writeSequencer } from '../../packages/delivery/publisher/test/mechanism-folder.ts';
 import { IS_STRICT } from '../strict.ts';
-import { removeTree } from './shared.ts';
+import { removeTree } from './harness/shared.ts';
 
 const CHECKOUT = ownCheckout();
 const NPM_TIMEOUT_MS = 600_000;

@@ -8,8 +8,8 @@ import {
   hashSubject,
 } from '../../packages/runtime/compliance/src/personal-data/key-entry.ts';
 import { IS_STRICT } from '../strict.ts';
-import { blocksOf, runScript } from './manual.ts';
-import { NodeHost } from './nodes.ts';
+import { blocksOf, runScript } from './harness/manual.ts';
+import { NodeHost } from './harness/nodes.ts';
 
 const PAGE = 'packages/docs/applications/personal-data.md';
 const ALICE = 'alice@example.com';

@@ -1,8 +1,8 @@
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { NodeHost, type Served } from './nodes.ts';
-import { run, Vendor } from './vendor.ts';
-import { versionsOf } from './versions.ts';
+import { NodeHost, type Served } from './harness/nodes.ts';
+import { run, Vendor } from './harness/vendor.ts';
+import { versionsOf } from './harness/versions.ts';
 
 let vendor: Vendor;
 let host: NodeHost;

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { cycloneDxViolations } from '../../packages/delivery/publisher/test/cyclonedx.ts';
-import { Vendor } from './vendor.ts';
+import { cycloneDxViolations } from '../../packages/delivery/publisher/test/build/cyclonedx.ts';
+import { Vendor } from './harness/vendor.ts';
 
 it('ships a valid CycloneDX SBOM with every plugin, the runtime and the installer', async () => {
   const vendor = await Vendor.create();

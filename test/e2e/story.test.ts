@@ -5,8 +5,8 @@ import { HostCluster } from '../chaos/cluster.ts';
 import { judge } from '../chaos/judge.ts';
 import { Load, SPARING } from '../chaos/load.ts';
 import { openLan } from '../chaos/open-lan.ts';
-import { Vendor } from './vendor.ts';
-import { versionsOf } from './versions.ts';
+import { Vendor } from './harness/vendor.ts';
+import { versionsOf } from './harness/versions.ts';
 
 const PBFT = versionsOf('pbft');
 const THREE = ['a', 'b', 'c'];

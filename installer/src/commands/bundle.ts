@@ -1,9 +1,9 @@
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { parseTier, tierName, type TierId } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
-import { fetchRelease } from '../fetch-artifacts.ts';
-import { packOfflineBundle } from '../offline-bundle.ts';
-import { openOrigin } from '../origin.ts';
+import { fetchRelease } from '../activation/fetch-artifacts.ts';
+import { packOfflineBundle } from '../sources/offline-bundle.ts';
+import { openOrigin } from '../sources/origin.ts';
 import { writeOutput } from '../output-file.ts';
 import { size } from '../report.ts';
 

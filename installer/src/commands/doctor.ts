@@ -1,14 +1,14 @@
 import { ERRORS, isHyperSyncError } from '@hypersync/base';
 import { parseTier, TIERS, type TierId } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
-import { licenseFinding, metadataFinding } from '../expiry.ts';
-import { exitCodeOf, failure, findingsText, pass, type Finding } from '../findings.ts';
-import { installationFindings, rootFindings } from '../health.ts';
+import { licenseFinding, metadataFinding } from '../diagnosis/expiry.ts';
+import { exitCodeOf, failure, findingsText, pass, type Finding } from '../diagnosis/findings.ts';
+import { installationFindings, rootFindings } from '../diagnosis/health.ts';
 import { installedTier, licenseAction } from '../installed.ts';
-import { openOrigin, type Origin } from '../origin.ts';
-import { preflight } from '../preflight.ts';
-import { withRepairHint } from '../repair-hint.ts';
-import { newestRevocations } from '../revocations.ts';
+import { openOrigin, type Origin } from '../sources/origin.ts';
+import { preflight } from '../planning/preflight.ts';
+import { withRepairHint } from '../diagnosis/repair-hint.ts';
+import { newestRevocations } from '../sources/revocations.ts';
 
 /**
  * `hyper-install doctor`: checks the machine, registry, license and installation without installing anything.

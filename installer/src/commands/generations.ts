@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { tierName, yankOf, type LockFile, type RevocationList } from '@hypersync/manifest';
 import { notePending, type Context } from '../context.ts';
 import { size } from '../report.ts';
-import { newestRevocations } from '../revocations.ts';
+import { newestRevocations } from '../sources/revocations.ts';
 
 /** `hyper-install generations`: lists the generations and marks the active one. */
 export async function generations(context: Context): Promise<number> {

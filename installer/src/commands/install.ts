@@ -1,15 +1,15 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { parseTier, tierName, type TierId } from '@hypersync/manifest';
-import { apply, type Applied } from '../apply.ts';
+import { apply, type Applied } from '../activation/apply.ts';
 import { notePending, type Context } from '../context.ts';
 import { installedTier, licenseAction } from '../installed.ts';
 import { noexecProblem } from '../launchers.ts';
-import { openOrigin } from '../origin.ts';
-import { makePlan } from '../plan.ts';
-import { planText } from '../plan-text.ts';
-import { loadPlan, savePlan } from '../plan-file.ts';
+import { openOrigin } from '../sources/origin.ts';
+import { makePlan } from '../planning/plan.ts';
+import { planText } from '../planning/plan-text.ts';
+import { loadPlan, savePlan } from '../planning/plan-file.ts';
 import { size } from '../report.ts';
-import { describeWithdrawal } from '../withdrawals.ts';
+import { describeWithdrawal } from '../planning/withdrawals.ts';
 
 export interface InstallFlags {
   readonly yes: boolean;

@@ -1,9 +1,9 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { tierName } from '@hypersync/manifest';
 import type { StoreState, VerifiedGeneration } from '@hypersync/store';
-import { selfTestOrRollBack } from '../apply.ts';
+import { selfTestOrRollBack } from '../activation/apply.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
-import { featureVersionWarning } from '../runtime-downgrade.ts';
+import { featureVersionWarning } from '../planning/runtime-downgrade.ts';
 import { verifyGeneration } from './verify.ts';
 
 /**

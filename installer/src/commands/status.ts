@@ -4,10 +4,10 @@ import { tierName, TIERS, type LockFile } from '@hypersync/manifest';
 import { newestCatalog } from '@hypersync/store';
 import type { TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
-import { licenseFinding, metadataFinding } from '../expiry.ts';
-import { exitCodeOf, failure, findingsText, pass, type Finding } from '../findings.ts';
-import { installationFindings, rootFindings, withdrawnIn } from '../health.ts';
-import { withRepairHint } from '../repair-hint.ts';
+import { licenseFinding, metadataFinding } from '../diagnosis/expiry.ts';
+import { exitCodeOf, failure, findingsText, pass, type Finding } from '../diagnosis/findings.ts';
+import { installationFindings, rootFindings, withdrawnIn } from '../diagnosis/health.ts';
+import { withRepairHint } from '../diagnosis/repair-hint.ts';
 
 /**
  * `hyper-install status`: shows what is installed, its health, withdrawn versions and expiry dates, from what is stored

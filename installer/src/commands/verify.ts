@@ -2,10 +2,10 @@ import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { tierName } from '@hypersync/manifest';
 import { loadGeneration, type Store, type VerifiedGeneration } from '@hypersync/store';
 import { anchorOf, notePending, type Context } from '../context.ts';
-import { evidenceLines } from '../evidence-text.ts';
-import { refuseQuarantined } from '../quarantine.ts';
-import { newestRevocations } from '../revocations.ts';
-import { runSelfTest } from '../self-test.ts';
+import { evidenceLines } from '../diagnosis/evidence-text.ts';
+import { refuseQuarantined } from '../planning/quarantine.ts';
+import { newestRevocations } from '../sources/revocations.ts';
+import { runSelfTest } from '../activation/self-test.ts';
 
 /**
  * `hyper-install verify`: checks every file and signature of a generation, and prints each package's evidence. It is

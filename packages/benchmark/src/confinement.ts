@@ -7,9 +7,9 @@ const CLUSTERS = [
 ] as const;
 const IN_FLIGHT = 64;
 const ROUNDS = 12;
-const COSTS = new URL('../../runtime/host/test/confinement-cost.ts', import.meta.url);
+const COSTS = new URL('../../runtime/host/test/sandbox/confinement-cost.ts', import.meta.url);
 
-/** The signature of the measurement in `packages/runtime/host/test/confinement-cost.ts`, which needs host internals. */
+/** The signature of the measurement in `packages/runtime/host/test/sandbox/confinement-cost.ts`, which needs host internals. */
 type ConfinementCost = (
   mechanism: string,
   options: { readonly nodes: number; readonly inFlight: number; readonly rounds: number },

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { keyOf, openStore, readVersion, type StoreOptions, type TreeIndex } from '@hypersync/object-store';
 import type { TreeSource } from '../live-tree.ts';
-import { damaged, type TarballStore } from '../tarball-store.ts';
+import { damaged, type TarballStore } from '../tree/tarball-store.ts';
 import { LocalCopy } from './local-copy.ts';
 
 /** Requests wait for the check of the head, so a store that does not answer must fail soon. */

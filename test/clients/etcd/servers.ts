@@ -6,8 +6,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../../deployment/test/kubernetes/control-plane.ts';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
-import type { NodeHost, Served } from '../../e2e/nodes.ts';
-import { run } from '../../e2e/vendor.ts';
+import type { NodeHost, Served } from '../../e2e/harness/nodes.ts';
+import { run } from '../../e2e/harness/vendor.ts';
 
 /** The paths of a client's PEM files. */
 export interface TlsFiles {

@@ -1,6 +1,6 @@
 /** @file Lists the commands, flags and flag values that the programs of a checkout offer in their help. */
 import { join } from 'node:path';
-import { run } from '../../e2e/vendor.ts';
+import { run } from '../../e2e/harness/vendor.ts';
 import type { Checkout } from '../checkout.ts';
 
 /** Returns one line per command, flag and allowed flag value, such as `hypersync read --output json`. */

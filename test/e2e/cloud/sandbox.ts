@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
-import { removeTree } from '../shared.ts';
-import { run, type Run } from '../vendor.ts';
+import { removeTree } from '../harness/shared.ts';
+import { run, type Run } from '../harness/vendor.ts';
 
 export interface Background {
   /** Both output streams so far. */

@@ -1,4 +1,4 @@
-import { DAY, needsRenewal, type TufHeads } from './tuf-author.ts';
+import { DAY, needsRenewal, type TufHeads } from './tree/tuf-author.ts';
 
 /** When a role's signed metadata expires. It is `due` once half of its lifetime has passed. */
 export interface RoleExpiry {

@@ -2,9 +2,9 @@
 export { initWorkspace, type InitOptions } from './init.ts';
 export { openWorkspace, type ProgressEvent, type VendorFacts, type Workspace } from './workspace.ts';
 export { buildable, buildPackages, readBuilds, type BuildOptions, type StoredBuild } from './builds.ts';
-export { promote, publish, renew, yank, type PublishOptions, type YankRequest } from './publish.ts';
-export type { ChangeOptions, ChangeResult } from './change-catalog.ts';
-export { formatPlan, type PublicationPlan, type TierChange, type TierOutlook } from './publication-plan.ts';
+export { promote, publish, renew, yank, type PublishOptions, type YankRequest } from './publication/publish.ts';
+export type { ChangeOptions, ChangeResult } from './publication/change-catalog.ts';
+export { formatPlan, type PublicationPlan, type TierChange, type TierOutlook } from './publication/publication-plan.ts';
 export { rotateKeys, type RotateRequest, type RotateResult } from './rotate-keys.ts';
 export { exportPublicKey, KEY_ROLES, readKeys, type KeyRecord, type KeyRole, type KeyState } from './keyring.ts';
 export type { Signer, SignatureAlgorithm } from './signer.ts';

@@ -17,7 +17,7 @@ import {
   writeKeys,
   type KeyRecord,
 } from './keyring.ts';
-import { rootDocument, signDocument } from './tuf-author.ts';
+import { rootDocument, signDocument } from './tree/tuf-author.ts';
 import {
   checkNewFacts,
   openWorkspace,

@@ -17,11 +17,11 @@ import {
 import { issueLicense, type LicenseTerms } from '@hypersync/entitlement';
 import type { TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
-import { readState } from './catalog-state.ts';
-import { changeCatalog, type ChangeOptions, type ChangeResult } from './change-catalog.ts';
+import { readState } from './tree/catalog-state.ts';
+import { changeCatalog, type ChangeOptions, type ChangeResult } from './publication/change-catalog.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
 import { newestSigner, openKeyring } from './keyring.ts';
-import { DAY } from './tuf-author.ts';
+import { DAY } from './tree/tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 export interface LicenseRequest {

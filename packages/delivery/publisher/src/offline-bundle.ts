@@ -21,12 +21,12 @@ import { additionalBundlesOf, bundlesIn } from './additional-evidence/bundle-fil
 import { packTarball } from './build/tarball.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
 import { openKeyring } from './keyring.ts';
-import { packagePath } from './npm-metadata.ts';
-import { requirePublished } from './publish.ts';
-import { anchorFrom } from './self-check.ts';
-import { lockTree } from './tree-lock.ts';
-import { isInterrupted } from './tree-transaction.ts';
-import { DAY, isoSeconds, readHeads, signDocument } from './tuf-author.ts';
+import { packagePath } from './tree/npm-metadata.ts';
+import { requirePublished } from './publication/publish.ts';
+import { anchorFrom } from './publication/self-check.ts';
+import { lockTree } from './tree/tree-lock.ts';
+import { isInterrupted } from './tree/tree-transaction.ts';
+import { DAY, isoSeconds, readHeads, signDocument } from './tree/tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 const RENEW_FIRST = 'Run hyper-publish publish --renew, then make the bundle again.';

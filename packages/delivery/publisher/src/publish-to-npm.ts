@@ -4,11 +4,11 @@ import { BUNDLE_KINDS, bundleExtension } from '@hypersync/manifest';
 import { METADATA_PACKAGE, publishPackage, type Secret } from '@hypersync/registry-client';
 import { bundlesIn } from './additional-evidence/bundle-files.ts';
 import { packTarball } from './build/tarball.ts';
-import { readState, selectedVersion, type PublishedArtifact } from './catalog-state.ts';
+import { readState, selectedVersion, type PublishedArtifact } from './tree/catalog-state.ts';
 import { readBounded } from './durable-files.ts';
-import { fileBase, packagePath, visibleVersions } from './npm-metadata.ts';
-import { namesIn } from './tree-transaction.ts';
-import { readHeads, type TufHeads } from './tuf-author.ts';
+import { fileBase, packagePath, visibleVersions } from './tree/npm-metadata.ts';
+import { namesIn } from './tree/tree-transaction.ts';
+import { readHeads, type TufHeads } from './tree/tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 /** A standard npm registry to mirror a release to. */

@@ -6,10 +6,10 @@ import {
   type ChangeContext,
   type ChangeOptions,
   type ChangeResult,
-} from './change-catalog.ts';
+} from './publication/change-catalog.ts';
 import { isTufRole, KEY_ROLES, makeKey, openKeyring, shapeOf, type KeyRecord, type KeyRole } from './keyring.ts';
 import { readHolderKeys } from './keys/holder-keys.ts';
-import { reSign } from './re-sign.ts';
+import { reSign } from './publication/re-sign.ts';
 import type { Signer } from './signer.ts';
 import type { Workspace } from './workspace.ts';
 

@@ -1,11 +1,11 @@
 import type { Revocation, TierId } from '@hypersync/manifest';
 import { readBuilds } from './builds.ts';
-import { readState, type CatalogState } from './catalog-state.ts';
+import { readState, type CatalogState } from './tree/catalog-state.ts';
 import { daysUntil, expiryPhrase, expiryWarnings, roleExpiries, type RoleExpiry } from './expiry.ts';
 import { listLicenses, type IssuedLicense } from './licenses.ts';
-import { tierContents } from './tier-manifests.ts';
-import { isInterrupted } from './tree-transaction.ts';
-import { readHeads } from './tuf-author.ts';
+import { tierContents } from './tree/tier-manifests.ts';
+import { isInterrupted } from './tree/tree-transaction.ts';
+import { readHeads } from './tree/tuf-author.ts';
 import { catalogOf } from './workspace-catalog.ts';
 import type { Workspace } from './workspace.ts';
 

@@ -2,12 +2,12 @@ import { resolve } from 'node:path';
 import type { TrustAnchor } from '@hypersync/trust';
 import { withMlDsaKey } from './additional-evidence/anchor-key.ts';
 import { withCheckout } from './build/checkout.ts';
-import { readState } from './catalog-state.ts';
+import { readState } from './tree/catalog-state.ts';
 import { writeDeploymentFiles } from './installer/deployment-files.ts';
 import { bundleInstaller, writeInstaller } from './installer/installer-bundle.ts';
 import { writeSelfExtracting, type OneFilePlatform } from './installer/self-extracting.ts';
-import { anchorFrom } from './self-check.ts';
-import { readHeads } from './tuf-author.ts';
+import { anchorFrom } from './publication/self-check.ts';
+import { readHeads } from './tree/tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 export interface InstallerOptions {

@@ -8,14 +8,14 @@ import { memoryMetadataStore, verifyArtifact, type MetadataStore, type TrustAnch
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { IS_STRICT } from '../../../../test/strict.ts';
 import { additionalBundlesOf, bundlesIn } from '../src/additional-evidence/bundle-files.ts';
-import { changeCatalog } from '../src/change-catalog.ts';
+import { changeCatalog } from '../src/publication/change-catalog.ts';
 import { currentAnchor, publish, rotateKeys, yank } from '../src/index.ts';
 import { openKeyring, readKeys } from '../src/keyring.ts';
-import { packagePath } from '../src/npm-metadata.ts';
+import { packagePath } from '../src/tree/npm-metadata.ts';
 import { makeOfflineBundle } from '../src/offline-bundle.ts';
-import { renew } from '../src/publish.ts';
+import { renew } from '../src/publication/publish.ts';
 import { runCli, runSigning } from './run-cli.ts';
-import { IDENTITY, ISSUER, startSigstoreServices } from './sigstore-services.ts';
+import { IDENTITY, ISSUER, startSigstoreServices } from './sigstore/sigstore-services.ts';
 import { NOW, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 const RAFT = '@hypersync/mechanism-raft';

@@ -11,10 +11,10 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { IS_STRICT } from '../../../../test/strict.ts';
 import { isHeadSwap, relay, startProxy } from '../../object-store/test/proxy.ts';
 import { startSeaweed, type StoreServer } from '../../object-store/test/servers.ts';
-import { readState, STATE_PATH } from '../src/catalog-state.ts';
+import { readState, STATE_PATH } from '../src/tree/catalog-state.ts';
 import { moveTree, publish, readKeys, rotateKeys, yank, type Workspace } from '../src/index.ts';
-import { anchorFrom } from '../src/self-check.ts';
-import { isInterrupted } from '../src/tree-transaction.ts';
+import { anchorFrom } from '../src/publication/self-check.ts';
+import { isInterrupted } from '../src/tree/tree-transaction.ts';
 import { runCli, runSigning } from './run-cli.ts';
 import { readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 

@@ -4,11 +4,11 @@ import { sha512Hex, toUtf8 } from '@hypersync/base';
 import { memoryMetadataStore, verifyArtifact, type MetadataStore } from '@hypersync/trust';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { IS_STRICT } from '../../../../test/strict.ts';
-import { artifactOf, readState, STATE_PATH, stateBytes, withArtifact } from '../src/catalog-state.ts';
+import { artifactOf, readState, STATE_PATH, stateBytes, withArtifact } from '../src/tree/catalog-state.ts';
 import { signEvidence, signForNpm } from '../src/evidence.ts';
 import { publish, readKeys, rotateKeys, yank, type KeyRole, type YankRequest } from '../src/index.ts';
 import { openKeyring } from '../src/keyring.ts';
-import { packagePath } from '../src/npm-metadata.ts';
+import { packagePath } from '../src/tree/npm-metadata.ts';
 import { readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 const GOSSIP = '@hypersync/mechanism-gossip';

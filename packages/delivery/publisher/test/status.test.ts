@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import about from '../package.json' with { type: 'json' };
 import { issueWorkspaceLicense, publish, revokeLicense, yank } from '../src/index.ts';
-import { DAY } from '../src/tuf-author.ts';
+import { DAY } from '../src/tree/tuf-author.ts';
 import { runCli, runSigning } from './run-cli.ts';
 import { NOW, readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 

@@ -21,7 +21,7 @@ import {
 } from '../src/index.ts';
 import { readBounded } from '../src/durable-files.ts';
 import { ownCheckout } from '../src/own-checkout.ts';
-import { anchorFrom } from '../src/self-check.ts';
+import { anchorFrom } from '../src/publication/self-check.ts';
 
 export const CORE = ['crdt', 'gossip', 'merkle-tree', 'simple-bft', 'vector-clock'];
 /** Every mechanism in the catalog, so that all tiers are complete. */

@@ -8,8 +8,8 @@ import { memoryMetadataStore } from '@hypersync/trust';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { publish, rotateKeys } from '../src/index.ts';
 import { readKeys } from '../src/keyring.ts';
-import { lockTree } from '../src/tree-lock.ts';
-import { commitFiles, recoverTree } from '../src/tree-transaction.ts';
+import { lockTree } from '../src/tree/tree-lock.ts';
+import { commitFiles, recoverTree } from '../src/tree/tree-transaction.ts';
 import { readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 const hidden = (path: string): boolean => path.startsWith('.publish/');
@@ -173,7 +173,7 @@ describe('two publishers at once', () => {
   it('the second fails if it does not wait, and a killed one releases the lock', async () => {
     const tree = mkdtempSync(join(tmpdir(), 'hyper-lock-'));
     const program = join(tree, 'holder.mjs');
-    const lock = new URL('../src/tree-lock.ts', import.meta.url).href;
+    const lock = new URL('../src/tree/tree-lock.ts', import.meta.url).href;
     writeFileSync(
       program,
       `import { lockTree } from ${JSON.stringify(lock)};\nawait lockTree(${JSON.stringify(tree)}, 0);\nprocess.send('held');\nsetInterval(() => {}, 1000);\n`,

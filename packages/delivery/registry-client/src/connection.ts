@@ -1,13 +1,13 @@
 import { LIMITS, systemRandom, type Random } from '@hypersync/base';
-import { parseAddress } from './address.ts';
-import { createAgents } from './agents.ts';
-import { LONGEST_TIMER_MS, type RequestPolicy } from './exchange.ts';
-import type { Environment } from './proxy.ts';
+import { parseAddress } from './http/address.ts';
+import { createAgents } from './http/agents.ts';
+import { LONGEST_TIMER_MS, type RequestPolicy } from './http/exchange.ts';
+import type { Environment } from './http/proxy.ts';
 import { realWait, withRetries, type RetryListener, type RetryPolicy, type Wait } from './retry.ts';
-import type { Secret } from './secret.ts';
-import { memorySink } from './sink.ts';
-import type { TransferTimeouts } from './transfer-watch.ts';
-import { createTransport, type Transport } from './transport.ts';
+import type { Secret } from './http/secret.ts';
+import { memorySink } from './http/sink.ts';
+import type { TransferTimeouts } from './http/transfer-watch.ts';
+import { createTransport, type Transport } from './http/transport.ts';
 
 /** The time limits and retries of requests. Null selects the default. */
 export interface NetworkLimits {

@@ -1,4 +1,4 @@
-import type { TransferTimeouts } from './transfer-watch.ts';
+import type { TransferTimeouts } from './http/transfer-watch.ts';
 
 /** @deprecated Use {@link TransferTimeouts}. */
 export type Patience = TransferTimeouts;

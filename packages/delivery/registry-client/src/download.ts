@@ -1,10 +1,10 @@
 import { codes, HyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
 import type { Connection } from './connection.ts';
-import { decodeBody } from './content-encoding.ts';
+import { decodeBody } from './http/content-encoding.ts';
 import { noPartial, partialFile } from './partial-file.ts';
-import { digestMismatch, resumableBody, type ResumableBody } from './resumable-body.ts';
+import { digestMismatch, resumableBody, type ResumableBody } from './http/resumable-body.ts';
 import { withRetries } from './retry.ts';
-import { milliseconds } from './transfer-watch.ts';
+import { milliseconds } from './http/transfer-watch.ts';
 
 /** The signed size and digest of a download. */
 interface Wanted {

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { appendPath, checkMetadataPath, checkVersion, splitName } from './address.ts';
+import { appendPath, checkMetadataPath, checkVersion, splitName } from './http/address.ts';
 import { fetchBytes, type Connection } from './connection.ts';
 import { downloadExactly } from './download.ts';
 import type { Registry } from './registry.ts';

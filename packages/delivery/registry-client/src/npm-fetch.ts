@@ -7,12 +7,12 @@
  */
 import { LIMITS } from '@hypersync/base';
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
-import { hostOf } from './address.ts';
-import { COMMON_HEADERS, LONGEST_TIMER_MS, startExchange, type Exchange, type RequestPolicy } from './exchange.ts';
-import { failureFrom, interrupted } from './failures.ts';
-import { checkRedirect, redirectOf } from './redirects.ts';
-import { limitingSink } from './sink.ts';
-import { Upload } from './upload.ts';
+import { hostOf } from './http/address.ts';
+import { COMMON_HEADERS, LONGEST_TIMER_MS, startExchange, type Exchange, type RequestPolicy } from './http/exchange.ts';
+import { failureFrom, interrupted } from './http/failures.ts';
+import { checkRedirect, redirectOf } from './http/redirects.ts';
+import { limitingSink } from './http/sink.ts';
+import { Upload } from './http/upload.ts';
 
 interface NpmRequest {
   readonly accept: string;

@@ -1,12 +1,12 @@
 import { codes, HyperSyncError, type JsonObject } from '@hypersync/base';
-import { checkMetadataPath, checkVersion } from './address.ts';
+import { checkMetadataPath, checkVersion } from './http/address.ts';
 import type { Connection } from './connection.ts';
 import { downloadExactly, downloadUnsigned } from './download.ts';
-import { displayUrl } from './failures.ts';
+import { displayUrl } from './http/failures.ts';
 import { bundleFile, checkSize } from './hypersync-registry.ts';
 import { distOf, fetchPackument, isObject, matchesDist, notPackument, packumentUrl, tarballUrl } from './packument.ts';
 import type { Registry } from './registry.ts';
-import { isGzip } from './response.ts';
+import { isGzip } from './http/response.ts';
 
 /** Extracts a gzipped tarball in memory, and returns its files by path. */
 export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8Array>>;

@@ -1,8 +1,8 @@
 import { codes, HyperSyncError, LIMITS, parseJson, type JsonObject, type JsonValue } from '@hypersync/base';
 import { createHash } from 'node:crypto';
-import { appendPath, splitName } from './address.ts';
+import { appendPath, splitName } from './http/address.ts';
 import type { Connection } from './connection.ts';
-import { displayUrl } from './failures.ts';
+import { displayUrl } from './http/failures.ts';
 import { npmFetch } from './npm-fetch.ts';
 import { withRetries } from './retry.ts';
 

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, sha512Hex, sha512Integrity, toUtf8, type JsonObject } from '@hypersync/base';
 import { createHash } from 'node:crypto';
-import { appendPath, checkVersion, splitName } from './address.ts';
+import { appendPath, checkVersion, splitName } from './http/address.ts';
 import { createConnection, type Connection, type ConnectionOptions } from './connection.ts';
 import { downloadUnsigned } from './download.ts';
 import { npmFetch } from './npm-fetch.ts';

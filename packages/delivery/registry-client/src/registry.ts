@@ -1,10 +1,10 @@
 import { codes, LIMITS, type HyperSyncError } from '@hypersync/base';
-import { appendPath } from './address.ts';
+import { appendPath } from './http/address.ts';
 import { createConnection, fetchBytes, type Connection, type ConnectionOptions } from './connection.ts';
 import type { DownloadProgress } from './download.ts';
 import { hypersyncRegistry } from './hypersync-registry.ts';
 import { METADATA_PACKAGE, npmRegistry, readPackument, type Unpack } from './npm-registry.ts';
-import { isUnknownPath } from './refusals.ts';
+import { isUnknownPath } from './http/refusals.ts';
 
 export interface RegistryOptions extends ConnectionOptions {
   /**

@@ -1,6 +1,6 @@
 import { codes, errorFrom, HyperSyncError, LIMITS, type Random } from '@hypersync/base';
 import { setTimeout as delay } from 'node:timers/promises';
-import { isTransient } from './failures.ts';
+import { isTransient } from './http/failures.ts';
 
 /** A sleep function. Tests replace it so that they need no real time. */
 export type Wait = (milliseconds: number, signal: AbortSignal | undefined) => Promise<void>;

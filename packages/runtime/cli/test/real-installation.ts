@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { fromUtf8 } from '@hypersync/base';
 import type { TierId } from '@hypersync/manifest';
 import { createFakeVendor, installFake } from '@hypersync/testkit';
-import { unpackTarball } from '../../../../installer/src/unpack.ts';
+import { unpackTarball } from '../../../../installer/src/sources/unpack.ts';
 import { buildPlugin } from '../../../delivery/publisher/src/build/artifact.ts';
 import { runtimeBundle } from './runtime-bundle.ts';
 

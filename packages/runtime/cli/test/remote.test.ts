@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Remote } from '../src/remote.ts';
+import { Remote } from '../src/remote/remote.ts';
 import { program } from './program.ts';
 
 describe('a frozen node that accepts connections and stops responding', () => {

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { TrustAnchor } from '@hypersync/host';
 import { loadCatalog } from '@hypersync/manifest';
-import { unpackTarball } from '../../../../installer/src/unpack.ts';
+import { unpackTarball } from '../../../../installer/src/sources/unpack.ts';
 import { buildRuntime } from '../../../delivery/publisher/src/build/artifact.ts';
 
 const checkout = fileURLToPath(new URL('../../../..', import.meta.url)).replace(/\/$/, '');

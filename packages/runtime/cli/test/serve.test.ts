@@ -9,7 +9,7 @@ import { fixedClock, systemClock } from '@hypersync/base';
 import { freePort } from '@hypersync/network';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { hostWith, tokenFor } from '../../api/test/running.ts';
-import { Remote } from '../src/remote.ts';
+import { Remote } from '../src/remote/remote.ts';
 import { program, programWith } from './program.ts';
 
 const host = hostWith('raft');

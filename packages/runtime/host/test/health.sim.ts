@@ -5,8 +5,8 @@ import type { Epoch } from '../src/epoch/epoch.ts';
 import { MAX_LAG_MS } from '../src/health/head-history.ts';
 import type { Node } from '../src/node/node.ts';
 import type { Proposal } from '../src/state/operations.ts';
-import { MECHANISMS } from './migration/mechanisms.ts';
-import { inWorld, type World } from './migration/world.ts';
+import { MECHANISMS } from './migration/harness/mechanisms.ts';
+import { inWorld, type World } from './migration/harness/world.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
 const SETTLE_MS = 1500;

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TrustAnchor } from '@hypersync/trust';
-import { readState } from '../catalog-state.ts';
+import { readState } from '../tree/catalog-state.ts';
 import { readKeys } from '../keyring.ts';
 import type { Workspace } from '../workspace.ts';
 

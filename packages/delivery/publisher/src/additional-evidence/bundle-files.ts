@@ -3,8 +3,8 @@ import { LIMITS } from '@hypersync/base';
 import { BUNDLE_KINDS, bundleExtension, type ArtifactEntry, type BundleKind } from '@hypersync/manifest';
 import type { AdditionalBundles } from '@hypersync/trust';
 import { readBounded } from '../durable-files.ts';
-import { packagePath } from '../npm-metadata.ts';
-import type { TreeFile } from '../tree-transaction.ts';
+import { packagePath } from '../tree/npm-metadata.ts';
+import type { TreeFile } from '../tree/tree-transaction.ts';
 
 /** Reads a version's main bundle, or its additional bundle of a kind. Returns null if there is none. */
 export type BundleReader = (entry: ArtifactEntry, kind?: BundleKind) => Uint8Array | null;

@@ -9,13 +9,13 @@ import {
   type SignerPolicy,
 } from '@hypersync/manifest';
 import { verifyEvidence, verifySigstoreBundle, type ArtifactRules, type ExpectedSigner } from '@hypersync/trust';
-import { isQuarantined, type CatalogState } from '../catalog-state.ts';
+import { isQuarantined, type CatalogState } from '../tree/catalog-state.ts';
 import { signStatement } from '../evidence.ts';
-import { matchingBuild, workspaceRules } from '../genuine-tarball.ts';
+import { matchingBuild, workspaceRules } from '../publication/genuine-tarball.ts';
 import { newestSigner, type Keyring } from '../keyring.ts';
-import { packagePath } from '../npm-metadata.ts';
+import { packagePath } from '../tree/npm-metadata.ts';
 import type { SigstoreConfiguration } from '../sigstore/settings.ts';
-import type { TreeFile } from '../tree-transaction.ts';
+import type { TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 import { bundlesIn, type BundleReader } from './bundle-files.ts';
 

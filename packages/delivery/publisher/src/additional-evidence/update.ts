@@ -1,13 +1,13 @@
 /** @file Brings `evidence.json` and the additional bundles in line with a change to the catalog. */
 import { fromUtf8 } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
-import type { CatalogState } from '../catalog-state.ts';
+import type { CatalogState } from '../tree/catalog-state.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
 import { ML_DSA_ROLES, openKeyring, type KeyRole, type Keyring } from '../keyring.ts';
 import { addMlDsaKeys } from '../keys/ml-dsa.ts';
 import type { Signer } from '../signer.ts';
 import { readSigstore } from '../sigstore/settings.ts';
-import type { TreeFile } from '../tree-transaction.ts';
+import type { TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 import { evidencePolicy } from './policy.ts';
 import { signAdditionalBundles } from './sign-bundles.ts';

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { openStore, storeSettings, storeTree } from '@hypersync/object-store';
-import { lockTree } from '../tree-lock.ts';
-import { forgetUpload, readUpload, recoverTree } from '../tree-transaction.ts';
+import { lockTree } from '../tree/tree-lock.ts';
+import { forgetUpload, readUpload, recoverTree } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 import { readBucketLocation, writeBucketLocation, type BucketLocation } from './location.ts';
 import { openBucket, workingFiles } from './working-copy.ts';

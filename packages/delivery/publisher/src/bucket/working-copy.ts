@@ -10,8 +10,8 @@ import { join, relative, sep } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError, sha512Hex } from '@hypersync/base';
 import { commitChange, openStore, readObject, readVersion } from '@hypersync/object-store';
 import type { ObjectStore, TreeIndex } from '@hypersync/object-store';
-import { STATE_PATH } from '../catalog-state.ts';
-import { commitFiles, forgetUpload, readUpload, recordUpload, type TreeFile } from '../tree-transaction.ts';
+import { STATE_PATH } from '../tree/catalog-state.ts';
+import { commitFiles, forgetUpload, readUpload, recordUpload, type TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 import type { BucketLocation } from './location.ts';
 

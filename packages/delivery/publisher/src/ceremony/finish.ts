@@ -1,11 +1,16 @@
 import { codes, fromUtf8, HyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import { Metadata, MetadataKind } from '@tufjs/models';
-import { STATE_PATH, type CatalogState } from '../catalog-state.ts';
-import { changeCatalog, type ChangeContext, type ChangeOptions, type ChangeResult } from '../change-catalog.ts';
+import { STATE_PATH, type CatalogState } from '../tree/catalog-state.ts';
+import {
+  changeCatalog,
+  type ChangeContext,
+  type ChangeOptions,
+  type ChangeResult,
+} from '../publication/change-catalog.ts';
 import { keyListDigest, openKeyring, type Keyring } from '../keyring.ts';
-import type { TreeFile } from '../tree-transaction.ts';
-import { metaOf, signDocument, snapshotDocument, timestampDocument, tufKey } from '../tuf-author.ts';
+import type { TreeFile } from '../tree/tree-transaction.ts';
+import { metaOf, signDocument, snapshotDocument, timestampDocument, tufKey } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { openCeremony, type Ceremony, type CeremonyFile } from './ceremony-file.ts';
 import { isOfflineRole, OFFLINE_ROLES, type OfflineRole } from './deferral.ts';

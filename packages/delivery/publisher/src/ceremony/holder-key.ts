@@ -7,7 +7,7 @@ import { writeDurably } from '../durable-files.ts';
 import { checkPassphrase } from '../keyring.ts';
 import { generateInToken } from '../keys/token-keys.ts';
 import { encryptPrivateKey, makePrivateKey } from '../signer.ts';
-import { tufKey } from '../tuf-author.ts';
+import { tufKey } from '../tree/tuf-author.ts';
 
 export interface HolderKey {
   /** The TUF key ID, by which `keys ceremony sign` shows the key. */

@@ -2,11 +2,11 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, LIMITS, sha512Hex, toUtf8 } from '@hypersync/base';
-import { readState } from '../catalog-state.ts';
+import { readState } from '../tree/catalog-state.ts';
 import { readBounded, writeDurably } from '../durable-files.ts';
 import { readKeys, type KeyRecord } from '../keyring.ts';
-import type { TreeFile } from '../tree-transaction.ts';
-import { readHeads } from '../tuf-author.ts';
+import type { TreeFile } from '../tree/tree-transaction.ts';
+import { readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import type { CeremonyFile } from './ceremony-file.ts';
 

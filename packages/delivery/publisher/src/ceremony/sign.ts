@@ -1,6 +1,6 @@
 import { fromUtf8 } from '@hypersync/base';
 import type { Signer } from '../signer.ts';
-import { signDocument, tufKey } from '../tuf-author.ts';
+import { signDocument, tufKey } from '../tree/tuf-author.ts';
 import { invalidCeremony, openCeremony, type Ceremony } from './ceremony-file.ts';
 import { OFFLINE_ROLES, type OfflineRole } from './deferral.ts';
 import { thresholdsOf } from './thresholds.ts';

@@ -1,10 +1,10 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { YankLevel } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
-import type { ChangeOptions, ChangeResult } from '../change-catalog.ts';
+import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.ts';
 import { expiryWarnings, formatExpiries } from '../expiry.ts';
 import { KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
-import { formatPlan } from '../publication-plan.ts';
+import { formatPlan } from '../publication/publication-plan.ts';
 import type { AddCommand, CommandContext } from './program.ts';
 
 interface ChangeFlags {
@@ -90,7 +90,7 @@ function addPublish(program: Command, add: AddCommand): void {
     async (context, flags, only) => {
       if (flags.toNpm !== undefined)
         return (await import('./mirror-to-npm.ts')).mirrorToNpm(context, flags.toNpm, flags);
-      const { publish, renew } = await import('../publish.ts');
+      const { publish, renew } = await import('../publication/publish.ts');
       if (flags.renew === true && only.length > 0)
         throw new HyperSyncError(
           codes.invalidUsage,
@@ -125,7 +125,7 @@ function addPromote(program: Command, add: AddCommand): void {
     'promote candidates (all, or each name@version) so that tiers install them',
     ['hyper-publish promote --dry-run', 'hyper-publish promote raft@1.1.0 --passphrase-file ~/passphrase'],
     async (context, flags, packages) => {
-      const { promote } = await import('../publish.ts');
+      const { promote } = await import('../publication/publish.ts');
       const options = changeOptions(context, flags);
       report(
         context,
@@ -147,7 +147,7 @@ function addYank(program: Command, add: AddCommand): void {
       'hyper-publish yank raft@1.1.0 --level quarantine --reason "loses writes" --use 1.0.0 --passphrase-file ~/passphrase',
     ],
     async (context, flags, [id = '']) => {
-      const { yank } = await import('../publish.ts');
+      const { yank } = await import('../publication/publish.ts');
       const request = { package: id, level: flags.level, reason: flags.reason, replacement: flags.use ?? null };
       const options = changeOptions(context, flags);
       report(context, await yank(await context.workspace(), await context.passphrase(), request, options), flags);

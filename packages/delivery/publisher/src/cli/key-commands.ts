@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander';
 import { addCeremonyCommands } from '../ceremony/commands.ts';
-import { formatPlan } from '../publication-plan.ts';
+import { formatPlan } from '../publication/publication-plan.ts';
 import { exportPublicKey, KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { report } from './catalog-commands.ts';
 import type { AddCommand } from './program.ts';

@@ -1,10 +1,10 @@
 import { codes, redact } from '@hypersync/base';
 import { METADATA_PACKAGE, readCredentialFile } from '@hypersync/registry-client';
-import { readState } from '../catalog-state.ts';
-import { visibleVersions } from '../npm-metadata.ts';
+import { readState } from '../tree/catalog-state.ts';
+import { visibleVersions } from '../tree/npm-metadata.ts';
 import { publishToNpm } from '../publish-to-npm.ts';
-import { requirePublished } from '../publish.ts';
-import { readHeads } from '../tuf-author.ts';
+import { requirePublished } from '../publication/publish.ts';
+import { readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import type { CommandContext } from './program.ts';
 import { checkSecretPath } from './secret-path.ts';

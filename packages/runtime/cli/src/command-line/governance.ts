@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import type { AuthorizerFlags } from '../authorizers.ts';
+import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import type { DisableFlags, EnableFlags } from '../commands/governance/changes.ts';
-import type { NodeFlags } from '../endpoints.ts';
+import type { NodeFlags } from '../remote/endpoints.ts';
 import type { AddGroup } from './add.ts';
 import { PARTIAL, viaApi } from './cluster.ts';
 

@@ -1,10 +1,10 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { survives } from '@hypersync/manifest';
-import type { AuthorizerFlags, EpochChange } from '../authorizers.ts';
+import type { AuthorizerFlags, EpochChange } from '../remote/authorizers.ts';
 import { integerFlag, jsonObjectFlag, usageError, type Context } from '../context.ts';
-import { remoteOf } from '../endpoints.ts';
-import { changeEpoch } from '../epoch-change.ts';
-import type { Remote } from '../remote.ts';
+import { remoteOf } from '../remote/endpoints.ts';
+import { changeEpoch } from '../remote/epoch-change.ts';
+import type { Remote } from '../remote/remote.ts';
 import { moreFailures, plain, quotedList, table } from '../report.ts';
 import { shellCommand } from '../shell-command.ts';
 

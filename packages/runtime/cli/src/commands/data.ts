@@ -2,9 +2,9 @@ import { bytesToJson, codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { compare, op, type Client, type Value } from '@hypersync/client';
 import type { ReadLevel } from '@hypersync/interface';
 import { usageError, type Context } from '../context.ts';
-import { withClient } from '../endpoints.ts';
+import { withClient } from '../remote/endpoints.ts';
 import { forTerminal, keyInLine, quoted, valueInLine } from '../escape.ts';
-import { allOf } from '../read-stream.ts';
+import { allOf } from '../remote/read-stream.ts';
 import type { Result } from '../report.ts';
 import { optionalInteger, timeoutOf, type TimedFlags } from './store/flags.ts';
 

@@ -1,10 +1,10 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { FEATURE_VERSION } from '@hypersync/host';
-import type { AuthorizerFlags } from '../authorizers.ts';
+import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import { usageError, type Context } from '../context.ts';
-import { remoteOf } from '../endpoints.ts';
-import { changeEpoch } from '../epoch-change.ts';
-import type { Remote } from '../remote.ts';
+import { remoteOf } from '../remote/endpoints.ts';
+import { changeEpoch } from '../remote/epoch-change.ts';
+import type { Remote } from '../remote/remote.ts';
 import { plain } from '../report.ts';
 
 export interface FeatureVersionFlags extends AuthorizerFlags {

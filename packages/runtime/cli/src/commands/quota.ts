@@ -1,10 +1,10 @@
 import { codes, formatSize, HyperSyncError, parseSize } from '@hypersync/base';
 import { STORE_SETTING_RANGES, type NodeReport, type StoreSettings } from '@hypersync/host';
-import type { AuthorizerFlags } from '../authorizers.ts';
+import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import { integerFlag, usageError, type Context } from '../context.ts';
-import { remoteOf } from '../endpoints.ts';
-import { changeEpoch } from '../epoch-change.ts';
-import type { Remote } from '../remote.ts';
+import { remoteOf } from '../remote/endpoints.ts';
+import { changeEpoch } from '../remote/epoch-change.ts';
+import type { Remote } from '../remote/remote.ts';
 import { usageText } from '../state-text.ts';
 
 export interface QuotaFlags extends AuthorizerFlags {

@@ -5,7 +5,7 @@ import { bootstrapMembersOf, offerOf, readConfiguration, type ConfigurationFlags
 import { usageError, type Context } from '../context.ts';
 import { dataDirOf, hasEpochs } from '../data-directory.ts';
 import { withInstallation } from '../installation.ts';
-import { withStoredPeerNames } from '../peer-names.ts';
+import { withStoredPeerNames } from '../node/peer-names.ts';
 import { quotedList } from '../report.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {

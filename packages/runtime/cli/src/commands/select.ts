@@ -4,7 +4,7 @@ import { canonicalSettings, mechanismOf, parseTier, tierCovers, tierName } from 
 import type { Selection } from '@hypersync/api';
 import { jsonObjectFlag, type Context } from '../context.ts';
 import { nodesDirOf } from '../data-directory.ts';
-import { namedApis, ownNode, remotesOf, type NodeFlags } from '../endpoints.ts';
+import { namedApis, ownNode, remotesOf, type NodeFlags } from '../remote/endpoints.ts';
 import { withInstallation } from '../installation.ts';
 import { writeSelection } from '../selection.ts';
 import { shellCommand } from '../shell-command.ts';

@@ -15,21 +15,21 @@ import {
 } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { podApi, type DiscoverySource } from '@hypersync/network';
-import { AccessReloader } from '../access-reloader.ts';
-import { checkMechanism } from '../check-mechanism.ts';
-import { checkCompliance, checkHandshake, checkStart } from '../check-start.ts';
+import { AccessReloader } from '../node/access-reloader.ts';
+import { checkMechanism } from '../node/check-mechanism.ts';
+import { checkCompliance, checkHandshake, checkStart } from '../node/check-start.ts';
 import { bootstrapMembersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
 import { aborted, type Context } from '../context.ts';
 import { dataDirOf } from '../data-directory.ts';
 import type { Environment } from '../environment.ts';
-import { openEventLog } from '../event-log.ts';
+import { openEventLog } from '../node/event-log.ts';
 import { withInstallation } from '../installation.ts';
-import { serveClients, serveEtcd, startApi, logRefusals, openCompliance } from '../node-services.ts';
-import { withPeerNames } from '../peer-names.ts';
-import { logQuarantines } from '../quarantine-log.ts';
+import { serveClients, serveEtcd, startApi, logRefusals, openCompliance } from '../node/node-services.ts';
+import { withPeerNames } from '../node/peer-names.ts';
+import { logQuarantines } from '../node/quarantine-log.ts';
 import { quotedList } from '../report.ts';
 import { initialSelection, writeSelection } from '../selection.ts';
-import { notifySystemd } from '../systemd.ts';
+import { notifySystemd } from '../node/systemd.ts';
 import { checkOptionalServices, startOptionalServices } from './serve/optional-services.ts';
 
 /** Runs one node until SIGTERM or SIGINT. */

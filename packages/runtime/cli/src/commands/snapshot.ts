@@ -1,5 +1,5 @@
 import { absolute, usageError, type Context } from '../context.ts';
-import { remoteOf, withClient, type NodeFlags } from '../endpoints.ts';
+import { remoteOf, withClient, type NodeFlags } from '../remote/endpoints.ts';
 import { keysText, verifyFile, type SnapshotSummary } from '../snapshot/file.ts';
 import { prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
 import { saveSnapshot } from '../snapshot/save.ts';

@@ -2,9 +2,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { describeQuarantine, type Health, type Quarantine, type StateUsage, type Unreadiness } from '@hypersync/host';
 import { integerFlag, type Context } from '../context.ts';
-import { ownNode, remoteOf, type NodeFlags } from '../endpoints.ts';
+import { ownNode, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import { withInstallation } from '../installation.ts';
-import type { Remote } from '../remote.ts';
+import type { Remote } from '../remote/remote.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../report.ts';
 import { usageText } from '../state-text.ts';
 

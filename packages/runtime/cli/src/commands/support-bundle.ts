@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { cannotWrite, errorFrom, type JsonValue } from '@hypersync/base';
 import { absolute, type Context } from '../context.ts';
-import { ownNode, remoteOf, type NodeFlags } from '../endpoints.ts';
+import { ownNode, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import { withInstallation } from '../installation.ts';
 import { table } from '../report.ts';
 

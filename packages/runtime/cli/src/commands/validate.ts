@@ -1,6 +1,6 @@
 import { codes, isHyperSyncError } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/manifest';
-import { checkMechanism } from '../check-mechanism.ts';
+import { checkMechanism } from '../node/check-mechanism.ts';
 import { findConfiguration, offerOf, offerOfVendor, readConfiguration } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
 import { dataDirOf } from '../data-directory.ts';
@@ -22,7 +22,7 @@ export async function validate(context: Context, file: string | undefined): Prom
     );
   const { configuration, askedPlugin } = await examine(context, flags);
   // Imported lazily, because it pulls in the REST API, which no other command in this chunk needs.
-  const { checkStart, checkHandshake, checkCompliance } = await import('../check-start.ts');
+  const { checkStart, checkHandshake, checkCompliance } = await import('../node/check-start.ts');
   checkStart(configuration);
   checkGovernable(context, configuration);
   await checkHandshake(configuration);

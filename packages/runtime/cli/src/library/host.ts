@@ -22,6 +22,6 @@ export {
 export { parseTokens } from '@hypersync/api';
 export type { PersonalData, PersonalDataService } from '@hypersync/compliance/personal-data';
 export { openPersonalData, type PersonalDataDeps } from '../commands/personal-data/service.ts';
-export { serveNode, type NodeServices, type ServeOptions } from '../serve-node.ts';
+export { serveNode, type NodeServices, type ServeOptions } from '../node/serve-node.ts';
 /** The trust anchor of this installation. */
 export { anchor } from '../anchor.ts';

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { SnapshotReader, type SnapshotEntry, type SnapshotHead } from '@hypersync/host';
 import type { Context } from '../context.ts';
-import { linesOf } from '../read-stream.ts';
+import { linesOf } from '../remote/read-stream.ts';
 
 /** What a complete snapshot file contains. */
 export interface SnapshotSummary {

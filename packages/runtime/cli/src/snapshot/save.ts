@@ -4,7 +4,7 @@ import { open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { cannotWrite, codes, errorFrom, HyperSyncError, systemClock, type ErrorCode } from '@hypersync/base';
 import { SnapshotReader } from '@hypersync/host';
 import type { Context } from '../context.ts';
-import type { Remote } from '../remote.ts';
+import type { Remote } from '../remote/remote.ts';
 import { keysText, linesIn, progressOf, summaryOf, type SnapshotSummary } from './file.ts';
 
 const WRITE_BYTES = 1024 * 1024;

@@ -3,13 +3,13 @@ import { IS_STRICT } from '../../../../../test/strict.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/epoch/peer-messages.ts';
 import { crashAt } from './crash-points.ts';
 import { assertOneHistory } from './guarantees.ts';
-import { ORDERED } from './mechanisms.ts';
+import { ORDERED } from './harness/mechanisms.ts';
 import { runRounds } from './rounds.ts';
 import { SEED } from './simulation.ts';
-import { commandsOf, STATES } from './states.ts';
-import { bytes, execute, NODES, PATIENCE_MS, storeCluster, Writer } from './store-cluster.ts';
+import { commandsOf, STATES } from './harness/states.ts';
+import { bytes, execute, NODES, PATIENCE_MS, storeCluster, Writer } from './harness/store-cluster.ts';
 import { storm } from './storms.ts';
-import { inWorld, type World } from './world.ts';
+import { inWorld, type World } from './harness/world.ts';
 
 const KINDS = ['store', 'streamed'] as const;
 const CASES = ORDERED.flatMap((mechanism) => KINDS.map((state) => [mechanism, state] as const));

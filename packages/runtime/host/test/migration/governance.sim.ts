@@ -5,7 +5,7 @@ import { encodeEpoch } from '../../src/epoch/epoch.ts';
 import { unchangedEpoch } from '../../src/governance/requests.ts';
 import { governanceMetrics } from '../../src/metrics/governance-metrics.ts';
 import { governanceReportOf, stakeHistoryOf } from '../../src/node/governance-report.ts';
-import { inWorld, type World } from './world.ts';
+import { inWorld, type World } from './harness/world.ts';
 
 const MECHANISMS = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'];
 const FOUR = ['a', 'b', 'c', 'd'];

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Load } from './load.ts';
-import { inWorld } from './world.ts';
+import { Load } from './harness/load.ts';
+import { inWorld } from './harness/world.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { inWorld } from './world.ts';
+import { inWorld } from './harness/world.ts';
 
 const DECISIONS = 500;
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { IS_STRICT } from '../../../../../test/strict.ts';
 import type { Store } from '../../src/store/store.ts';
-import { ORDERED } from './mechanisms.ts';
-import { bytes, execute, NODES, PATIENCE_MS, storeCluster } from './store-cluster.ts';
-import { inWorld, type World } from './world.ts';
+import { ORDERED } from './harness/mechanisms.ts';
+import { bytes, execute, NODES, PATIENCE_MS, storeCluster } from './harness/store-cluster.ts';
+import { inWorld, type World } from './harness/world.ts';
 
 const LEASE = 7;
 const TTL_MS = 6000;

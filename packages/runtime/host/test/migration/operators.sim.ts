@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { IN_TIME_MS } from './guarantees.ts';
-import { inWorld, type World } from './world.ts';
+import { inWorld, type World } from './harness/world.ts';
 
 const cluster = { mechanisms: ['raft', 'paxos'], nodes: ['a', 'b', 'c'] };
 

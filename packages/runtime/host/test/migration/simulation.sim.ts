@@ -6,7 +6,7 @@ import { withDeadline } from '@hypersync/network';
 import { expect, it } from 'vitest';
 import { runRounds } from './rounds.ts';
 import { SEED, Simulation } from './simulation.ts';
-import { inWorld } from './world.ts';
+import { inWorld } from './harness/world.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 const never = new Promise<never>(() => {});

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { Prng } from '@hypersync/consensus-kit';
-import { VirtualClock } from './virtual-clock.ts';
+import { VirtualClock } from './harness/virtual-clock.ts';
 
 /** The seed for tests. It is fixed unless `HYPERSYNC_SEED` is set. */
 export const SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);

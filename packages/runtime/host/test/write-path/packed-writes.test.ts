@@ -9,7 +9,7 @@ import { watchNode } from '../../src/service/watch.ts';
 import { packWrite } from '../../src/state/packed-entry.ts';
 import type { WatchItem } from '../../src/telemetry/watch-buffer.ts';
 import { handMadeHost } from '../hand-made.ts';
-import { ORDERED } from '../migration/mechanisms.ts';
+import { ORDERED } from '../migration/harness/mechanisms.ts';
 import { realMechanism } from '../real.ts';
 import { startNodes } from '../running-nodes.ts';
 

@@ -3,7 +3,7 @@ import { parseInstant, systemClock, toUtf8 } from '@hypersync/base';
 import { describeVerdict, Policy } from '@hypersync/compliance/access';
 import { ACTIONS, isKeyAction, permissionsFor, prefixRange, type Action, type Role } from '@hypersync/network/access';
 import { absolute, usageError, type Context } from '../../context.ts';
-import { ownNode } from '../../endpoints.ts';
+import { ownNode } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
 import { readPolicy } from './policy-file.ts';
 

@@ -2,7 +2,7 @@
 import { checkName } from '@hypersync/agents';
 import { bytesToJson, LIMITS, toUtf8 } from '@hypersync/base';
 import type { Context } from '../../context.ts';
-import { allOf } from '../../read-stream.ts';
+import { allOf } from '../../remote/read-stream.ts';
 import { plain } from '../../report.ts';
 import { withGateway, type GatewayFlags } from './gateway.ts';
 

@@ -1,6 +1,6 @@
 import { absolute, usageError, type Context } from '../../context.ts';
 import { dataDirOf } from '../../data-directory.ts';
-import { ownNode } from '../../endpoints.ts';
+import { ownNode } from '../../remote/endpoints.ts';
 
 export interface DataDirFlags {
   readonly config?: string;

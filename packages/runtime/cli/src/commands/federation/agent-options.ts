@@ -3,7 +3,7 @@ import { engineAddressFrom, type AgentOptions, type ElectionMethod } from '@hype
 import type { FederationSettings } from '@hypersync/manifest/federation';
 import { isLoopback } from '@hypersync/network';
 import type { Context } from '../../context.ts';
-import type { NodeFlags } from '../../endpoints.ts';
+import type { NodeFlags } from '../../remote/endpoints.ts';
 import type { Secrets } from './secrets.ts';
 import { forgeOptionsOf, listenAddressOf, milliseconds, required, tlsOf } from './settings.ts';
 

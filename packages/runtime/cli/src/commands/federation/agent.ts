@@ -19,7 +19,7 @@ export async function agent(context: Context, flags: ConfigurationFlags): Promis
   opened.defer(environment.onHangUp(() => secrets.reload(log)));
   const needsCluster = options.method === 'consensus-lease' && settings.values.enabled;
   const client = needsCluster
-    ? (await import('../../endpoints.ts')).clientOf(context, clusterFlagsOf(settings))
+    ? (await import('../../remote/endpoints.ts')).clientOf(context, clusterFlagsOf(settings))
     : undefined;
   opened.defer(() => client?.close());
   const running = await startUnlessStopped({ ...options, client, log }, environment.interrupted);

@@ -1,9 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { GOVERNANCE_RANGES, MAX_STAKE, type GovernanceReport, type GovernanceSettings } from '@hypersync/host';
-import type { AuthorizerFlags, EpochChange } from '../../authorizers.ts';
+import type { AuthorizerFlags, EpochChange } from '../../remote/authorizers.ts';
 import { integerFlag, type Context } from '../../context.ts';
-import { remoteOf } from '../../endpoints.ts';
-import { changeEpoch } from '../../epoch-change.ts';
+import { remoteOf } from '../../remote/endpoints.ts';
+import { changeEpoch } from '../../remote/epoch-change.ts';
 import { GOVERNANCE_PATH, status } from './queries.ts';
 
 export type EnableFlags = AuthorizerFlags & { readonly [Name in keyof GovernanceSettings]?: string };

@@ -1,6 +1,6 @@
 import type { GovernanceReport, MemberStanding, StakeHistoryEntry } from '@hypersync/host';
 import type { Context } from '../../context.ts';
-import { remoteOf, type NodeFlags } from '../../endpoints.ts';
+import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, quotedList, table } from '../../report.ts';
 
 export const GOVERNANCE_PATH = '/v1/cluster/governance';

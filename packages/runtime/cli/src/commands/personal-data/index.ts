@@ -2,9 +2,9 @@
 import { bytesToJson, formatSize, LIMITS, type JsonBytes } from '@hypersync/base';
 import type { Erasure, KeyStatus } from '@hypersync/compliance/personal-data';
 import { integerFlag, usageError, type Context } from '../../context.ts';
-import { remoteOf, type NodeFlags } from '../../endpoints.ts';
+import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { forTerminal, keyInLine } from '../../escape.ts';
-import { allOf } from '../../read-stream.ts';
+import { allOf } from '../../remote/read-stream.ts';
 import { quotedList } from '../../report.ts';
 
 export interface PersonalDataFlags extends NodeFlags {

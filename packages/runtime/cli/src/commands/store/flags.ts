@@ -1,7 +1,7 @@
 /** @file Parses the flags and arguments that the commands for keys share. */
 import { LIMITS } from '@hypersync/base';
 import { integerFlag } from '../../context.ts';
-import type { NodeFlags } from '../../endpoints.ts';
+import type { NodeFlags } from '../../remote/endpoints.ts';
 
 export interface TimedFlags extends NodeFlags {
   readonly timeout: string;

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Client, Keys, ListOptions } from '@hypersync/client';
 import { usageError, type Context } from '../../context.ts';
-import { withClient } from '../../endpoints.ts';
+import { withClient } from '../../remote/endpoints.ts';
 import { keyInLine, quoted } from '../../escape.ts';
 import type { Reporter } from '../../report.ts';
 import { printValues, type ReadFlags } from '../data.ts';

@@ -1,7 +1,7 @@
 import { bytesToJson } from '@hypersync/base';
 import type { Client, CommandOptions } from '@hypersync/client';
 import { aborted, usageError, type Context } from '../../context.ts';
-import { withClient } from '../../endpoints.ts';
+import { withClient } from '../../remote/endpoints.ts';
 import { table } from '../../report.ts';
 import { positiveInteger, timeoutOf, ttlOf, type TimedFlags } from './flags.ts';
 import { keysCounted, keyText } from './format.ts';

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { LEASE_MARGIN, type Client, type Lock } from '@hypersync/client';
 import { aborted, integerFlag, usageError, type Context } from '../../context.ts';
-import { clientOf, type NodeFlags } from '../../endpoints.ts';
+import { clientOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { quoted } from '../../escape.ts';
 import { runChild } from './child-command.ts';
 import { ttlOf } from './flags.ts';

@@ -2,8 +2,8 @@ import { parseTransaction, transactionAsJson } from '@hypersync/api';
 import { LIMITS } from '@hypersync/base';
 import type { KeyResult } from '@hypersync/client';
 import type { Context } from '../../context.ts';
-import { withClient } from '../../endpoints.ts';
-import { allOf } from '../../read-stream.ts';
+import { withClient } from '../../remote/endpoints.ts';
+import { allOf } from '../../remote/read-stream.ts';
 import { timeoutOf, type TimedFlags } from './flags.ts';
 import { entryLine, keysCounted } from './format.ts';
 

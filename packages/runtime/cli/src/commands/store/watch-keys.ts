@@ -1,7 +1,7 @@
 import { bytesToJson } from '@hypersync/base';
 import type { Change } from '@hypersync/client';
 import { usageError, type Context } from '../../context.ts';
-import { withClient } from '../../endpoints.ts';
+import { withClient } from '../../remote/endpoints.ts';
 import { quoted } from '../../escape.ts';
 import type { Reporter } from '../../report.ts';
 import type { WatchFlags } from '../watch.ts';

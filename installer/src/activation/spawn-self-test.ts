@@ -1,0 +1,56 @@
+import { spawn } from 'node:child_process';
+import type { SelfTestOutcome, SelfTestRequest } from '../environment.ts';
+
+const MAX_OUTPUT = 1024 * 1024;
+/** The only environment variables passed to the child. Others could contain tokens or Node.js options. */
+const INHERITED_VARIABLES = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'LC_ALL', 'SystemRoot', 'TEMP'];
+
+/**
+ * Runs the self-test with this Node.js binary and captures bounded output. The child gets SIGKILL on timeout or abort.
+ */
+export function spawnSelfTest(request: SelfTestRequest): Promise<SelfTestOutcome> {
+  const { runtime, root, timeoutMs, signal, mechanisms = [], onProgress } = request;
+  const env: Record<string, string> = {};
+  for (const name of INHERITED_VARIABLES) {
+    const value = process.env[name];
+    if (value !== undefined) env[name] = value;
+  }
+  return new Promise((resolve) => {
+    // Give the runtime a shorter timeout than ours, so that it can report which mechanism was too slow.
+    const ownLimit = String(Math.max(1, Math.floor(timeoutMs / 1000) - 1));
+    const argv = [runtime, 'self-test', '--root', root, '--output', 'json', '--timeout', ownLimit];
+    argv.push(...mechanisms.flatMap((id) => ['--mechanism', id]));
+    const child = spawn(process.execPath, argv, {
+      env,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      windowsHide: true,
+    });
+    let timedOut = false;
+    let [stdout, stderr] = ['', ''];
+    const kill = (): void => void child.kill('SIGKILL');
+    const timer = setTimeout(() => {
+      timedOut = true;
+      kill();
+    }, timeoutMs);
+    signal.addEventListener('abort', kill, { once: true });
+    if (signal.aborted) kill();
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      stdout = (stdout + text).slice(0, MAX_OUTPUT);
+    });
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      const lines = (stderr.slice(stderr.lastIndexOf('\n') + 1) + text).split('\n').slice(0, -1);
+      for (const line of lines) if (/^(ok|FAILED) /.test(line)) onProgress?.(line.slice(0, 300));
+      stderr = (stderr + text).slice(-MAX_OUTPUT);
+    });
+    const finish = (exitCode: number | null): void => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', kill);
+      resolve({ exitCode, timedOut, stdout, stderr });
+    };
+    child.on('error', (error) => {
+      stderr += error.message;
+      finish(null);
+    });
+    child.on('close', finish);
+  });
+}

@@ -1,0 +1,64 @@
+import { canonicalJson, codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import type { Context } from '../context.ts';
+import { readInputText } from '../input-file.ts';
+import { writeOutput } from '../output-file.ts';
+import type { Plan } from './plan.ts';
+
+/** A plan file as read from disk. Only its kind, version and tier field have been checked. */
+type Saved = Readonly<Record<string, JsonValue>> & { readonly tier: string };
+
+export function savePlan(context: Context, path: string, plan: Plan): void {
+  const saved = { ...plan, root: context.settings.root };
+  writeOutput(context, path, toUtf8(`${JSON.stringify(saved, null, 2)}\n`));
+}
+
+/** Loads a saved plan. Returns its tier, and a function that throws HS-1606 if a fresh plan differs from it. */
+export function loadPlan(
+  { environment, settings }: Context,
+  path: string,
+): { readonly tier: string; readonly require: (plan: Plan) => void } {
+  // The output of `plan --output json` names no root. Its other fields still tie it to the installation's state.
+  const saved: Saved = { root: settings.root, ...readSaved(environment, path) };
+  if (saved['root'] !== settings.root) {
+    throw new HyperSyncError(
+      codes.stalePlan,
+      `The plan ${path} was created for the root ${JSON.stringify(saved['root'])}, not for ${settings.root}.`,
+    );
+  }
+  return {
+    tier: saved.tier,
+    require: (plan) => {
+      const differs = differences(saved, { ...plan, root: settings.root });
+      if (differs.length === 0) return;
+      throw new HyperSyncError(
+        codes.stalePlan,
+        `The plan ${path} cannot be applied exactly, because these fields have changed: ${differs.join(', ')}.`,
+        {
+          details: { changed: differs },
+        },
+      );
+    },
+  };
+}
+
+function readSaved(environment: Context['environment'], path: string): Saved {
+  const bytes = toUtf8(readInputText(environment, path, LIMITS.manifestBytes));
+  try {
+    const limits = { maxBytes: LIMITS.manifestBytes, maxDepth: 8, source: path };
+    const value = parseJson(bytes, limits) as Saved | null;
+    if (value?.['kind'] === 'plan' && value['schemaVersion'] === 1 && typeof value.tier === 'string') return value;
+  } catch (cause) {
+    throw new HyperSyncError(codes.invalidPlanFile, `${path}: ${(cause as Error).message}`, { cause });
+  }
+  throw new HyperSyncError(codes.invalidPlanFile, `${path} is not a saved plan.`);
+}
+
+/** Lists the fields that differ. Warnings are ignored, because they depend on the machine and the date. */
+function differences(saved: Saved, now: Readonly<Record<string, unknown>>): readonly string[] {
+  const keys = new Set([...Object.keys(saved), ...Object.keys(now)]);
+  keys.delete('warnings');
+  // Plans saved by release 0.1.0 lack this field.
+  if (!('withdrawn' in saved)) keys.delete('withdrawn');
+  const text = (value: unknown): string => (value === undefined ? '' : canonicalJson(value as JsonValue));
+  return [...keys].filter((key) => text(saved[key]) !== text(now[key]));
+}

@@ -1,0 +1,176 @@
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import {
+  planChanges,
+  type ArtifactEntry,
+  type LockFile,
+  type PlanChange,
+  type TierId,
+  type TierManifest,
+} from '@hypersync/manifest';
+import { loadGeneration } from '@hypersync/store';
+import { anchorOf, type Context } from '../context.ts';
+import type { Origin } from '../sources/origin.ts';
+import { preflight, throwFirstFailure } from './preflight.ts';
+import { featureVersionWarning } from './runtime-downgrade.ts';
+import { describeWithdrawal, findWithdrawals, withoutLeftOut, type Withdrawal } from './withdrawals.ts';
+
+/**
+ * The planned action for one artifact. `repair` downloads the installed version again because its files are damaged.
+ */
+export type Change = Omit<PlanChange, 'action'> & { readonly action: PlanChange['action'] | 'repair' };
+
+/** The changes that an installation would make, as plain data that can be printed, saved, compared and applied. */
+export interface Plan {
+  readonly schemaVersion: 1;
+  readonly kind: 'plan';
+  readonly tier: TierId;
+  readonly registry: string;
+  /** The installed generation that the plan starts from, or null on a new host. */
+  readonly base: { readonly generation: number; readonly release: number } | null;
+  readonly release: number;
+  readonly manifestSha512: string;
+  readonly changes: readonly Change[];
+  readonly withdrawn: readonly Withdrawal[];
+  /** Signed metadata files (revocations, license keys, signer policy, manifest) that differ from the installed ones. */
+  readonly records: readonly string[];
+  /** Set if the active generation is written again only because it does not verify. It says what is wrong. */
+  readonly damage?: string;
+  readonly downloadBytes: number;
+  readonly warnings: readonly string[];
+  /** False if there is nothing to do. */
+  readonly pending: boolean;
+}
+
+/** A plan together with the lock file of the current generation, if any. */
+export interface Planned {
+  readonly plan: Plan;
+  readonly lock: LockFile | null;
+}
+
+/** Compares the installation with the signed release. Throws if the release cannot be installed on this machine. */
+export async function makePlan(context: Context, origin: Origin): Promise<Planned> {
+  const state = context.store.state();
+  const current = state.generations.find((generation) => generation.current) ?? null;
+  const lock = current?.lock ?? null;
+  const withdrawn = findWithdrawals(lock, origin.manifest.manifest, origin.catalog.revocations);
+  const manifest = withoutLeftOut(origin.manifest.manifest, withdrawn);
+  const changes = planChanges(lock, manifest).map((change) => repairIfDamaged(context, manifest, change));
+  // A modified lock file says nothing about what was installed, and must not block its own repair.
+  const conflicts = changes.some(({ action }) => action === 'replace');
+  const isLockSuspect = conflicts && (await damageOf(context))?.code === codes.generationRecordModified;
+  if (!isLockSuspect) rejectChangedVersions(lock, changes);
+  const checks = preflight(context, manifest, {
+    neededBytes: neededBytes(changes, manifest),
+    latestSignedTime: origin.catalog.latestSignedTime,
+  });
+  throwFirstFailure(checks);
+  const records = lock === null ? [] : changedRecords(context, lock.generation, origin);
+  const differs = lock === null || records.length > 0 || changes.some((change) => change.action !== 'keep');
+  const damage = differs ? null : await damageOf(context);
+  const pending = differs || damage !== null;
+  const untested = !pending && current?.health !== 'healthy';
+  const downgrade = featureVersionWarning(lock?.runtime.version ?? null, manifest.runtime.version);
+  return {
+    lock,
+    plan: {
+      schemaVersion: 1,
+      kind: 'plan',
+      tier: manifest.tier,
+      registry: origin.registry,
+      base: lock === null ? null : { generation: lock.generation, release: lock.manifest.release },
+      release: manifest.release,
+      manifestSha512: origin.manifest.sha512,
+      changes,
+      withdrawn,
+      records,
+      ...(damage === null ? {} : { damage: damage.message }),
+      downloadBytes: changes.reduce((sum, change) => sum + change.bytes, 0),
+      warnings: [
+        ...withdrawn.filter((one) => isNoteworthy(one, changes)).map(describeWithdrawal),
+        ...checks.filter((check) => check.status === 'warn').map((check) => check.message),
+        ...(downgrade === null ? [] : [downgrade]),
+        ...(untested ? ['the installed generation has not passed its self-test yet'] : []),
+        ...(origin.decision.state === 'grace' ? [origin.decision.reason] : []),
+      ],
+      pending,
+    },
+  };
+}
+
+/** Verifies the active generation as the runtime does, so that an installation repairs whatever the runtime rejects. */
+async function damageOf(context: Context): Promise<HyperSyncError | null> {
+  try {
+    await loadGeneration({ root: context.store.root, anchor: anchorOf(context), fs: context.environment.fs });
+    return null;
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown) || thrown.code === codes.diskError) throw thrown;
+    return thrown;
+  }
+}
+
+/** Keeping a hidden version needs no warning. Installing or replacing one does. */
+function isNoteworthy({ id, level }: Withdrawal, changes: readonly Change[]): boolean {
+  return level !== 'hidden' || changes.some((change) => change.id === id && change.action !== 'keep');
+}
+
+export function entriesOf(manifest: TierManifest): ReadonlyMap<string, ArtifactEntry> {
+  return new Map<string, ArtifactEntry>([
+    ['runtime', manifest.runtime],
+    ...manifest.plugins.map((plugin): [string, ArtifactEntry] => [plugin.mechanism.id, plugin]),
+  ]);
+}
+
+function repairIfDamaged({ store }: Context, manifest: TierManifest, change: PlanChange): Change {
+  const entry = entriesOf(manifest).get(change.id);
+  if (change.action !== 'keep' || entry === undefined || store.isIntact(entry)) return change;
+  return { ...change, action: 'repair', bytes: entry.tarball.size };
+}
+
+/** Rejects a release that changes the content of an installed version, even if it is validly signed (attack N19). */
+function rejectChangedVersions(lock: LockFile | null, changes: readonly Change[]): void {
+  for (const { action, id, name, to } of changes) {
+    const held = id === 'runtime' ? lock?.runtime : lock?.plugins[id];
+    if (action !== 'replace' || held?.name !== name) continue;
+    throw new HyperSyncError(
+      codes.installedVersionChanged,
+      `${name} ${to} is installed, but the release lists a different digest for the same version.`,
+      {
+        details: { package: name, version: to, installed: held.sha512 },
+      },
+    );
+  }
+}
+
+/** Sums the unpacked files and the tarball of each download. A partial download keeps the tarball on disk too. */
+function neededBytes(changes: readonly Change[], manifest: TierManifest): number {
+  const entries = entriesOf(manifest);
+  let sum = 0;
+  for (const { id, bytes } of changes) {
+    const files = bytes === 0 ? [] : (entries.get(id)?.files ?? []);
+    sum += bytes + files.reduce((total, file) => total + file.size, 0);
+  }
+  return sum;
+}
+
+/** Metadata files that change with every renewal and do not warrant a new generation. */
+const FRESHNESS = new Set(['timestamp.json', 'snapshot.json']);
+
+/**
+ * Lists the signed metadata files that differ from the generation's. Any difference causes a new generation even if no
+ * package changed, which is how yanks and license revocations reach the disk.
+ */
+function changedRecords({ environment, store }: Context, generation: number, origin: Origin): readonly string[] {
+  const folder = `${store.root}/generations/${generation}/metadata`;
+  const changed: string[] = [];
+  for (const [name, bytes] of origin.catalog.files()) {
+    if (FRESHNESS.has(name)) continue;
+    let kept: Uint8Array | null = null;
+    try {
+      kept = environment.fs.readFile(`${folder}/${name}`, bytes.length);
+    } catch {
+      // A missing, longer or unreadable file counts as changed.
+    }
+    if (kept === null || Buffer.compare(kept, bytes) !== 0) changed.push(name);
+  }
+  return changed.sort();
+}

@@ -1,0 +1,216 @@
+import { codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
+import {
+  decide,
+  parseLicenseKeys,
+  refuseSuperseded,
+  verifyLicense,
+  type Decision,
+  type License,
+  type LicenseAction,
+} from '@hypersync/entitlement';
+import { tierName, TIERS, type TierId } from '@hypersync/manifest';
+import { parseAddress, parseSecret, readSecretFile, type Registry } from '@hypersync/registry-client';
+import { fileMetadataStore } from '@hypersync/store';
+import {
+  memoryMetadataStore,
+  OFFLINE_PERMIT,
+  openTrustedCatalog,
+  type AdditionalRules,
+  type MetadataStore,
+  type TrustAnchor,
+  type TrustedCatalog,
+  type VerifiedTierManifest,
+} from '@hypersync/trust';
+import { anchorOf, checkInterrupted, type Context } from '../context.ts';
+import { explainOutdatedBundle } from './outdated-bundle.ts';
+import { closeRegistries, openRegistries, registryFor, type Registries, type RegistryKind } from './registries.ts';
+import { noteRefresh } from './revocations.ts';
+
+/** A session with the vendor's registry: the verified catalog, the license decision and the source of artifacts. */
+export interface Origin {
+  readonly registry: string;
+  readonly catalog: TrustedCatalog;
+  readonly manifest: VerifiedTierManifest;
+  /** What the tier demands beyond its manifest, if the vendor publishes an evidence policy. */
+  readonly additional?: AdditionalRules | undefined;
+  readonly license: License | null;
+  readonly decision: Decision;
+  /** The license token in use, if any. */
+  readonly token: string | null;
+  readonly artifacts: Registry;
+  /** Throws HS-1310 if the installation has used a newer license. Call it again after taking the installation lock. */
+  refuseOldLicense(): void;
+  /** Writes the trust metadata that was buffered in memory because nothing was installed yet. */
+  keepMetadata(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Receives each trust metadata file that is fetched, with its path in the TUF repository. */
+export type Recorder = (path: string, bytes: Uint8Array) => void;
+
+/**
+ * Connects to the registry and verifies, in order: that a license is present if required; the TUF metadata; that the
+ * license is authentic, is not superseded and covers the tier; the tier manifest; and the evidence policy. On a
+ * host without an installation, a failure leaves nothing on disk.
+ * @param record If set, this host's stored trust metadata is neither read nor updated.
+ */
+export async function openOrigin(
+  context: Context,
+  tier: TierId,
+  action: LicenseAction,
+  record: Recorder | null = null,
+): Promise<Origin> {
+  const { environment, settings, report } = context;
+  const anchor = anchorOf(context);
+  // The lowest tier needs no license. Do not send one, so that an expired license cannot block it.
+  const token = tier === TIERS[0] ? null : await readToken(context);
+  decideOrRefuse({ license: null, tier, action, now: 0, latestSignedTime: 0, hasToken: token !== null });
+  const address = settings.registry ?? anchor.registry;
+  // The address is printed and recorded below, so one that contains credentials must be refused first.
+  if (settings.offline === null || settings.registry !== null) parseAddress(address);
+  const asked =
+    settings.offline === null
+      ? `Fetching the signed catalog from ${address}`
+      : `Reading the signed catalog from ${settings.offline}`;
+  report.progress({ event: 'phase', phase: 'catalog', message: asked });
+  const { metadata, flush } = record === null ? metadataStore(context) : temporaryMetadataStore();
+  const { registries, catalog } = await openCatalog(context, { anchor, address, tier, token, metadata, record });
+  try {
+    if (record === null) await noteRefresh(context, catalog);
+    const keys = parseLicenseKeys(catalog.licenseKeys, 'license-keys.json');
+    const license = token === null ? null : await verifyLicense(token, keys);
+    const refuseOldLicense = (): void => {
+      const kept = license === null ? null : context.store.readLicense();
+      if (license !== null && kept !== null && kept !== token?.trim()) refuseSuperseded(license, kept, keys);
+    };
+    refuseOldLicense();
+    const { latestSignedTime } = catalog;
+    const now = environment.clock.now();
+    const decision = decideOrRefuse({ license, tier, action, now, latestSignedTime, hasToken: false });
+    const manifest = await catalog.tierManifest(tier, { floor: license?.floor ?? 0 });
+    const weaker = settings.allowWeakerEvidence === true ? 'allow' : 'refuse';
+    const additional = await catalog.additionalRules?.(tier, { weaker });
+    checkInterrupted(context);
+    return {
+      registry: registries.open.address,
+      catalog,
+      manifest,
+      additional,
+      license,
+      decision,
+      token,
+      artifacts: registries.entitled,
+      refuseOldLicense,
+      keepMetadata: flush,
+      close: () => closeRegistries(registries),
+    };
+  } catch (thrown) {
+    await closeRegistries(registries);
+    checkInterrupted(context);
+    throw explainOutdatedBundle(thrown, settings.offline, tier);
+  }
+}
+
+/**
+ * Opens the registry and refreshes the TUF metadata. To save a round trip, the compiled-in URL is assumed to be a
+ * HyperSync registry. If it has no metadata, its kind is detected, because the vendor may use a standard npm registry.
+ */
+async function openCatalog(
+  context: Context,
+  from: {
+    readonly anchor: TrustAnchor;
+    readonly address: string;
+    readonly tier: TierId;
+    readonly token: string | null;
+    readonly metadata: MetadataStore;
+    readonly record: Recorder | null;
+  },
+): Promise<{ readonly registries: Registries; readonly catalog: TrustedCatalog }> {
+  const { environment, settings } = context;
+  const { anchor, address, tier, token, metadata, record } = from;
+  const assumed = settings.offline === null && settings.registry === null && settings.registryKind === 'auto';
+  const attempt = async (kind: RegistryKind) => {
+    const registries = await openRegistries(context, { address, token, kind, resume: record === null });
+    try {
+      const fetch = async (path: string, maxBytes: number) => {
+        const bytes = await registryFor(path, registries).metadata(path, maxBytes);
+        if (bytes !== null) record?.(path, bytes);
+        return bytes;
+      };
+      // A permit from a registry would let it freeze this host for a year, so only a bundle is asked for one.
+      const offlinePermit = settings.offline === null ? null : await fetch(OFFLINE_PERMIT, LIMITS.tufTimestampBytes);
+      const options = { anchor, source: { fetch }, store: metadata, clock: environment.clock, offlinePermit };
+      return { registries, catalog: await openTrustedCatalog(options) };
+    } catch (thrown) {
+      await closeRegistries(registries);
+      checkInterrupted(context);
+      throw explainOutdatedBundle(thrown, settings.offline, tier);
+    }
+  };
+  if (!assumed) return attempt(settings.registryKind);
+  try {
+    return await attempt('hypersync');
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown) || thrown.code !== codes.metadataMissing) throw thrown;
+    return attempt('auto');
+  }
+}
+
+/**
+ * Returns the license decision, or throws if it is a denial. `hasToken` suppresses the throw for the first check, which
+ * runs before any network access and only detects a missing license.
+ */
+function decideOrRefuse(question: {
+  license: License | null;
+  tier: TierId;
+  action: LicenseAction;
+  now: number;
+  latestSignedTime: number;
+  hasToken: boolean;
+}): Decision {
+  const decision = decide({ ...question, tiers: TIERS });
+  if (decision.allowed || question.hasToken || decision.code === null) return decision;
+  const covers = decision.covers.map((slug) => tierName(slug as TierId));
+  throw new HyperSyncError(decision.code, `${decision.reason} Available tiers: ${covers.join(', ')}.`, {
+    details: { tier: question.tier, covers, state: decision.state },
+  });
+}
+
+/** Reads the license from `--license`, falling back to the one saved in the installation. */
+async function readToken({ settings, store }: Context): Promise<string | null> {
+  const { license } = settings;
+  if (license === null) return store.readLicense();
+  return ('file' in license ? await readSecretFile(license.file) : parseSecret(license.text, license.source)).reveal();
+}
+
+/** An in-memory store for building offline bundles, which must start from the anchor and not affect this host. */
+function temporaryMetadataStore(): { metadata: MetadataStore; readonly flush: () => Promise<void> } {
+  return { metadata: memoryMetadataStore(), flush: async () => {} };
+}
+
+/**
+ * Returns the trust metadata store. Until something is installed, writes are buffered so that a failure leaves no
+ * files.
+ */
+function metadataStore({ environment, store }: Context): {
+  metadata: MetadataStore;
+  readonly flush: () => Promise<void>;
+} {
+  const { fs } = environment;
+  const disk = fileMetadataStore(`${store.root}/trust`, fs);
+  if (store.state().current !== null) return { metadata: disk, flush: async () => {} };
+  const held = new Map<string, Uint8Array | null>();
+  return {
+    metadata: {
+      read: async (name) => (held.has(name) ? (held.get(name) ?? null) : disk.read(name)),
+      write: async (name, bytes) => void held.set(name, bytes.slice()),
+      remove: async (name) => void held.set(name, null),
+    },
+    flush: async () => {
+      const kept = [...held].flatMap(([name, bytes]) => (bytes === null ? [] : [[name, bytes] as const]));
+      await disk.writeAll(new Map(kept));
+      for (const [name, bytes] of held) if (bytes === null) await disk.remove(name);
+      held.clear();
+    },
+  };
+}

@@ -1,0 +1,51 @@
+import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
+import type { RevocationList } from '@hypersync/manifest';
+import { fileMetadataStore, keepRefresh, newestCatalog } from '@hypersync/store';
+import type { TrustedCatalog } from '@hypersync/trust';
+import { anchorOf, type Context } from '../context.ts';
+
+/** Saves the refreshed catalog for {@link newestRevocations}. */
+export async function noteRefresh({ environment, store }: Context, catalog: TrustedCatalog): Promise<void> {
+  if (store.state().current === null) return;
+  try {
+    await keepRefresh(environment.fs, store.root, catalog);
+  } catch {
+    // Best effort: the user may have read-only access to the installation.
+  }
+}
+
+/** Returns the newest revocation list that this host has seen, or null if no stored catalog verifies. */
+export async function newestRevocations(context: Context): Promise<RevocationList | null> {
+  const { environment, store } = context;
+  const catalog = await newestCatalog({ root: store.root, anchor: anchorOf(context), fs: environment.fs });
+  return catalog?.revocations ?? null;
+}
+
+/**
+ * Throws HS-1502 if another command stored a newer catalog after this one was fetched, because applying the older one
+ * could undo a revocation. Call it while holding the installation lock.
+ */
+export async function refuseOldCatalog(
+  { environment, store }: Pick<Context, 'environment' | 'store'>,
+  catalog: Pick<TrustedCatalog, 'files'>,
+): Promise<void> {
+  const name = 'timestamp.json';
+  const versionOf = (bytes: Uint8Array): number =>
+    (JSON.parse(fromUtf8(bytes)) as { readonly signed: { readonly version: number } }).signed.version;
+  let known: number;
+  try {
+    const kept = await fileMetadataStore(`${store.root}/trust`, environment.fs).read(name);
+    if (kept === null) return;
+    known = versionOf(kept);
+  } catch {
+    return; // ignore a damaged timestamp
+  }
+  if (versionOf(catalog.files().get(name)!) >= known) return;
+  throw new HyperSyncError(
+    codes.installationLocked,
+    'Another command fetched a newer catalog while this one was running.',
+    {
+      hint: 'Run the command again.',
+    },
+  );
+}

@@ -1,0 +1,216 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { bytesEqual, codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import type { Catalog } from '@hypersync/manifest';
+import type { Secret } from '@hypersync/registry-client';
+import { readBucketLocation } from '../bucket/location.ts';
+import type { Bucket } from '../bucket/working-copy.ts';
+import { withEvidence } from '../additional-evidence/update.ts';
+import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import { deferralOf } from '../ceremony/deferral.ts';
+import { readBounded } from '../durable-files.ts';
+import { roleExpiries, type RoleExpiry } from '../expiry.ts';
+import { adoptKeys, keyListDigest, openKeyring, writeKeys, type KeyRole, type Keyring } from '../keyring.ts';
+import { npmMetadataFiles, packagePath } from '../tree/npm-metadata.ts';
+import { planPublication, type PublicationPlan } from './publication-plan.ts';
+import { isRenewed, makeRelease, nextRelease } from './release.ts';
+import { verifyAsClient } from './self-check.ts';
+import type { Signer } from '../signer.ts';
+import { lockTree } from '../tree/tree-lock.ts';
+import { commitFiles, isInterrupted, recoverTree, type TreeFile } from '../tree/tree-transaction.ts';
+import { readHeads, rootDocument, signDocument, type TufHeads } from '../tree/tuf-author.ts';
+import { catalogOf } from '../workspace-catalog.ts';
+import type { Workspace } from '../workspace.ts';
+
+/** A requested change to the catalog: the next state and the files that it needs. */
+export interface CatalogChange {
+  readonly state: CatalogState;
+  /** New tarballs and bundles, by path. */
+  readonly artifacts: readonly TreeFile[];
+  /** See `ReleaseRequest.resign`. */
+  readonly resign?: ReadonlyMap<KeyRole, readonly Signer[]>;
+  /** The version of a new root to sign with the new keys. It is written after all other files. */
+  readonly rootVersion?: number;
+  /** The keys after the change. Defaults to the current keys. */
+  readonly keyring?: Keyring;
+  /** See `ReleaseRequest.renewal`. */
+  readonly renewal?: boolean;
+  /** All files of a change that a ceremony has signed. They are verified and written, and nothing is derived. */
+  readonly signed?: readonly TreeFile[];
+}
+
+/** The inputs of a change, all read under the tree lock. */
+export interface ChangeContext {
+  readonly heads: TufHeads;
+  readonly catalog: Catalog;
+  readonly keyring: Keyring;
+  readonly now: number;
+  /** If true, nothing will be written, so nothing needs to be signed. */
+  readonly dryRun: boolean;
+}
+
+/** The options common to all commands that change the registry tree. */
+export interface ChangeOptions {
+  /**
+   * Computes the plan without writing anything.
+   * @default false
+   */
+  readonly dryRun?: boolean;
+  /**
+   * How long to wait for another publisher's lock, in ms.
+   * @default 60000
+   */
+  readonly waitMs?: number;
+  /** The tier and mechanism catalog. Defaults to the workspace's catalog. */
+  readonly catalog?: Catalog;
+  /** Called with the plan before anything is written. */
+  readonly onPlan?: (plan: PublicationPlan) => void;
+  /** Called before each change to the tree. Tests use it to inject crashes. */
+  readonly onStep?: (step: string) => void;
+}
+
+/** The outcome of a change to the registry tree. */
+export interface ChangeResult {
+  readonly plan: PublicationPlan;
+  /** False for a dry run, or if there was nothing to write. */
+  readonly written: boolean;
+  /** The number of files written to the tree. */
+  readonly files: number;
+  /** Whether an interrupted publication was completed first. */
+  readonly recovered: boolean;
+  /** When each role in the tree expires, after the change. */
+  readonly expiries: readonly RoleExpiry[];
+}
+
+/**
+ * Applies a change to the registry tree. Every publisher command goes through these steps: lock the tree, complete any
+ * interrupted publication, compute the change, report the plan, verify the result as a client would, and write it.
+ * If the tree has been moved to a bucket, the commit there comes first.
+ * @throws HS-1709 if the tree is locked, HS-1718 if clients would reject the result, HS-1824 if another writer changed
+ * the bucket, or HS-1706 if signing needs a passphrase. A dry run needs none, and does not contact the bucket.
+ */
+export async function changeCatalog(
+  workspace: Workspace,
+  passphrase: Secret | null,
+  options: ChangeOptions,
+  change: (state: CatalogState, context: ChangeContext) => Promise<CatalogChange>,
+): Promise<ChangeResult> {
+  const { tree } = workspace.paths;
+  const dryRun = options.dryRun ?? false;
+  const unlock = await lockTree(tree, options.waitMs);
+  try {
+    const wasJournaled = !dryRun && recoverTree(tree, options.onStep);
+    const bucket = dryRun ? null : await bucketOf(workspace, options);
+    const recovered = wasJournaled || bucket?.recovered === true;
+    if (dryRun && isInterrupted(tree)) {
+      workspace.onProgress({ step: 'note', detail: 'an interrupted publication will be completed first' });
+    }
+    const before = readState(tree, workspace.vendor);
+    if (!dryRun) adoptKeys(workspace, before.keys);
+    const keyring = openKeyring(workspace, passphrase);
+    const now = workspace.clock.now();
+    const context = { heads: readHeads(tree), catalog: options.catalog ?? catalogOf(workspace), keyring, now, dryRun };
+    const changed = await withEvidence(workspace, passphrase, await change(before, context), context);
+    const wanted = withRootRenewal(workspace, changed, context);
+    const result = await writeChange(workspace, wanted, before, context, { ...options, bucket });
+    return { ...result, recovered, expiries: roleExpiries(readHeads(tree), now) };
+  } finally {
+    unlock();
+  }
+}
+
+async function bucketOf(workspace: Workspace, { onStep }: ChangeOptions): Promise<Bucket | null> {
+  const location = readBucketLocation(workspace.directory);
+  return location && (await import('../bucket/working-copy.ts')).openBucket(workspace, location, onStep);
+}
+
+async function writeChange(
+  workspace: Workspace,
+  wanted: CatalogChange,
+  before: CatalogState,
+  { heads, catalog, keyring, now, dryRun }: ChangeContext,
+  { bucket, ...options }: ChangeOptions & { readonly bucket: Bucket | null },
+): Promise<Omit<ChangeResult, 'recovered' | 'expiries'>> {
+  const { tree } = workspace.paths;
+  const ring = wanted.keyring ?? keyring;
+  const resign = wanted.resign ?? new Map<KeyRole, readonly Signer[]>();
+  const state = { ...wanted.state, keys: keyListDigest(ring.records) };
+  const renewal = wanted.renewal ?? false;
+  const request = { workspace, catalog, keyring: ring, heads, state, now, resign, renewal };
+  const release = nextRelease(request);
+  const plan = planPublication(before, { ...state, release }, catalog, new Set(heads.tiers.keys()));
+  options.onPlan?.(plan);
+  if (dryRun) return { plan, written: false, files: 0 };
+  const { rootVersion } = wanted;
+  const last = rootVersion === undefined ? [] : [await signedRoot(rootVersion, ring, resign.get('root') ?? [], now)];
+  // A rotation before the first publication changes only the keys and the root.
+  const isKeysOnly = heads.timestamp === null && wanted.keyring !== undefined && wanted.artifacts.length === 0;
+  const made = isKeysOnly || wanted.signed !== undefined ? { state, files: [] } : await makeRelease(request);
+  const all =
+    wanted.signed ?? filesToWrite(workspace, ring, catalog, { ...wanted, renewal: renewal || isKeysOnly }, made, last);
+  const files = all.filter((file) => bucket?.has(file.path) === false || !hasContent(tree, file));
+  const deferral = deferralOf(workspace);
+  deferral?.stage(files, ring.records);
+  if (files.length === 0 || deferral !== undefined) return { plan, written: false, files: 0 };
+  if (!isKeysOnly) {
+    workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
+    await verifyAsClient(tree, workspace, files, { records: ring.records, now });
+  }
+  workspace.onProgress({ step: 'write', detail: `${files.length} files` });
+  if (wanted.keyring !== undefined) writeKeys(workspace, ring.records, true);
+  if (bucket === null) commitFiles(tree, files, options.onStep);
+  else await bucket.commit(files);
+  adoptKeys(workspace, made.state.keys);
+  return { plan, written: true, files: files.length };
+}
+
+/** Adds a new root version to the change if the current root is due for renewal. */
+function withRootRenewal(workspace: Workspace, change: CatalogChange, context: ChangeContext): CatalogChange {
+  const root = context.heads.root?.document.signed;
+  if (change.signed !== undefined) return change;
+  if (context.dryRun || change.rootVersion !== undefined || root === undefined) return change;
+  return isRenewed('root', root, { workspace, ...context }) ? { ...change, rootVersion: root.version + 1 } : change;
+}
+
+/** Signs a root with the active root keys, and any outgoing keys that the previous root's threshold needs. */
+async function signedRoot(
+  version: number,
+  keyring: Keyring,
+  outgoing: readonly Signer[],
+  now: number,
+): Promise<TreeFile> {
+  const signers = [...keyring.signersOf('root'), ...outgoing];
+  const bytes = await signDocument(rootDocument(version, keyring.records, now), signers);
+  return { path: `tuf/metadata/${version}.root.json`, bytes };
+}
+
+/** Lists the files of a change in the order in which they must become visible. */
+function filesToWrite(
+  workspace: Workspace,
+  keyring: Keyring,
+  catalog: Catalog,
+  { artifacts, renewal = false }: CatalogChange,
+  made: { readonly state: CatalogState; readonly files: readonly TreeFile[] },
+  last: readonly TreeFile[],
+): readonly TreeFile[] {
+  const { tree } = workspace.paths;
+  const fresh = new Map(artifacts.map((file) => [file.path, file.bytes]));
+  const tarballOf = ({ entry }: PublishedArtifact): Uint8Array => {
+    const path = packagePath(entry.name, entry.version, 'tgz');
+    const bytes = fresh.get(path) ?? readBounded(join(tree, path), LIMITS.tarballBytes);
+    if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${join(tree, path)} is missing.`);
+    return bytes;
+  };
+  const npmFiles = renewal ? [] : npmMetadataFiles(made.state, catalog, workspace, keyring.records, tarballOf);
+  const state = { path: STATE_PATH, bytes: stateBytes(made.state) };
+  const metadata = made.files.filter((file) => file.path !== 'tuf/metadata/timestamp.json');
+  const timestamp = made.files.filter((file) => file.path === 'tuf/metadata/timestamp.json');
+  return [...artifacts, ...npmFiles, ...metadata, state, ...timestamp, ...last];
+}
+
+function hasContent(tree: string, file: TreeFile): boolean {
+  const path = join(tree, file.path);
+  if (!existsSync(path)) return false;
+  const present = readBounded(path, Number.MAX_SAFE_INTEGER);
+  return present !== null && bytesEqual(present, file.bytes);
+}

@@ -1,0 +1,280 @@
+import { join } from 'node:path';
+import {
+  canonicalJson,
+  canonicalJsonBytes,
+  codes,
+  fromUtf8,
+  HyperSyncError,
+  LIMITS,
+  sha512Hex,
+  toUtf8,
+  type JsonObject,
+  type JsonValue,
+} from '@hypersync/base';
+import { EVIDENCE_TARGET, SIGSTORE_ROOT_TARGET, type Catalog, type SignerPolicy } from '@hypersync/manifest';
+import type { MetaFile, Targets } from '@tufjs/models';
+import type { CatalogState } from '../tree/catalog-state.ts';
+import { readBounded } from '../durable-files.ts';
+import type { KeyRecord, KeyRole, Keyring } from '../keyring.ts';
+import type { Signer } from '../signer.ts';
+import { tierContents, tierManifest } from '../tree/tier-manifests.ts';
+import {
+  delegationsTo,
+  isFutureDated,
+  metaOf,
+  needsRenewal,
+  signDocument,
+  snapshotDocument,
+  targetsDocument,
+  timestampDocument,
+  type TufHeads,
+} from '../tree/tuf-author.ts';
+import type { TreeFile } from '../tree/tree-transaction.ts';
+import type { VendorFacts, Workspace } from '../workspace.ts';
+
+export interface ReleaseRequest {
+  readonly workspace: Workspace;
+  readonly catalog: Catalog;
+  readonly keyring: Keyring;
+  readonly heads: TufHeads;
+  /** The new state, with the old release number. `makeRelease` increments it if needed. */
+  readonly state: CatalogState;
+  readonly now: number;
+  /** Roles to re-sign even if unchanged, with any outgoing keys that must sign in addition to the active ones. */
+  readonly resign: ReadonlyMap<KeyRole, readonly Signer[]>;
+  /** If true, only renews expiry dates. Published content is kept even if the catalog or this program has changed. */
+  readonly renewal: boolean;
+}
+
+export interface Release {
+  readonly state: CatalogState;
+  /** The new TUF targets and metadata, with the timestamp last. Empty if nothing changed. */
+  readonly files: readonly TreeFile[];
+}
+
+/**
+ * Derives signed TUF metadata from the state. A role gets a new version only if it changed, is expiring or is in
+ * `resign`.
+ */
+export async function makeRelease(request: ReleaseRequest): Promise<Release> {
+  const manifests = nextManifests(request);
+  const state = { ...request.state, release: manifests.release };
+  const files: TreeFile[] = [];
+  const meta: Record<string, MetaFile> = { ...request.heads.snapshot?.meta };
+  for (const [slug, bytes] of manifests.byTier) await addTier(request, slug, bytes, files, meta);
+  await addTargets(request, state, [...manifests.byTier.keys()], files, meta);
+  await addOnline(request, files, meta);
+  return { state, files };
+}
+
+/** Returns the release number that `makeRelease` would produce. It needs no keys. */
+export function nextRelease(request: ReleaseRequest): number {
+  return nextManifests(request).release;
+}
+
+interface Manifests {
+  readonly release: number;
+  /** Manifest bytes by tier slug. They are the published bytes if nothing changed. */
+  readonly byTier: ReadonlyMap<string, Uint8Array>;
+}
+
+/** Computes the tier manifests. Tiers share one release number, so a change to any tier reissues all of them. */
+function nextManifests(request: ReleaseRequest): Manifests {
+  const { heads, state, catalog, now, workspace, renewal } = request;
+  const contents = tierContents(state, catalog).filter(
+    ({ tier, missing }) => missing.length === 0 || heads.tiers.has(tier.id),
+  );
+  const old = new Map<string, Uint8Array>();
+  let changed = false;
+  for (const content of contents) {
+    const next = tierManifest(content, catalog, state.release, now);
+    const bytes = publishedManifest(workspace.paths.tree, content.tier.id, heads.tiers.get(content.tier.id));
+    if (next === null)
+      throw new HyperSyncError(
+        codes.treeInconsistent,
+        `The published tier ${content.tier.id} no longer has a runtime.`,
+      );
+    if (bytes !== null) old.set(content.tier.id, bytes);
+    if (bytes === null || comparableForm(JSON.parse(fromUtf8(bytes))) !== comparableForm(next)) changed = true;
+  }
+  if (!changed || renewal) return { release: state.release, byTier: old };
+  const release = state.release + 1;
+  const made = contents.map(
+    (content) => [content.tier.id, toUtf8(JSON.stringify(tierManifest(content, catalog, release, now)))] as const,
+  );
+  return { release, byTier: new Map(made) };
+}
+
+/** Returns a canonical form of a manifest for comparison, ignoring its release number and issue time. */
+function comparableForm(manifest: object): string {
+  return canonicalJson({ ...manifest, release: 0, issued: '' });
+}
+
+function publishedManifest(tree: string, slug: string, role: Targets | undefined): Uint8Array | null {
+  const listed = role?.targets[`${slug}/manifest.json`];
+  if (listed === undefined) return null;
+  const path = join(tree, 'tuf', 'targets', slug, `${listed.hashes['sha512']}.manifest.json`);
+  const bytes = readBounded(path, LIMITS.manifestBytes);
+  if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${path} is missing.`);
+  return bytes;
+}
+
+async function addTier(
+  request: ReleaseRequest,
+  slug: string,
+  bytes: Uint8Array,
+  files: TreeFile[],
+  meta: Record<string, MetaFile>,
+): Promise<void> {
+  const { heads, keyring, now, resign } = request;
+  const role = `tier-${slug}` as KeyRole;
+  const old = heads.tiers.get(slug);
+  const listed = old?.targets[`${slug}/manifest.json`]?.hashes['sha512'];
+  const same = old !== undefined && listed === sha512Hex(bytes) && !resign.has(role);
+  if (same && !isRenewed(role, old, request)) return;
+  const version = (old?.version ?? 0) + 1;
+  const document = targetsDocument(version, new Map([[`${slug}/manifest.json`, bytes]]), 'tier', now);
+  const signed = await signDocument(document, [...keyring.signersOf(role), ...(resign.get(role) ?? [])]);
+  files.push({ path: `tuf/targets/${slug}/${sha512Hex(bytes)}.manifest.json`, bytes });
+  files.push({ path: `tuf/metadata/${version}.${role}.json`, bytes: signed });
+  meta[`${role}.json`] = metaOf(version, signed);
+}
+
+async function addTargets(
+  request: ReleaseRequest,
+  state: CatalogState,
+  slugs: readonly string[],
+  files: TreeFile[],
+  meta: Record<string, MetaFile>,
+): Promise<void> {
+  const { heads, keyring, now, resign, renewal } = request;
+  const top = topTargets(request, state);
+  const delegations = delegationsTo(slugs, keyring.records);
+  const old = heads.targets;
+  const same =
+    old !== null &&
+    !resign.has('targets') &&
+    (renewal ||
+      ([...top].every(([path, bytes]) => old.targets[path]?.hashes['sha512'] === sha512Hex(bytes)) &&
+        JSON.stringify(old.delegations?.toJSON()) === JSON.stringify(delegations.toJSON())));
+  if (same && !isRenewed('targets', old, request)) return;
+  const version = (old?.version ?? 0) + 1;
+  const document = targetsDocument(version, top, 'targets', now, delegations);
+  const signed = await signDocument(document, [...keyring.signersOf('targets'), ...(resign.get('targets') ?? [])]);
+  for (const [path, bytes] of top) files.push({ path: `tuf/targets/${sha512Hex(bytes)}.${path}`, bytes });
+  files.push({ path: `tuf/metadata/${version}.targets.json`, bytes: signed });
+  meta['targets.json'] = metaOf(version, signed);
+}
+
+async function addOnline(request: ReleaseRequest, files: TreeFile[], meta: Record<string, MetaFile>): Promise<void> {
+  const { workspace, heads, keyring, now, resign } = request;
+  const oldSnapshot = heads.snapshot;
+  let snapshotMeta = heads.timestamp?.snapshotMeta;
+  const renewSnapshot = oldSnapshot === null || needsRenewal(oldSnapshot, 'snapshot', now) || resign.has('snapshot');
+  if (files.length > 0 || renewSnapshot) {
+    const version = (oldSnapshot?.version ?? 0) + 1;
+    const signers = [...keyring.signersOf('snapshot'), ...(resign.get('snapshot') ?? [])];
+    const bytes = await signDocument(snapshotDocument(version, meta, now), signers);
+    files.push({ path: `tuf/metadata/${version}.snapshot.json`, bytes });
+    snapshotMeta = metaOf(version, bytes);
+  }
+  const old = heads.timestamp;
+  const isFast = old !== null && !resign.has('timestamp') && isFutureDated(old, now);
+  if (isFast) {
+    const detail =
+      'the last timestamp is dated in the future; to recover hosts that accepted it, run hyper-publish keys rotate --role timestamp';
+    workspace.onProgress({ step: 'note', detail });
+  }
+  const renew = old === null || isFast || needsRenewal(old, 'timestamp', now) || resign.has('timestamp');
+  if ((files.length === 0 && !renew) || snapshotMeta === undefined) return;
+  const signers = [...keyring.signersOf('timestamp'), ...(resign.get('timestamp') ?? [])];
+  const bytes = await signDocument(timestampDocument((old?.version ?? 0) + 1, snapshotMeta, now), signers);
+  files.push({ path: 'tuf/metadata/timestamp.json', bytes });
+}
+
+/**
+ * Decides whether to re-sign unchanged metadata that is due for renewal. If its keys are offline and it has not expired
+ * yet, it prints a reminder instead of blocking the publication.
+ */
+export function isRenewed(
+  role: KeyRole,
+  document: { readonly expires: string },
+  { workspace, keyring, now }: Pick<ReleaseRequest, 'workspace' | 'keyring' | 'now'>,
+): boolean {
+  if (!needsRenewal(document, role, now)) return false;
+  const missing = keyring.missingOf(role);
+  if (missing.length === 0 || Date.parse(document.expires) <= now) return true;
+  const detail = `${role} expires on ${document.expires.slice(0, 10)}: mount ${missing.join(' and ')}, then publish again`;
+  workspace.onProgress({ step: 'note', detail });
+  return false;
+}
+
+function topTargets(request: ReleaseRequest, state: CatalogState): ReadonlyMap<string, Uint8Array> {
+  const { workspace, keyring } = request;
+  const revocations = { schemaVersion: 1, kind: 'revocations', yanked: state.yanked };
+  const { evidence } = state;
+  const emptyRoot = {
+    mediaType: 'application/vnd.dev.sigstore.trustedroot+json;version=0.1',
+    tlogs: [],
+    certificateAuthorities: [],
+    ctlogs: [],
+    timestampAuthorities: [],
+  };
+  return new Map([
+    ['license-keys.json', json(licenseKeys(workspace, keyring.records, state.revokedSerials))],
+    ['policy.json', json(signerPolicy(workspace, keyring.records, Object.keys(state.packages)))],
+    ['revocations.json', json(revocations)],
+    [SIGSTORE_ROOT_TARGET, toUtf8(evidence?.trustedRoot ?? JSON.stringify(emptyRoot))],
+    // The state is stored as canonical JSON, so only that form has the same bytes before and after it is read back.
+    ...(evidence === undefined
+      ? []
+      : [[EVIDENCE_TARGET, canonicalJsonBytes(evidence.signed as unknown as JsonValue)] as const]),
+  ]);
+}
+
+/** Builds the signer policy, with one rule per published package. Retired keys stay allowed unless they are revoked. */
+export function signerPolicy(
+  vendor: VendorFacts,
+  records: readonly KeyRecord[],
+  packages: readonly string[],
+): SignerPolicy {
+  const signing = records.filter((record) => record.role === 'plugins');
+  const usable = signing.filter((record) => record.state !== 'revoked').map((record) => record.id);
+  return {
+    schemaVersion: 1,
+    kind: 'signer-policy',
+    keys: signing.map(({ id, spki, state }) => ({
+      id,
+      algorithm: 'ecdsa-p256-sha256',
+      spki,
+      revoked: state === 'revoked',
+    })),
+    rules: packages.toSorted().map((name) => ({
+      package: name,
+      mode: 'public-key',
+      keys: usable,
+      builder: vendor.builder,
+      source: vendor.source,
+    })),
+  };
+}
+
+export function licenseKeys(
+  vendor: VendorFacts,
+  records: readonly KeyRecord[],
+  revokedSerials: readonly string[],
+): JsonObject {
+  const keys = records
+    .filter((record) => record.role === 'licenses' && record.state !== 'revoked')
+    .map(({ id, spki }) => ({
+      kid: id,
+      kty: 'OKP',
+      crv: 'Ed25519',
+      x: Buffer.from(spki, 'base64').subarray(-32).toString('base64url'),
+    }));
+  return { schemaVersion: 1, kind: 'license-keys', vendor: vendor.vendor, keys, revokedSerials };
+}
+
+function json(value: unknown): Uint8Array {
+  return toUtf8(JSON.stringify(value));
+}

@@ -1,0 +1,89 @@
+import { join } from 'node:path';
+import { codes, fixedClock, fromUtf8, HyperSyncError } from '@hypersync/base';
+import { yankOf } from '@hypersync/manifest';
+import {
+  memoryMetadataStore,
+  openTrustedCatalog,
+  verifyArtifact,
+  type MetadataSource,
+  type TrustAnchor,
+} from '@hypersync/trust';
+import { additionalBundlesOf, bundlesIn } from '../additional-evidence/bundle-files.ts';
+import { readBounded } from '../durable-files.ts';
+import type { KeyRecord } from '../keyring.ts';
+import { packagePath } from '../tree/npm-metadata.ts';
+import type { TreeFile } from '../tree/tree-transaction.ts';
+import type { VendorFacts } from '../workspace.ts';
+
+/**
+ * Builds a trust anchor from one of the tree's roots.
+ * @throws HS-1710 if that root is missing.
+ */
+export function anchorFrom(tree: string, vendor: VendorFacts, rootVersion: number, floor: number): TrustAnchor {
+  const path = join(tree, 'tuf', 'metadata', `${rootVersion}.root.json`);
+  const bytes = readBounded(path, 1024 * 1024);
+  if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${path} is missing.`);
+  return { vendor: vendor.vendor, root: fromUtf8(bytes), registry: vendor.registry, floor };
+}
+
+/**
+ * Verifies the tree with `files` applied, as a client that started from the first root would. It accepts the current
+ * state first, and then verifies the new one with every tier, artifact and additional bundle.
+ * @throws HS-1718 with the client's error as its cause.
+ */
+export async function verifyAsClient(
+  tree: string,
+  vendor: VendorFacts,
+  files: readonly TreeFile[],
+  { records, now }: { readonly records: readonly KeyRecord[]; readonly now: number },
+): Promise<void> {
+  const overlay = new Map(files.map(({ path, bytes }) => [path, bytes]));
+  const present = sourceOf(tree, new Map());
+  const store = memoryMetadataStore();
+  const mlDsaKey = records.find(({ role }) => role === 'root-ml-dsa')?.spki;
+  const anchor = { ...anchorFrom(tree, vendor, 1, 0), ...(mlDsaKey === undefined ? {} : { mlDsaKey }) };
+  const readBundle = bundlesIn(tree, files);
+  const options = { anchor, store, clock: fixedClock(now) };
+  if ((await present.fetch('metadata/timestamp.json', 1024 * 1024)) !== null) {
+    // Expired current metadata must not block the next publication.
+    await openTrustedCatalog({ ...options, source: present }).catch(() => {});
+  }
+  try {
+    const catalog = await openTrustedCatalog({ ...options, source: sourceOf(tree, overlay) });
+    const { policy, revocations } = catalog;
+    for (const tier of catalog.tiers) {
+      const { manifest } = await catalog.tierManifest(tier);
+      const rules = {
+        policy,
+        evidence: manifest.evidence,
+        revocations,
+        additional: await catalog.additionalRules?.(tier),
+      };
+      for (const entry of [manifest.runtime, ...manifest.plugins]) {
+        // A manifest lists a quarantined version if there is no other. Installers leave it out, and its key may be
+        // revoked.
+        if (yankOf(revocations, entry.name, entry.version)?.level === 'quarantine') continue;
+        const [tarball, bundle] = (['tgz', 'sigstore.json'] as const).map((extension) => {
+          const path = packagePath(entry.name, entry.version, extension);
+          return overlay.get(path) ?? readBounded(join(tree, path), 64 * 1024 * 1024) ?? new Uint8Array();
+        });
+        const claim = { entry, tarball: tarball ?? new Uint8Array(), bundle: bundle ?? new Uint8Array() };
+        verifyArtifact({ ...claim, additionalBundles: additionalBundlesOf(readBundle, entry) }, rules);
+      }
+    }
+  } catch (cause) {
+    throw new HyperSyncError(
+      codes.publicationCheckFailed,
+      `Installers would reject this publication: ${(cause as Error).message}`,
+      {
+        cause,
+      },
+    );
+  }
+}
+
+function sourceOf(tree: string, overlay: ReadonlyMap<string, Uint8Array>): MetadataSource {
+  return {
+    fetch: async (path, maxBytes) => overlay.get(`tuf/${path}`) ?? readBounded(join(tree, 'tuf', path), maxBytes),
+  };
+}

@@ -1,0 +1,147 @@
+import { join } from 'node:path';
+import { canonicalJsonBytes, codes, HyperSyncError, parseJson, type JsonObject, type JsonValue } from '@hypersync/base';
+import type { ArtifactEntry, Revocation, SignedEvidence } from '@hypersync/manifest';
+import { readBounded } from '../durable-files.ts';
+
+/** The properties of a package that a tier manifest lists in addition to its digests. */
+export type PackageFacts =
+  | { readonly kind: 'plugin'; readonly mechanism: string; readonly interfaceVersion: string }
+  | { readonly kind: 'runtime'; readonly entry: string; readonly interfaceRange: string; readonly node: string };
+
+/** A version's stage. A `candidate` is served but is in no tier manifest. A `stable` version is installed by tiers. */
+export type Stage = 'candidate' | 'stable';
+
+/** One published version. */
+export interface PublishedArtifact {
+  readonly entry: ArtifactEntry;
+  readonly facts: PackageFacts;
+  readonly stage: Stage;
+  readonly published: string;
+  /** The ID of the key that signed the Sigstore bundle. */
+  readonly signedBy: string;
+  readonly npmSignature: { readonly keyid: string; readonly sig: string };
+  /** The package's package.json, for the packument. */
+  readonly manifest: JsonObject;
+}
+
+/** The publisher's state, from which all served files are derived. It is stored in the tree but never served. */
+export interface CatalogState {
+  readonly schemaVersion: 1;
+  readonly kind: 'publisher-state';
+  readonly vendor: string;
+  readonly release: number;
+  /** Artifacts by package name and then by version. */
+  readonly packages: Readonly<Record<string, Readonly<Record<string, PublishedArtifact>>>>;
+  readonly yanked: readonly Revocation[];
+  readonly revokedSerials: readonly string[];
+  /** The `keyListDigest` of the key list used for this state, or null before the first publication. */
+  readonly keys: string | null;
+  /** The published `evidence.json` and Sigstore trusted root. Absent in a tree that release 0.1.0 wrote. */
+  readonly evidence?: { readonly signed: SignedEvidence; readonly trustedRoot: string | null };
+}
+
+export const STATE_PATH = '.publish/catalog.json';
+const MAX_STATE_BYTES = 64 * 1024 * 1024;
+
+export function readState(tree: string, vendor: string): CatalogState {
+  const path = join(tree, STATE_PATH);
+  const bytes = readBounded(path, MAX_STATE_BYTES);
+  if (bytes === null) {
+    return {
+      schemaVersion: 1,
+      kind: 'publisher-state',
+      vendor,
+      release: 0,
+      packages: {},
+      yanked: [],
+      revokedSerials: [],
+      keys: null,
+    };
+  }
+  const value = parseJson(bytes, { maxBytes: MAX_STATE_BYTES, maxDepth: 16, source: path }) as unknown as CatalogState;
+  if (value.kind !== 'publisher-state' || value.vendor !== vendor) {
+    throw new HyperSyncError(
+      codes.treeInconsistent,
+      `${path} belongs to ${JSON.stringify(value.vendor)}, not to ${JSON.stringify(vendor)}.`,
+    );
+  }
+  return value;
+}
+
+export function stateBytes(state: CatalogState): Uint8Array {
+  return canonicalJsonBytes(state as unknown as JsonValue);
+}
+
+/**
+ * Looks up a published version.
+ * @throws HS-1711 if it does not exist.
+ */
+export function artifactOf(state: CatalogState, name: string, version: string): PublishedArtifact {
+  const versions = state.packages[name];
+  const artifact = versions !== undefined && Object.hasOwn(versions, version) ? versions[version] : undefined;
+  if (artifact !== undefined) return artifact;
+  const known = versions === undefined ? Object.keys(state.packages) : Object.keys(versions);
+  throw new HyperSyncError(codes.packageNotFound, `${name}@${version} was never published.`, {
+    hint: `${versions === undefined ? 'Published packages' : 'Published versions'}: ${known.sort().join(', ') || 'none'}.`,
+  });
+}
+
+export function withArtifact(state: CatalogState, artifact: PublishedArtifact): CatalogState {
+  const { name, version } = artifact.entry;
+  return { ...state, packages: { ...state.packages, [name]: { ...state.packages[name], [version]: artifact } } };
+}
+
+/** Yank levels in increasing order of severity. */
+const LEVELS: readonly string[] = ['none', 'hidden', 'warn', 'block', 'quarantine'];
+
+export function yankLevel(state: CatalogState, name: string, version: string): number {
+  const yank = state.yanked.find((entry) => entry.package === name && entry.version === version);
+  return LEVELS.indexOf(yank?.level ?? 'none');
+}
+
+export function isQuarantined(state: CatalogState, name: string, version: string): boolean {
+  return LEVELS[yankLevel(state, name, version)] === 'quarantine';
+}
+
+/**
+ * Selects the version for tier manifests: the highest stable version that is not yanked. If all are yanked, it selects
+ * the least severely yanked one, because a TUF role cannot be removed; installers then apply the revocation.
+ */
+export function selectedVersion(state: CatalogState, name: string): PublishedArtifact | null {
+  const stable = Object.values(state.packages[name] ?? {}).filter((artifact) => artifact.stage === 'stable');
+  const ranked = stable.sort(
+    (a, b) =>
+      yankLevel(state, name, a.entry.version) - yankLevel(state, name, b.entry.version) ||
+      compareVersions(b.entry.version, a.entry.version),
+  );
+  return ranked[0] ?? null;
+}
+
+/** Compares versions by semver 2.0 precedence, without build metadata. The result is negative if `a` is lower. */
+export function compareVersions(a: string, b: string): number {
+  const [left, right] = [split(a), split(b)];
+  for (let i = 0; i < 3; i++) {
+    const difference = (left.numbers[i] ?? 0) - (right.numbers[i] ?? 0);
+    if (difference !== 0) return difference;
+  }
+  if (left.labels.length === 0 || right.labels.length === 0) return right.labels.length - left.labels.length;
+  for (let i = 0; i < Math.max(left.labels.length, right.labels.length); i++) {
+    const [x, y] = [left.labels[i], right.labels[i]];
+    if (x === undefined || y === undefined) return x === undefined ? -1 : 1;
+    if (x !== y) return compareLabels(x, y);
+  }
+  return 0;
+}
+
+function compareLabels(x: string, y: string): number {
+  const [p, q] = [/^\d+$/.test(x), /^\d+$/.test(y)];
+  if (p && q) return Number(x) - Number(y);
+  if (p !== q) return p ? -1 : 1;
+  return x < y ? -1 : 1;
+}
+
+function split(version: string): { numbers: readonly number[]; labels: readonly string[] } {
+  const cut = version.indexOf('-');
+  const core = cut < 0 ? version : version.slice(0, cut);
+  return { numbers: core.split('.').map(Number), labels: cut < 0 ? [] : version.slice(cut + 1).split('.') };
+}

@@ -1,0 +1,138 @@
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { canonicalJsonBytes, codes, HyperSyncError, isSha512Hex, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
+import { diskError, readBounded, syncDirectory, writeDurably, writeFlushed } from '../durable-files.ts';
+
+/** One file of a publication, with its path relative to the tree. */
+export interface TreeFile {
+  readonly path: string;
+  readonly bytes: Uint8Array;
+}
+
+interface Journal {
+  readonly files: readonly { readonly path: string; readonly sha512: string }[];
+}
+
+const MAX_FILE = 256 * 1024 * 1024;
+
+/**
+ * Writes all files to the tree, or none. It stages and fsyncs them, writes the journal (the commit point, after which
+ * recovery completes the publication), and then renames them into place in order.
+ * @param onStep Called before each change on disk. Tests use it to inject crashes.
+ */
+export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (step: string) => void = () => {}): void {
+  const staging = join(tree, '.publish', 'staging');
+  onStep('clear');
+  rmSync(staging, { recursive: true, force: true });
+  try {
+    mkdirSync(staging, { recursive: true });
+    for (const [number, file] of files.entries()) {
+      onStep(`stage ${file.path}`);
+      writeFlushed(join(staging, String(number)), file.bytes);
+    }
+    syncDirectory(staging);
+  } catch (cause) {
+    throw (cause as NodeJS.ErrnoException).syscall === undefined ? cause : diskError(staging, cause);
+  }
+  onStep('journal');
+  writeJournal(journalPath(tree), files);
+  finishCommit(tree, onStep);
+}
+
+/**
+ * Completes a committed publication that was interrupted, or discards an uncommitted one. Returns true if it completed
+ * one.
+ */
+export function recoverTree(tree: string, onStep: (step: string) => void = () => {}): boolean {
+  if (!existsSync(journalPath(tree))) {
+    rmSync(join(tree, '.publish', 'staging'), { recursive: true, force: true });
+    return false;
+  }
+  finishCommit(tree, onStep);
+  return true;
+}
+
+export function isInterrupted(tree: string): boolean {
+  return existsSync(journalPath(tree)) || existsSync(uploadPath(tree));
+}
+
+/** Records the files that are about to be committed to a bucket, so that they can be recognized after a crash. */
+export function recordUpload(tree: string, files: readonly TreeFile[]): void {
+  writeJournal(uploadPath(tree), files);
+}
+
+/** Returns the SHA-512 of each recorded file by its path, in the order of writing. It is empty without a record. */
+export function readUpload(tree: string): ReadonlyMap<string, string> {
+  const files = existsSync(uploadPath(tree)) ? readJournal(uploadPath(tree)).files : [];
+  return new Map(files.map(({ path, sha512 }) => [path, sha512]));
+}
+
+export function forgetUpload(tree: string): void {
+  rmSync(uploadPath(tree), { force: true });
+}
+
+function finishCommit(tree: string, onStep: (step: string) => void): void {
+  const staging = join(tree, '.publish', 'staging');
+  const folders = new Set<string>();
+  for (const [number, { path, sha512 }] of readJournal(journalPath(tree)).files.entries()) {
+    const [staged, target] = [join(staging, String(number)), join(tree, path)];
+    if (existsSync(staged)) {
+      onStep(`place ${path}`);
+      place(staged, target);
+      folders.add(dirname(target));
+    }
+    const placed = readBounded(target, MAX_FILE);
+    if (placed === null || sha512Hex(placed) !== sha512) {
+      throw new HyperSyncError(
+        codes.treeInconsistent,
+        `${target} does not match the journal of the interrupted publication.`,
+      );
+    }
+  }
+  // Keep the journal until the renames are durable, so that they can be redone after a power loss.
+  for (const folder of folders) syncDirectory(folder);
+  onStep('done');
+  rmSync(journalPath(tree), { force: true });
+  rmSync(staging, { recursive: true, force: true });
+}
+
+function place(staged: string, target: string): void {
+  try {
+    mkdirSync(dirname(target), { recursive: true });
+    renameSync(staged, target);
+  } catch (cause) {
+    throw diskError(target, cause);
+  }
+}
+
+function writeJournal(file: string, files: readonly TreeFile[]): void {
+  const journal = { schemaVersion: 1, files: files.map(({ path, bytes }) => ({ path, sha512: sha512Hex(bytes) })) };
+  writeDurably(file, canonicalJsonBytes(journal));
+}
+
+function readJournal(path: string): Journal {
+  const bytes = readBounded(path, LIMITS.tufTargetsBytes) ?? new Uint8Array();
+  const value = parseJson(bytes, { maxBytes: LIMITS.tufTargetsBytes, maxDepth: 6, source: path }) as unknown as Journal;
+  const sound =
+    Array.isArray(value.files) &&
+    value.files.every(({ path, sha512 }) => typeof path === 'string' && isSha512Hex(sha512) && isBelow(path));
+  if (!sound) throw new HyperSyncError(codes.treeInconsistent, `${path} is not the journal of a publication.`);
+  return value;
+}
+
+function isBelow(path: string): boolean {
+  return path.split('/').every((part) => part !== '' && part !== '..' && part !== '.');
+}
+
+function journalPath(tree: string): string {
+  return join(tree, '.publish', 'journal.json');
+}
+
+function uploadPath(tree: string): string {
+  return join(tree, '.publish', 'upload.json');
+}
+
+/** Lists a directory in sorted order. Returns an empty list if it does not exist. */
+export function namesIn(directory: string): readonly string[] {
+  return existsSync(directory) ? readdirSync(directory).sort() : [];
+}

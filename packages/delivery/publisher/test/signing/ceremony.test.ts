@@ -1,0 +1,186 @@
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { sha256Hex } from '@hypersync/base';
+import { memoryMetadataStore } from '@hypersync/trust';
+import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
+import { readKeys, runPublisher } from '../../src/index.ts';
+import { DAY, readHeads } from '../../src/tree/tuf-author.ts';
+import { runCli } from '../run-cli.ts';
+import { readTree, removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+
+let vendor: VendorBox;
+const path = (name: string): string => join(vendor.box, name);
+const secret = (): string[] => ['--passphrase-file', path('pass')];
+const run = (...args: string[]) => runCli(vendor, [...args, ...secret()]);
+const start = (...command: string[]) =>
+  runCli(vendor, ['keys', 'ceremony', 'start', path('c.json'), ...secret(), '--', ...command]);
+const signArgs = (id: string) => [
+  'keys',
+  'ceremony',
+  'sign',
+  path('c.json'),
+  '-w',
+  path('none'),
+  '--key',
+  path(`offline/${id}.pem`),
+];
+const sign = (id: string, ...more: string[]) => run(...signArgs(id), '--yes', ...more);
+const finish = () => run('keys', 'ceremony', 'finish', path('c.json'));
+const advance = (days: number): void => vendor.clock.set(vendor.clock.now() + days * DAY);
+const tree = () => readTree(vendor.workspace.paths.tree, (name) => name.includes('lock'));
+const OK = { code: 0 };
+const refused = (text: string) => ({
+  code: expect.any(Number),
+  stderr: expect.stringMatching(new RegExp(`error .*${text}`, 's')),
+});
+const YANK = ['yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'slow'];
+
+async function complete(...holders: string[]): Promise<void> {
+  for (const id of holders) expect(await sign(id)).toMatchObject(OK);
+  expect(await finish()).toMatchObject(OK);
+}
+
+function edit(change: (text: string) => string): void {
+  const text = readFileSync(path('c.json'), 'utf8');
+  expect(change(text)).not.toBe(text);
+  writeFileSync(path('c.json'), change(text));
+}
+
+beforeEach(async () => {
+  vendor = await vendorThat('published');
+  writeFileSync(path('pass'), vendor.passphrase.reveal());
+  mkdirSync(path('offline'));
+  const { keys } = vendor.workspace.paths;
+  for (const name of readdirSync(keys).filter((one) => /^(root|targets)-\d/.test(one)))
+    renameSync(join(keys, name), path(`offline/${name}`));
+}, 60_000);
+afterEach(() => vendor.remove());
+afterAll(removeTemplates);
+
+test('a yank is shown to each holder, and is published only with all signatures', async () => {
+  expect(await run(...YANK)).toMatchObject(refused('keys ceremony start'));
+  const before = tree();
+  expect(await start(...YANK)).toMatchObject(OK);
+  const first = await sign('targets-1', '--output', 'json');
+  expect(first.stderr).toMatch(/^\+ revocations\.json\/yanked: .*mechanism-gossip.*"reason":"slow"/m);
+  expect(first.stderr).not.toContain('policy.json');
+  expect(first.json()).toMatchObject({ complete: false, thresholds: [{ role: 'targets', threshold: 2 }] });
+  await sign('targets-1');
+  expect(await finish()).toMatchObject(refused('HS-1743.*1 of 2'));
+  expect(tree()).toEqual(before);
+  await complete('targets-2');
+  expect((await vendor.client()).revocations.yanked).toMatchObject([{ level: 'warn' }]);
+  expect(await finish()).toMatchObject(refused('HS-1742'));
+});
+
+test('a license is revoked while routine renewals continue with the online keys alone', async () => {
+  await run('license', 'issue', '--customer', 'Globex', '--tier', 'PRO', '--serial', 'L-1');
+  await start('license', 'revoke', 'L-1');
+  const { keys } = vendor.workspace.paths;
+  for (const name of readdirSync(keys).filter((one) => !/^(keys|snapshot|timestamp)/.test(one)))
+    rmSync(join(keys, name));
+  advance(40);
+  expect(await run('publish', '--renew')).toMatchObject(OK);
+  const store = memoryMetadataStore();
+  await vendor.client({ store });
+  expect((await sign('targets-1')).stderr).toContain('+ license-keys.json/revokedSerials: "L-1"');
+  await complete('targets-2');
+  await vendor.client({ store });
+  expect(readHeads(vendor.workspace.paths.tree).targets?.version).toBe(2);
+});
+
+test('without a command, it renews root and targets, even after they have expired', async () => {
+  advance(400);
+  await start();
+  await complete('root-1', 'root-3', 'targets-1', 'targets-2');
+  expect(readHeads(vendor.workspace.paths.tree).root?.document.signed.version).toBe(2);
+  await (await vendor.client()).tierManifest('core');
+});
+
+test.each([
+  ['root', ['root-1', 'root-2'], 'new'],
+  ['targets', ['root-1', 'root-2', 'targets-2', 'new'], 'targets-1'],
+])('a holder’s own key becomes a %s key once the old and the new thresholds are met', async (role, holders, last) => {
+  const made = await run('keys', 'ceremony', 'new-key', path('offline/new'), '--output', 'json');
+  await start('keys', 'rotate', '--role', role, '--public-key', path('offline/new.pub'));
+  expect((await sign('root-1')).stderr).toContain(`+ root/roles/${role}/keyids: "${String(made.json()['keyId'])}"`);
+  for (const id of holders) await sign(id);
+  expect(await finish()).toMatchObject(refused('HS-1743'));
+  await complete(last);
+  expect(readKeys(vendor.workspace).at(-1)).toMatchObject({ role, state: 'active' });
+  expect(readdirSync(vendor.workspace.paths.keys).filter((name) => /^(root|targets)-\d/.test(name))).toEqual([]);
+  await vendor.client();
+  rmSync(path('c.json'));
+  expect(await start('keys', 'rotate', '--role', role, '--public-key', path('offline/new.pub'))).toMatchObject(
+    refused('used before'),
+  );
+});
+
+test.each([
+  [
+    ['--role', 'plugins'],
+    ['targets-1', 'targets-2'],
+  ],
+  [
+    ['--role', 'timestamp'],
+    ['root-2', 'root-3'],
+  ],
+])('the rotation %j is signed by %j', async (flags, holders) => {
+  await start('keys', 'rotate', ...flags);
+  await complete(...holders);
+  expect(readKeys(vendor.workspace).at(-1)?.id).toBe(`${flags[1]}-2`);
+  await (await vendor.client()).tierManifest('core');
+});
+
+test('a ceremony is stale after another release', async () => {
+  await start(...YANK);
+  await vendor.build('1.1.0', ['gossip']);
+  expect(await run('publish')).toMatchObject(OK);
+  for (const id of ['targets-1', 'targets-2']) await sign(id);
+  expect(await finish()).toMatchObject(refused('HS-1742'));
+});
+
+test('a holder refuses content that the signed digests do not cover, another vendor and an unneeded key', async () => {
+  await start(...YANK);
+  const firstRoot = sha256Hex(readFileSync(join(vendor.workspace.paths.tree, 'tuf/metadata/1.root.json')));
+  expect(await sign('targets-1', '--first-root', firstRoot)).toMatchObject(OK);
+  expect(await sign('targets-1', '--first-root', '0'.repeat(64))).toMatchObject(refused('HS-1741'));
+  expect(await sign('root-1')).toMatchObject(refused('needs no signature'));
+  edit((text) => text.replace('slow', 'fine'));
+  expect(await sign('targets-2')).toMatchObject(refused('does not match its digest'));
+});
+
+test('an altered proposal is shown as altered, and its signatures do not count', async () => {
+  await start(...YANK);
+  edit((text) => text.replace(/("proposed".*?expires\\":\\")2030/s, '$12099'));
+  expect((await sign('targets-1')).stderr).toContain('+ targets/expires: "2099');
+  await sign('targets-2');
+  expect(await finish()).toMatchObject(refused('0 of 2'));
+});
+
+test('a holder must confirm, at a terminal or with --yes', async () => {
+  await start(...YANK);
+  const unsigned = readFileSync(path('c.json'), 'utf8');
+  const answer = (text: string, isTTY: boolean) => {
+    const [stdin, sink] = [Object.assign(Readable.from([text]), { isTTY }), { write: () => {} }];
+    return runPublisher([...signArgs('targets-1'), ...secret()], {
+      clock: vendor.clock,
+      stdin,
+      stdout: sink,
+      stderr: sink,
+      env: {},
+    });
+  };
+  expect([await answer('no\n', true), await answer('yes\n', false)]).toEqual([64, 64]);
+  expect(readFileSync(path('c.json'), 'utf8')).toBe(unsigned);
+  expect(await answer('yes\n', true)).toBe(0);
+  expect(readFileSync(path('c.json'), 'utf8')).not.toBe(unsigned);
+});
+
+test('start refuses a command that it cannot defer or that needs no offline key', async () => {
+  expect(await start('license', 'issue')).toMatchObject(refused('can run'));
+  expect(await start('publish', '-w', 'other')).toMatchObject(refused('before the --'));
+  expect(await start('publish')).toMatchObject(refused('needs no signature'));
+  expect(await start('yank')).toMatchObject({ code: 64 });
+});

@@ -1,0 +1,99 @@
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { IS_STRICT } from '../../../../../test/strict.ts';
+import { readKeys } from '../../src/index.ts';
+import { isInToken } from '../../src/keyring.ts';
+import { withToken } from '../../src/keys/token-session.ts';
+import { parseTokenUri } from '../../src/keys/token-uri.ts';
+import { DAY } from '../../src/tree/tuf-author.ts';
+import { runCli, runSigning } from '../run-cli.ts';
+import { makeToken, PIN } from './softhsm.ts';
+import { readTree, removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+
+test.each(['pkcs11:token=a', 'pkcs11:token=%?module-path=/m', 'pkcs11:token=a?module-path=/m&pin-value=1234'])(
+  'the URI %s is refused',
+  (uri) => expect(() => parseTokenUri(uri)).toThrow('must have the form'),
+);
+
+describe.runIf(IS_STRICT)('with SoftHSM', { timeout: 120_000 }, () => {
+  let vendor: VendorBox;
+  let uri: string;
+  const path = (name: string): string => join(vendor.box, name);
+  const run = (...args: string[]) => runSigning(vendor, ...args, '--pin-file', path('pin'));
+  const succeed = async (...args: string[]) => expect(await run(...args)).toMatchObject({ code: 0 });
+
+  beforeEach(async () => {
+    vendor = await vendorThat('published');
+    const token = makeToken(vendor.box);
+    uri = token.uri;
+    vi.stubEnv('SOFTHSM2_CONF', token.env.SOFTHSM2_CONF);
+    writeFileSync(path('pin'), `${PIN}\r\n`);
+  }, 120_000);
+  afterEach(() => {
+    vi.unstubAllEnvs();
+    vendor.remove();
+  });
+  afterAll(removeTemplates);
+
+  test('a vendor moves by rotation, stays in the token, and renews without a passphrase', async () => {
+    for (const role of ['root', 'snapshot', 'timestamp', 'plugins'])
+      await succeed('keys', 'rotate', '--role', role, '--token', uri);
+    await succeed('keys', 'rotate', '--role', 'plugins');
+    const inToken = readKeys(vendor.workspace).filter(isInToken);
+    expect(inToken.map(({ id }) => id)).toEqual(['root-4', 'snapshot-2', 'timestamp-2', 'plugins-2', 'plugins-3']);
+    await vendor.build('1.1.0', ['gossip']);
+    await succeed('publish');
+    vendor.clock.set(vendor.clock.now() + 31 * DAY);
+    expect(await runCli(vendor, ['publish', '--renew', '--pin-stdin'], `${PIN}\n`)).toMatchObject({ code: 0 });
+    const { manifest } = await (await vendor.client()).tierManifest('core');
+    expect(manifest.plugins.find(({ mechanism }) => mechanism.id === 'gossip')?.version).toBe('1.1.0');
+    expect((await run('keys', 'list', '--output', 'json')).json()['keys']).toHaveLength(24);
+  });
+
+  test('init generates all keys but the ML-DSA ones in the token, which does not reveal them', async () => {
+    const token = `${uri}&pin-source=file:${encodeURIComponent(path('pin'))}`;
+    const args = [
+      'init',
+      '-w',
+      path('new'),
+      '--vendor',
+      'Acme',
+      '--registry',
+      'https://acme.example',
+      '--token',
+      token,
+    ];
+    expect(await runSigning(vendor, ...args)).toMatchObject({ code: 0 });
+    expect(readdirSync(path('new/keys')).sort()).toEqual(['keys.json', 'plugins-ml-dsa-1.pem', 'root-ml-dsa-1.pem']);
+    const extract = () =>
+      withToken(token, ({ ck, api, handle }) => {
+        api.C_FindObjectsInit(handle, [{ type: ck.CKA_CLASS, value: ck.CKO_PRIVATE_KEY }]);
+        return api.C_GetAttributeValue(handle, api.C_FindObjects(handle)!, [{ type: ck.CKA_VALUE }]);
+      });
+    expect(extract).toThrow('CKR_ATTRIBUTE_SENSITIVE');
+  });
+
+  test('a holder creates a key in a token and signs a ceremony with it', async () => {
+    await succeed('keys', 'ceremony', 'new-key', path('holder'), '--token', uri);
+    const rotate = ['keys', 'rotate', '--role', 'root', '--public-key', path('holder.pub')];
+    const start = ['keys', 'ceremony', 'start', path('c.json'), '--passphrase-stdin', '--', ...rotate];
+    expect(await runCli(vendor, start, vendor.passphrase.reveal())).toMatchObject({ code: 0 });
+    const signed = await run('keys', 'ceremony', 'sign', path('c.json'), '--token', uri, '--yes');
+    expect(signed.stdout).toContain('root keys of root 2: 1 of 2 signatures');
+  });
+
+  test.each([
+    ['an ML-DSA role', 'root-ml-dsa', PIN, 'acme', 'Keep this role in a file'],
+    ['a wrong PIN', 'npm', 'not-the-pin', 'acme', 'CKR_PIN_INCORRECT'],
+    ['an empty PIN', 'npm', '', 'acme', 'is empty'],
+    ['an absent token', 'npm', PIN, 'other', 'Exactly one token'],
+  ])('%s is refused and changes nothing', async (_name, role, pin, label, message) => {
+    writeFileSync(path('pin'), pin);
+    const before = readTree(vendor.workspace.paths.keys);
+    const { code, stderr } = await run('keys', 'rotate', '--role', role, '--token', uri.replace('acme', label));
+    expect({ code, stderr }).toEqual({ code: 78, stderr: expect.stringContaining(message) });
+    expect(stderr).not.toMatch(/pin-271828|not-the-pin/);
+    expect(readTree(vendor.workspace.paths.keys)).toEqual(before);
+  });
+});

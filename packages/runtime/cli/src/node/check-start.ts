@@ -1,0 +1,134 @@
+import { createPrivateKey } from 'node:crypto';
+import { codes, HyperSyncError, LIMITS, readUserText, systemClock } from '@hypersync/base';
+import { isBeyondLoopback, parseTokens, safeListenAddress } from '@hypersync/api';
+import type { NodeConfiguration } from '@hypersync/manifest';
+import {
+  checkCredentials,
+  listenAddress,
+  tryHandshake,
+  type ClientToken,
+  type Credentials,
+  type Roster,
+} from '@hypersync/network';
+import { readCredentials, readSigningKey } from '../configuration.ts';
+import { publicKeyOf } from '../signing-key.ts';
+
+/**
+ * Checks the configuration and the files it names for anything that would prevent startup. `serve` runs it before doing
+ * anything else, and `validate` runs it too.
+ */
+export function checkStart(configuration: NodeConfiguration): void {
+  const { bindAddress, clientAddress, apiAddress, etcdAddress } = configuration;
+  const credentials = readCredentials(configuration);
+  checkTls(configuration, credentials, systemClock.now());
+  checkSigningKey(configuration);
+  readTokens(configuration);
+  const hasTls = credentials !== null;
+  checkPorts([
+    { key: 'bind_address', ...listenAddress(bindAddress, hasTls) },
+    ...(clientAddress === null ? [] : [{ key: 'client_address', ...listenAddress(clientAddress, hasTls) }]),
+    ...(etcdAddress === undefined ? [] : [{ key: 'etcd_address', ...listenAddress(etcdAddress, hasTls) }]),
+    ...(apiAddress === null
+      ? []
+      : [{ key: 'api_address', ...safeListenAddress(apiAddress, { hasTokens: isApiGuarded(configuration), hasTls }) }]),
+  ]);
+}
+
+/** @throws HS-2202 with the file and the cause, if the configured members would not accept these credentials. */
+export function checkTls(configuration: NodeConfiguration, credentials: Credentials | null, now: number): void {
+  const { tls: sources, peers } = configuration;
+  if (sources === null || credentials === null) return;
+  checkCredentials(credentials, { sources, roster: rosterOf(configuration, peers), now });
+}
+
+/** @throws HS-2202 if credentials that passed `checkTls` still fail a TLS handshake. */
+export async function checkHandshake(
+  configuration: NodeConfiguration,
+  credentials = readCredentials(configuration),
+): Promise<void> {
+  if (configuration.tls !== null && credentials !== null) await tryHandshake(credentials, configuration.tls);
+}
+
+/** Checks the access policy and the key for audit checkpoints. Their code is loaded only if they are configured. */
+export async function checkCompliance({ accessPolicy, audit }: NodeConfiguration): Promise<void> {
+  if (accessPolicy !== undefined) await (await import('../commands/access/policy-file.ts')).readPolicy(accessPolicy);
+  if (audit !== undefined) (await import('../commands/audit/keeper.ts')).readCheckpointKey(audit);
+}
+
+/** Returns this node and its peers, as the members that a certificate can identify. */
+export function rosterOf(
+  { nodeId: self, advertisedAddress, bindAddress }: NodeConfiguration,
+  peers: readonly { readonly id: string; readonly address: string | null }[],
+): Roster {
+  const others = peers.map(({ id, address }) => ({ id, address: address ?? '' }));
+  return { self, members: [{ id: self, address: advertisedAddress ?? bindAddress }, ...others] };
+}
+
+/**
+ * Whether REST API callers must authenticate. With TLS, client certificates suffice without a token file. They are then
+ * required unless the operator has chosen a loopback address, because an API that nobody asked for must not be open.
+ */
+export function isApiGuarded({ apiAddress, apiTokens, tls, derived = [] }: NodeConfiguration): boolean {
+  if (apiTokens !== null) return true;
+  return tls !== null && apiAddress !== null && (isBeyondLoopback(apiAddress) || derived.includes('api_address'));
+}
+
+/** Reads the access list; null if no token file is configured. */
+export function readTokens({ apiTokens: path }: NodeConfiguration): readonly ClientToken[] | null {
+  return path === null ? null : parseTokens(readUserText(path, LIMITS.configBytes), path);
+}
+
+/**
+ * Checks that the signing key matches this node's configured public key, with which the other members verify its
+ * signatures.
+ */
+function checkSigningKey(configuration: NodeConfiguration): void {
+  const { publicKey, signingKey: path } = configuration;
+  const signingKey = readSigningKey(configuration);
+  if (signingKey === null) return;
+  if (!isEd25519(signingKey))
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `${path} does not contain an Ed25519 private key in PEM format.`,
+      {
+        hint: 'Correct signing_key_file. hypersync certs generates suitable keys.',
+      },
+    );
+  if (publicKey === null || publicKeyOf(signingKey) === publicKey) return;
+  throw new HyperSyncError(
+    codes.invalidConfiguration,
+    `The key in ${path} does not match the public_key of this node in the peers list.`,
+    {
+      hint: 'Correct signing_key_file, or the public_key of this node in the peers list of every member.',
+    },
+  );
+}
+
+function isEd25519(signingKey: string): boolean {
+  try {
+    return createPrivateKey(signingKey).asymmetricKeyType === 'ed25519';
+  } catch {
+    return false;
+  }
+}
+
+interface Listener {
+  readonly key: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+const WILDCARDS = ['0.0.0.0', '::'];
+
+const overlap = (a: string, b: string): boolean => a === b || WILDCARDS.includes(a) || WILDCARDS.includes(b);
+
+/** Rejects listeners that share a port. Port 0 never conflicts, because it picks a free port. */
+function checkPorts(listeners: readonly Listener[]): void {
+  for (const [i, one] of listeners.entries()) {
+    const other = listeners.slice(0, i).find(({ host, port }) => port === one.port && overlap(host, one.host));
+    if (other === undefined || one.port === 0) continue;
+    throw new HyperSyncError(codes.invalidConfiguration, `${one.key} and ${other.key} both use port ${one.port}.`, {
+      hint: `Choose a different port for ${one.key}.`,
+    });
+  }
+}

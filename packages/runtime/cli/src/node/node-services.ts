@@ -1,0 +1,157 @@
+import { openApi, type Api, type Selection } from '@hypersync/api';
+import type { ErrorCode } from '@hypersync/base';
+import type { EtcdApi } from '@hypersync/etcd-api';
+import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type Node } from '@hypersync/host';
+import type { NodeConfiguration } from '@hypersync/manifest';
+import { openClientService, type ClientService, type Refusal } from '@hypersync/network';
+import { DEFAULT_POLICY, type DecisionPoint } from '@hypersync/network/access';
+import type { AccessReloader } from './access-reloader.ts';
+import { isApiGuarded, rosterOf } from './check-start.ts';
+import type { Context } from '../context.ts';
+import { dataDirOf } from '../data-directory.ts';
+
+/** The certificates and tokens in force. They change when their files do. */
+type CurrentAccess = Pick<AccessReloader, 'credentials' | 'tokens'>;
+
+export interface ApiDeps {
+  readonly host: Host;
+  readonly current: CurrentAccess;
+  readonly policy: DecisionPoint;
+  readonly audit: AuditLog;
+  readonly log: Log;
+  /** Absent if a mechanism is already chosen. */
+  readonly select?: (selection: Selection) => Promise<void>;
+}
+
+/**
+ * Starts the access policy and the maintenance of the audit log, as far as they are configured, and returns the
+ * decision point for all listeners. They stop when `opened` is disposed.
+ */
+export async function openCompliance(
+  context: Context,
+  configuration: NodeConfiguration,
+  { audit, log, opened }: Pick<ApiDeps, 'audit' | 'log'> & { readonly opened: AsyncDisposableStack },
+): Promise<DecisionPoint> {
+  const { nodeId: node, accessPolicy, audit: settings } = configuration;
+  let restrict = (policy: DecisionPoint): DecisionPoint => policy;
+  if (settings !== undefined) {
+    const { AuditKeeper, refusingWhenFull } = await import('../commands/audit/keeper.ts');
+    const directory = `${dataDirOf(context, configuration)}/audit`;
+    opened.defer(new AuditKeeper(settings, { node, directory, audit, log }).start());
+    restrict = (policy) => refusingWhenFull(policy, audit, settings.whenFull);
+  }
+  if (accessPolicy === undefined) return restrict(DEFAULT_POLICY);
+  const { PolicyFile } = await import('../commands/access/policy-file.ts');
+  const file = await PolicyFile.open(accessPolicy, { audit, log });
+  opened.defer(() => file.close());
+  opened.defer(context.environment.onHangUp(() => void file.reload()));
+  return restrict(file.controller);
+}
+
+/**
+ * Opens the REST API; null if none is configured. If it requires authentication and the node has TLS, it serves the
+ * node's certificate and accepts client certificates.
+ */
+export async function startApi(
+  { environment }: Context,
+  configuration: NodeConfiguration,
+  { host, current, policy, audit, log, select }: ApiDeps,
+): Promise<Api | null> {
+  const { apiAddress } = configuration;
+  if (apiAddress === null) return null;
+  const { credentials } = current;
+  const tokens = isApiGuarded(configuration) ? (current.tokens ?? []) : null;
+  let node: Node | null = null;
+  const api = await openApi({
+    host,
+    catalog: environment.catalog(),
+    node: null,
+    listen: apiAddress,
+    tokens,
+    policy,
+    roster: () => rosterOf(configuration, node?.peers ?? configuration.peers),
+    ...(tokens === null || credentials === null ? {} : { tls: credentials }),
+    ...(select === undefined ? {} : { select }),
+    audit,
+    certificates: (): Record<string, string> =>
+      current.credentials === null ? {} : { peers: current.credentials.certificate },
+    logger: log,
+  });
+  return {
+    ...api,
+    attach(started) {
+      node = started;
+      api.attach(started);
+    },
+  };
+}
+
+/**
+ * Opens the client service; null if none is configured. It accepts the same tokens as the REST API, and the
+ * certificates of members and of clients with a role.
+ */
+export async function serveClients(
+  node: Node,
+  configuration: NodeConfiguration,
+  { credentials, tokens }: CurrentAccess,
+  audit: AuditLog,
+  policy: DecisionPoint,
+): Promise<ClientService | null> {
+  const { clientAddress: listen } = configuration;
+  if (listen === null) return null;
+  return openClientService({
+    listen,
+    tokens,
+    roster: () => rosterOf(configuration, node.peers),
+    policy,
+    handler: clientHandler(node, audit),
+    ...(credentials === null ? { insecure: true } : { credentials }),
+  });
+}
+
+interface EtcdDeps extends Pick<ApiDeps, 'current' | 'audit' | 'policy' | 'log'> {
+  /** The REST API, which exports the metrics. */
+  readonly api: Api | null;
+}
+
+/** Opens the etcd v3 API; null if it is not configured. It accepts the same clients as the client service. */
+export async function serveEtcd(
+  node: Node,
+  configuration: NodeConfiguration,
+  { current: { credentials, tokens }, audit, policy, api, log }: EtcdDeps,
+): Promise<EtcdApi | null> {
+  const { etcdAddress: listen, clusterName, advertisedAddress } = configuration;
+  if (listen === undefined) return null;
+  const { openEtcdApi } = await import('@hypersync/etcd-api');
+  const etcd = await openEtcdApi({
+    node,
+    listen,
+    clusterName,
+    tokens,
+    roster: () => rosterOf(configuration, node.peers),
+    policy,
+    audit,
+    ...(advertisedAddress == null ? {} : { peerAddress: advertisedAddress }),
+    ...(credentials === null ? { insecure: true } : { credentials }),
+  });
+  api?.attachMetrics?.(() => etcd.metrics());
+  log.info({ event: 'etcd.listening', address: etcd.address }, `The etcd API is listening on ${etcd.address}.`);
+  const unsupported = etcd.unsupported();
+  if (unsupported !== null) log.warn({ event: 'etcd.unsupported', code: unsupported.code }, unsupported.message);
+  return etcd;
+}
+
+/** A listener that counts rejections; null if the listener is not configured. */
+type RefusalSource = { refusals(): ReadonlyMap<ErrorCode, Refusal> } | null;
+
+/** Reports each listener's rejections to the log and the audit log. Returns a function that stops reporting. */
+export function logRefusals(
+  listeners: Readonly<Record<string, RefusalSource>>,
+  { audit, log }: Pick<ApiDeps, 'audit' | 'log'>,
+): () => void {
+  const counts = Object.entries(listeners).map(([name, one]) => [name, () => one?.refusals() ?? new Map()] as const);
+  return reportRefusals(Object.fromEntries(counts), ({ id: event, text, facts }) => {
+    log.warn({ event, ...facts }, text);
+    audit.note({ by: 'node', event, facts });
+  });
+}

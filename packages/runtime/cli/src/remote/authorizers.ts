@@ -1,0 +1,133 @@
+/**
+ * @file Finds the members that must each receive a request to end the epoch. Byzantine members do not trust a relayed
+ * request, so one member's API is not enough.
+ */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { isHyperSyncError, type HyperSyncError } from '@hypersync/base';
+import { findConfiguration } from '../configuration.ts';
+import { usageError, type Context } from '../context.ts';
+import { namedApis, remoteOf, remotesOf, type NodeFlags } from './endpoints.ts';
+import type { Remote } from './remote.ts';
+import { quotedList } from '../report.ts';
+import { shellCommand, type Flags } from '../shell-command.ts';
+
+export interface AuthorizerFlags extends NodeFlags {
+  /** Whether the operator sends the same request to the other members separately. */
+  readonly partial?: boolean;
+}
+
+/** A command that ends the epoch, without the flags that select nodes and credentials. */
+export interface EpochChange {
+  readonly words: readonly string[];
+  readonly flags: Flags;
+  /** The member that it removes, which is asked only as a last resort. */
+  readonly removes?: string;
+}
+
+interface Member {
+  readonly id: string;
+  readonly weight: number;
+}
+
+interface Contact {
+  readonly remote: Remote;
+  readonly id: string | undefined;
+  readonly members: readonly Member[];
+}
+
+interface MechanismInUse {
+  readonly mechanism: string;
+  readonly config: Readonly<Record<string, unknown>>;
+}
+
+/** How long a member that was not named on the command line may take to answer. */
+const PROBE_TIMEOUT_MS = 2000;
+
+/**
+ * Returns the APIs to send a change to. If the local node is not enough, it adds members whose configurations lie
+ * beside that node's, as `hypersync certs` writes them.
+ * @throws HS-1002, with the command to run instead, if those members cannot authorize the change.
+ */
+export async function authorizersOf(
+  context: Context,
+  flags: AuthorizerFlags,
+  change: EpochChange,
+): Promise<readonly Remote[]> {
+  const remotes = remotesOf(context, flags);
+  if (flags.partial === true) return remotes;
+  const named = await Promise.all(remotes.map(contactOf));
+  const { remote, members } = named[0]!;
+  const inUse = await remote.request<MechanismInUse>('GET', '/v1/cluster/mechanism');
+  const suffice = authorizationRule(context, inUse, members);
+  const asked = new Map(named.map((contact) => [contact.id, contact.remote]));
+  const isEnough = (): boolean => suffice(members.filter(({ id }) => asked.has(id)));
+  const byPreference = members.toSorted(
+    (a, b) => Number(a.id === change.removes) - Number(b.id === change.removes) || b.weight - a.weight,
+  );
+  for (const { id } of namedApis(context, flags) === null ? byPreference : []) {
+    const neighbor = isEnough() || asked.has(id) ? null : await neighborOf(context, flags, id, members);
+    if (neighbor !== null) asked.set(id, neighbor);
+  }
+  if (isEnough()) return [...asked.values()];
+  const needed = byPreference.filter((_, i) => !suffice(byPreference.slice(0, i))).map(({ id }) => id);
+  const reached = members.map(({ id }) => id).filter((id) => asked.has(id));
+  throw tooFewAuthorizers(inUse.mechanism, { needed, reached }, change);
+}
+
+async function contactOf(remote: Remote): Promise<Contact> {
+  type Listed = { readonly members: readonly (Member & { readonly peer: object | null })[] };
+  const { members } = await remote.request<Listed>('GET', '/v1/cluster/members');
+  const id = members.find(({ peer }) => peer === null)?.id;
+  return { remote, id, members: members.map((one) => ({ id: one.id, weight: one.weight })) };
+}
+
+/** Returns the test of whether some members include an honest one, which is when the others believe them. */
+function authorizationRule(
+  { environment }: Context,
+  { mechanism, config }: MechanismInUse,
+  members: readonly Member[],
+): (asked: readonly Member[]) => boolean {
+  const faults = environment.catalog().mechanisms.find(({ id }) => id === mechanism)?.capabilities.faults;
+  if (faults === 'byzantine') return (asked) => 3 * weightOf(asked) > weightOf(members);
+  const faultyStores = Number(config['faultyStores'] ?? 0);
+  return (asked) => faultyStores === 0 || asked.length > faultyStores;
+}
+
+const weightOf = (members: readonly Member[]): number => members.reduce((sum, { weight }) => sum + weight, 0);
+
+/** Returns the API of a member that runs on this host; null if there is none, or something else answers there. */
+async function neighborOf(
+  context: Context,
+  flags: NodeFlags,
+  id: string,
+  members: readonly Member[],
+): Promise<Remote | null> {
+  const own = findConfiguration(context, flags);
+  const config = own === null ? null : join(dirname(dirname(own)), id, 'node.yaml');
+  if (config === null || !existsSync(config)) return null;
+  // The CONSENSUS_* variables describe the local node, and must not override the other member's file.
+  const env = Object.entries(context.environment.env).filter(([name]) => !name.startsWith('CONSENSUS_'));
+  const environment = { ...context.environment, env: Object.fromEntries(env) };
+  try {
+    const remote = remoteOf({ ...context, environment }, { ...flags, config });
+    const found = await contactOf(remote.withTimeout(PROBE_TIMEOUT_MS));
+    return found.id === id && isDeepStrictEqual(found.members, members) ? remote : null;
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return null;
+    throw thrown;
+  }
+}
+
+function tooFewAuthorizers(
+  mechanism: string,
+  { needed, reached }: { readonly needed: readonly string[]; readonly reached: readonly string[] },
+  { words, flags }: EpochChange,
+): HyperSyncError {
+  const urls = needed.map((id) => `URL_OF_${id}`).join(',');
+  return usageError(
+    `Members of ${mechanism} do not trust relayed requests, so ${needed.length} of them, such as ${quotedList(needed)}, must each receive this one. It would reach only ${quotedList(reached)}. Nothing has changed.`,
+    `On the host of each of these members, within 30 s, run: ${shellCommand(words, { ...flags, partial: true })} (or, if their APIs are reachable from here, replace --partial with --api ${urls}).`,
+  );
+}

@@ -1,0 +1,68 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
+import { expect, it } from 'vitest';
+import { IS_STRICT } from '../../../../../test/strict.ts';
+import { hostWith } from '../../../api/test/running.ts';
+import { Workspace } from '../served-nodes.ts';
+
+const IDS = ['a', 'b', 'c', 'd'];
+
+it('validate warns of a member that is a quorum alone, and refuses governance where it cannot apply', async () => {
+  const space = new Workspace(hostWith('pbft', 'quorum', 'raft'));
+  await space.certify(IDS, 'pbft');
+  const path = space.on('a')['CONSENSUS_CONFIG']!;
+  const original = readFileSync(path, 'utf8');
+  const validate = (weight: number, env: Record<string, string> = {}, mechanism = 'pbft') => {
+    writeFileSync(
+      path,
+      original.replace('id: b,', `$& weight: ${weight},`).replace('type: pbft', `type: ${mechanism}`),
+    );
+    return space.run({ ...space.on('a'), ...env }, 'validate --output json');
+  };
+  const warned = await validate(7);
+  checkOutput(JSON.parse(warned.out));
+  expect(warned).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('Node "b" alone is a quorum, with weight 7 of 10.'),
+  });
+  expect((await validate(4, {}, 'quorum')).err).toContain('alone is a quorum');
+  const enabled = { CONSENSUS_GOVERNANCE: 'true' };
+  expect(await validate(6)).toMatchObject({ code: 0, err: '' });
+  expect(await validate(7, enabled)).toMatchObject({ code: 0, err: '' });
+  expect((await validate(1, enabled, 'raft')).err).toMatch(/HS-2601[^]*"raft" is not/);
+  expect((await validate(1, { ...enabled, CONSENSUS_FEATURE_VERSION: '1' })).err).toMatch(/needs feature version 2/);
+  expect((await validate(1, { ...enabled, CONSENSUS_GOVERNANCE_SLASH_PERCENT: '100' })).code).toBe(78);
+});
+
+it.runIf(IS_STRICT)(
+  'changes and audits stakes, and discards them only when confirmed',
+  async () => {
+    const space = new Workspace(hostWith('simple-bft'));
+    await space.certify(IDS, 'simple-bft');
+    await Promise.all(IDS.map((id) => space.serve(space.on(id)).started));
+    for (const id of IDS) await space.succeed(space.on(id), 'status --wait 60');
+    const run = (line: string) => space.run(space.on('a'), `governance ${line}`);
+    const json = async (line: string): Promise<unknown> => {
+      const result: unknown = JSON.parse((await space.succeed(space.on('a'), `governance ${line} --output json`)).out);
+      checkOutput(result);
+      return result;
+    };
+    expect((await run('status')).out).toMatch(/Governance is off in epoch 1[^]*No fork has been detected/);
+    expect(await json('enable --minimum-stake 10')).toMatchObject({ epoch: 2, settings: { minimumStake: 10 } });
+    expect((await run('stake e 70')).out).toMatch(/^e +70 +- +- +no vote/m);
+    expect((await run('stake e 0')).out).toMatch(/^e +0 \(\+70 unbonding\)/m);
+    expect(await json('history')).toMatchObject({
+      changes: expect.arrayContaining([{ member: 'e', epoch: 4, change: 'unbonding', amount: 70, offence: '' }]),
+    });
+    expect((await run('disable')).err).toMatch(/HS-1612[^]*--yes/);
+    expect(await json('disable --yes')).toMatchObject({ epoch: 5, state: 'off' });
+    expect((await run('history')).out).toBe('No node holds stake.\n');
+    const audit = join(space.folder, 'cluster/a/data/audit');
+    const entries = readdirSync(audit)
+      .filter((name) => name.endsWith('.ndjson'))
+      .map((name) => readFileSync(join(audit, name), 'utf8'));
+    expect(entries.join('')).toMatch(/stakes.{1,8}e.{1,4}70/);
+  },
+  90_000,
+);

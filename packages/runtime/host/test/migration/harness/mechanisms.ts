@@ -1,0 +1,70 @@
+import type { MechanismPlugin } from '@hypersync/interface';
+import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
+import type { Host } from '../../../src/plugins/host.ts';
+import { handMadeHost, type HandMade } from '../../hand-made.ts';
+import { realMechanism } from '../../real.ts';
+
+const catalog = loadCatalog();
+
+export const MECHANISMS: readonly string[] = catalog.mechanisms.map(({ id }) => id).sort();
+
+/** For each total-order mechanism, the settings with which it keeps the least of its log. */
+const SHORT_LOGS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+  raft: { retainedBytes: 0 },
+  paxos: { retainedBytes: 0 },
+  pbft: { checkpointInterval: 8, checkpointRetention: 1 },
+  'simple-bft': {},
+  tendermint: {},
+  hotstuff: {},
+  'proof-of-stake': {},
+};
+
+export const ORDERED: readonly string[] = Object.keys(SHORT_LOGS);
+
+/** The plugins installed on every simulated node. */
+export interface Installed {
+  readonly host: Host;
+  readonly plugins: ReadonlyMap<string, MechanismPlugin>;
+}
+
+/** A cache, because bundling takes longer than most runs. */
+const bundled = new Map<string, Promise<{ made: HandMade; plugin: MechanismPlugin }>>();
+
+/**
+ * Loads this repository's mechanisms with a tier's configuration, with every duration divided by five. It reads files,
+ * so call it outside a simulation.
+ */
+export async function mechanismsAt(ids: readonly string[], shortLogs = false): Promise<Installed> {
+  for (const id of ids) if (!bundled.has(id)) bundled.set(id, load(id));
+  const all = await Promise.all([...new Set(ids)].map((id) => bundled.get(id)!));
+  const plugins = new Map(all.map(({ plugin }) => [plugin.descriptor.id, plugin]));
+  return {
+    host: await handMadeHost(
+      all.map(({ made, plugin }) => withConfig(made, shortLogs ? SHORT_LOGS[plugin.descriptor.id] : {})),
+    ),
+    plugins,
+  };
+}
+
+function withConfig(made: HandMade, config: Readonly<Record<string, number>> | undefined): HandMade {
+  return {
+    ...made,
+    edit: (original) => {
+      const entry = made.edit!(original);
+      return { ...entry, config: { ...entry.config, ...config } };
+    },
+  };
+}
+
+async function load(id: string): Promise<{ made: HandMade; plugin: MechanismPlugin }> {
+  const { profile } = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
+  const config = quick(effectiveConfig(catalog, 'qm-venture', id));
+  const made: HandMade = { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile }) };
+  const module: unknown = await import(`data:text/javascript;base64,${Buffer.from(made.source).toString('base64')}`);
+  return { made, plugin: (module as { default: MechanismPlugin }).default };
+}
+
+function quick<T extends Readonly<Record<string, unknown>>>(config: T): T {
+  const times = Object.entries(config).filter(([key, value]) => key.endsWith('Ms') && Number(value) >= 100);
+  return { ...config, ...Object.fromEntries(times.map(([key, value]) => [key, Math.ceil(Number(value) / 5)])) };
+}

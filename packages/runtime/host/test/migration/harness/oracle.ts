@@ -1,0 +1,67 @@
+import type { Decision, NodeId } from '@hypersync/interface';
+import type { NodeEvent } from '../../../src/epoch/node-event.ts';
+
+/** The test oracle: it checks invariants on each member and between members. */
+export class Oracle {
+  readonly #signs = new Map<number, string>();
+  readonly #mechanisms = new Map<number, string>();
+  readonly #decisions = new Map<string, string>();
+  readonly #sealed = new Map<NodeId, number>();
+
+  saw(event: NodeEvent): void {
+    // No plugin is slow here, so a node may fail only because it was stopped or removed, or its disk is full.
+    if (event.type === 'node-failed' && !['HS-2021', 'HS-2027', 'HS-2052'].includes(event.error.code))
+      throw new Error(`${event.node} fails: ${event.error.message}`, { cause: event.error });
+    if (event.type === 'sealed') {
+      const { position, sign } = event.end;
+      // M1
+      this.#agree(
+        this.#signs,
+        position.epoch,
+        Buffer.from(sign.metadata).toString('hex'),
+        'ended by two different stop signs',
+      );
+      this.#sealed.set(event.node, position.epoch);
+    }
+    if (event.type === 'node-failed') this.startsAgain(event.node);
+    if (event.type === 'epoch') this.#agree(this.#mechanisms, event.epoch, event.mechanism, 'of two mechanisms'); // M6
+    if (event.type === 'decision' && event.decision.position.epoch <= (this.#sealed.get(event.node) ?? 0))
+      throw new Error(`${event.node} decides in epoch ${event.decision.position.epoch} after its end`); // M2
+    if (event.type === 'decision') this.#sameNumbering(event.decision);
+  }
+
+  /** Each member numbers the writes of packed entries itself, also after a restart or a state transfer. */
+  #sameNumbering({ position, session, sequence }: Decision): void {
+    if (position.class !== 'total-order') return;
+    const [place, write] = [`${position.epoch}/${position.index}`, `${session}/${sequence}`];
+    if ((this.#decisions.get(place) ?? write) !== write) throw new Error(`members differ in decision ${place}`);
+    this.#decisions.set(place, write);
+  }
+
+  mechanismOf(epoch: number): string | undefined {
+    return this.#mechanisms.get(epoch);
+  }
+
+  #agree(known: Map<number, string>, epoch: number, what: string, broken: string): void {
+    if ((known.get(epoch) ?? what) !== what) throw new Error(`epoch ${epoch} is ${broken}`);
+    known.set(epoch, what);
+  }
+
+  /** Call after a restart, when the node delivers the decisions since its last snapshot again. */
+  startsAgain(node: NodeId): void {
+    this.#sealed.delete(node);
+  }
+
+  /** M3: all members start an epoch with the same state. */
+  sameGenesis(digests: readonly string[]): void {
+    if (new Set(digests).size > 1) throw new Error('members began the epoch with different states');
+  }
+
+  /** M5: every acknowledged command took effect, and none twice. */
+  history(commands: readonly string[], acknowledged: readonly string[]): void {
+    const all = new Set(commands);
+    if (all.size < commands.length) throw new Error(`${commands.length - all.size} commands took effect twice`);
+    const lost = acknowledged.filter((command) => !all.has(command));
+    if (lost.length > 0) throw new Error(`acknowledged and lost: ${lost.slice(0, 9).join(', ')}`);
+  }
+}

@@ -1,0 +1,24 @@
+/** @file A process that raises the feature version, and kills itself at the given step of its file operations. */
+import { readFileSync } from 'node:fs';
+import { nodeLogFiles } from '../../src/storage/node-log-files.ts';
+import { handMadeHost, type HandMade } from '../hand-made.ts';
+import { RAISE, singleNode } from '../single-node.ts';
+
+const [plugin = '', dataDir = '', step] = process.argv.slice(2);
+const host = await handMadeHost([JSON.parse(readFileSync(plugin, 'utf8')) as HandMade]);
+const node = await (await singleNode(host, dataDir)).start();
+await node.read('k0');
+
+// Every file appears by a rename. The one of `begin` commits the conversion, so the moment after it counts too.
+let stepsLeft = Number(step);
+const count = (): void => void (--stepsLeft === 0 && process.kill(process.pid, 'SIGKILL'));
+const rename = nodeLogFiles.rename.bind(nodeLogFiles);
+Object.assign(nodeLogFiles, {
+  async rename(from: string, to: string) {
+    count();
+    await rename(from, to);
+    if (to.endsWith('begin')) count();
+  },
+});
+await node.migration.start(RAISE);
+await node.stop({ drainMs: 0 });

@@ -1,0 +1,113 @@
+import { beforeEach, expect, it } from 'vitest';
+import { AbiWriter, encodeProblems } from '@hypersync/interface';
+import type { AdmittedPlugin } from '../../src/plugins/admission.ts';
+import { MemoryDisk } from '../../src/storage/memory-disk.ts';
+import type { Epoch } from '../../src/epoch/epoch.ts';
+import { Preloader } from '../../src/lifecycle/preload.ts';
+import type { Realm } from '../../src/sandbox/plugin-worker.ts';
+
+const [raft, paxos] = [{ id: 'raft' }, { id: 'paxos' }] as unknown as [AdmittedPlugin, AdmittedPlugin];
+const epoch = (number: number): Epoch => ({ number, mechanism: 'raft', config: {}, members: [] });
+
+/** Fake realms and disks. As on a real disk, an epoch's log can be open only once. */
+class World {
+  readonly logs = new Set<number>();
+  readonly realms = new Set<AdmittedPlugin>();
+  opened = 0;
+  isFull = false;
+  /** The operations called on any realm. The one named by `fails` throws. */
+  readonly calls: string[] = [];
+  fails = '';
+  readonly preloader = new Preloader({
+    openRealm: async (plugin): Promise<Realm> => {
+      this.realms.add(plugin);
+      const call = async (operation: string): Promise<Uint8Array> => {
+        this.calls.push(operation);
+        if (operation === this.fails) throw new Error(`no ${operation}`);
+        const writer = new AbiWriter(1024);
+        encodeProblems(writer, []);
+        return writer.written();
+      };
+      return { call, release: async () => void this.realms.delete(plugin) };
+    },
+    openDisk: async (number) => {
+      if (this.isFull) throw new Error('no space');
+      if (this.logs.has(number)) throw new Error(`log ${number} is in use`);
+      this.logs.add(number);
+      this.opened++;
+      const disk = new MemoryDisk();
+      return Object.assign(disk, { close: async () => void this.logs.delete(number) });
+    },
+  });
+}
+
+let world: World;
+beforeEach(async () => {
+  world = new World();
+  // Open the current epoch, whose log is not counted.
+  await world.preloader.openDisk(1);
+  world.logs.clear();
+  world.opened = 0;
+});
+
+it('creates the next log in advance, once for concurrent callers', async () => {
+  await Promise.all([world.preloader.preload(raft, epoch(2)), world.preloader.preload(raft, epoch(2))]);
+  expect([...world.logs]).toEqual([2]);
+  await world.preloader.openDisk(2);
+  expect(world.opened).toBe(1);
+});
+
+it('creates no log for later epochs', async () => {
+  for (const number of [3, 4, 5]) await world.preloader.preload(raft, epoch(number));
+  expect(world.opened).toBe(0);
+});
+
+it('creates no log for an epoch that has started in the meantime', async () => {
+  const late = world.preloader.preload(raft, epoch(2));
+  await world.preloader.openDisk(2);
+  await late;
+  await world.preloader.preload(raft, epoch(2));
+  expect(world.opened).toBe(1);
+});
+
+it('lets a restarting member reopen the current log', async () => {
+  await world.preloader.openDisk(1);
+  await world.preloader.preload(raft, epoch(2));
+  world.logs.delete(1);
+  await world.preloader.openDisk(1);
+  expect([...world.logs].toSorted((a, b) => a - b)).toEqual([1, 2]);
+});
+
+it('reports a full disk at once, and tries again on the next call', async () => {
+  world.isFull = true;
+  await expect(world.preloader.preload(raft, epoch(2))).rejects.toThrow('no space');
+  world.isFull = false;
+  await world.preloader.preload(raft, epoch(2));
+  expect([...world.logs]).toEqual([2]);
+});
+
+it('releases what is no longer needed', async () => {
+  await world.preloader.preload(raft, epoch(2));
+  await world.preloader.preload(paxos, epoch(2));
+  expect([...world.realms]).toEqual([paxos]);
+  await world.preloader.drop();
+  expect([world.realms.size, world.logs.size]).toEqual([0, 0]);
+});
+
+it('warms up once for concurrent callers, and not for an epoch that is running', async () => {
+  await Promise.all([world.preloader.preload(raft, epoch(2)), world.preloader.preload(raft, epoch(2))]);
+  expect(world.calls.filter((operation) => operation === 'rehearse')).toHaveLength(1);
+  await world.preloader.openRealm(raft);
+  await world.preloader.openDisk(2);
+  await world.preloader.preload(raft, epoch(2));
+  expect(world.calls.filter((operation) => operation === 'rehearse')).toHaveLength(1);
+});
+
+it('reports a failed warm-up and discards its realm', async () => {
+  world.fails = 'rehearse';
+  await expect(world.preloader.preload(raft, epoch(2))).rejects.toThrow('no rehearse');
+  expect(world.realms.size).toBe(0);
+  world.fails = '';
+  await world.preloader.preload(raft, epoch(2));
+  expect([...world.realms]).toEqual([raft]);
+});

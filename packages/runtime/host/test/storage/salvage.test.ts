@@ -1,0 +1,158 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePort } from '@hypersync/network';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { Host } from '../../src/plugins/host.ts';
+import { createNode } from '../../src/create-node.ts';
+import { isRefusal } from '../../src/lifecycle/peers.ts';
+import { durableStorage } from '../../src/datadir/durable-storage.ts';
+import type { Node } from '../../src/node/node.ts';
+import { bootstrapRecovered, salvage } from '../../src/recovery/salvage.ts';
+import { KeyValue } from '../../src/state/key-value.ts';
+import { handMadeHost } from '../hand-made.ts';
+import { realMechanism } from '../real.ts';
+
+const text = (value: Uint8Array | undefined): string => new TextDecoder().decode(value);
+
+describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
+  const folder = mkdtempSync(join(tmpdir(), 'hypersync remains '));
+  let host: Host;
+  let peers: { readonly id: string; readonly address: string }[];
+  const start = (id: string, dataDir: string, members = peers, founded = mechanism): Promise<Node> => {
+    const bindAddress = peers.find((peer) => peer.id === id)!.address;
+    return createNode({
+      host,
+      nodeId: id,
+      bindAddress,
+      peers: members,
+      mechanism: founded,
+      dataDir,
+      credentials: null,
+      featureVersion: 1,
+    }).start();
+  };
+
+  beforeAll(async () => {
+    host = await handMadeHost([await realMechanism(mechanism)]);
+    peers = await Promise.all(['a', 'b', 'c'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })));
+    const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));
+    for (const color of ['red', 'green', 'blue'])
+      await nodes[0]!.propose({ key: 'color', value: color }, { timeoutMs: 20_000 });
+    // The other two may have decided without the survivor, so make it catch up.
+    await nodes[1]!.read('color', { timeoutMs: 20_000 });
+    await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it('recovers the whole state from one member, and bootstraps a later epoch from it', async () => {
+    const genesis = await salvage(host, join(folder, 'b'), 'b', new KeyValue());
+    const [first] = peers as [(typeof peers)[number]];
+    const dataDir = join(folder, 'new');
+    const members = [{ id: first.id, address: '', weight: 1, publicKey: '' }];
+    const { number } = await bootstrapRecovered(genesis, {
+      dataDir,
+      bootstrap: { ...genesis.epoch, members },
+      self: first.id,
+    });
+    const node = await start(first.id, dataDir, [first]);
+    expect(text((await node.read('color', { timeoutMs: 20_000 })).values[0])).toBe('blue');
+    expect(node.epoch.number).toBeGreaterThan(100_000);
+    await node.stop({ drainMs: 0 });
+    const later = await start(first.id, dataDir, [first], 'uninstalled since');
+    expect(later.epoch).toMatchObject({ number, mechanism });
+    await later.stop({ drainMs: 0 });
+    const again = bootstrapRecovered(genesis, { dataDir, bootstrap: genesis.epoch, self: first.id });
+    await expect(again).rejects.toMatchObject({ code: 'HS-2051' });
+  });
+
+  it('keeps convictions', async () => {
+    const [dataDir, members] = [join(folder, 'strict'), [{ id: 'a', address: '', weight: 1, publicKey: '' }]];
+    const convictions = [{ member: 'x', offence: 'double-vote', publicKey: 'ab', epoch: 1, index: 7 }];
+    const epoch = { number: 2, mechanism, config: {}, members };
+    const storage = await durableStorage(dataDir, 'a');
+    await storage.begin({ genesis: { epoch, transferred: { kind: 'nothing' }, convictions }, offer: null });
+    const { number } = await bootstrapRecovered(await salvage(host, dataDir, 'a'), {
+      dataDir,
+      bootstrap: epoch,
+      self: 'a',
+    });
+    expect((await storage.latest())?.genesis).toMatchObject({ epoch: { number }, convictions });
+  });
+
+  const salvaged = async (id: string): Promise<string> => {
+    const machine = new KeyValue();
+    await salvage(host, join(folder, id), id, machine);
+    return text(machine.read('color')[0]);
+  };
+
+  it('keeps the state after log compaction', async () => {
+    const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));
+    for (let i = 0; i < 10; i++) await nodes[1]!.propose({ key: 'bulk', value: new Uint8Array(800_000) });
+    await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
+    expect(await salvaged('b')).toBe('blue');
+  });
+
+  it('keeps the state if the epoch had ended and the next had not started', async () => {
+    const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));
+    for (const { id } of peers) mkdirSync(join(folder, id, 'epochs/2/begin.new'), { recursive: true });
+    const stuck = nodes[1]!.migration.start({ mechanism }).catch(() => {});
+    expect(await nodes[1]!.until(() => nodes[1]!.member.sealed, 20_000)).toBe(true);
+    await Promise.all([stuck, ...nodes.map((node) => node.stop({ drainMs: 0 }))]);
+    expect(await salvaged('b')).toBe('blue');
+  });
+});
+
+it('after a recovery, a returning old member is refused, or follows and discards its own state', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'hypersync fence '));
+  const host = await handMadeHost([await realMechanism('raft')]);
+  const all = await Promise.all(
+    ['a', 'b', 'c', 'd'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })),
+  );
+  const make = (nodeId: string, members: string, joins = false) => {
+    const peers = all.filter(({ id }) => members.includes(id));
+    const bindAddress = all.find(({ id }) => id === nodeId)!.address;
+    const dataDir = join(folder, nodeId);
+    return createNode({ host, nodeId, bindAddress, peers, joins, mechanism: 'raft', dataDir, credentials: null });
+  };
+  const running: Node[] = [];
+  const start = async (...which: Parameters<typeof make>): Promise<Node> => {
+    const node = await make(...which).start();
+    running.push(node);
+    return node;
+  };
+  const stop = (...nodes: Node[]) => Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
+  onTestFinished(async () => {
+    await stop(...running);
+    rmSync(folder, { recursive: true });
+  });
+  const patient = { timeoutMs: 20_000 };
+  const held = async (node: Node): Promise<readonly string[]> =>
+    Promise.all(['color', 'lost'].map(async (key) => text((await node.read(key, patient)).values[0])));
+
+  const [a, b, c] = await Promise.all([start('a', 'abc'), start('b', 'abc'), start('c', 'abc')]);
+  await a.propose({ key: 'color', value: 'blue' }, patient);
+  await stop(a);
+  // Their logs are longer than the survivor's, so in the old epoch either would win an election against it.
+  await b.propose({ key: 'lost', value: 'with b and c' }, patient);
+  await stop(b, c);
+  const { number } = await make('a', 'abd').recover();
+  const recovered = await start('a', 'abd');
+
+  // These two are a majority of the old members.
+  const outsider = await start('c', 'abc');
+  expect(await outsider.until(() => outsider.peers.some(isRefusal), 20_000)).toBe(true);
+  await expect(outsider.propose({ key: 'color', value: 'black' }, { timeoutMs: 300 })).rejects.toMatchObject({
+    code: expect.stringMatching(/HS-20(17|59)/),
+  });
+  expect([outsider.epoch.number, recovered.peers.map(({ id }) => id)]).toEqual([1, ['b', 'd']]);
+  await stop(outsider);
+
+  const follower = await start('b', 'abc');
+  expect(await follower.until(() => follower.epoch.number === number, 20_000)).toBe(true);
+  expect([await held(recovered), await held(follower), recovered.epoch.number]).toEqual([
+    ['blue', ''],
+    ['blue', ''],
+    number,
+  ]);
+});

@@ -1,0 +1,115 @@
+import type { HyperSyncError } from '@hypersync/base';
+import { AbiWriter } from '@hypersync/interface';
+import { describe, expect, it } from 'vitest';
+import { frame } from '../../src/storage/record.ts';
+import { FakeFiles } from './storage-fake.ts';
+import { BATCHES, batchesIn, DIRECTORY, runWorkload, open, withLastWriteUnderWay } from './storage-workload.ts';
+
+async function afterWorkload(batches = BATCHES.length): Promise<FakeFiles> {
+  const files = new FakeFiles();
+  expect(await runWorkload(files, batches)).toMatchObject({ promised: batches, error: null });
+  return files;
+}
+
+const pathsOf = async (files: FakeFiles): Promise<readonly string[]> =>
+  (await files.list(DIRECTORY)).toSorted().map((name) => `${DIRECTORY}/${name}`);
+
+/** Returns the length up to the last byte written. */
+const lengthOf = (files: FakeFiles, path: string): number =>
+  files.content(path).findLastIndex((byte) => byte !== 0) + 1;
+
+/** Opens the disk and returns the number of batches, or the error. */
+const opened = (files: FakeFiles): Promise<number | string> =>
+  open(files).then(
+    (disk) => batchesIn(disk.image()),
+    ({ code, details }: HyperSyncError) => `${code} in ${String(details['file'])}`,
+  );
+
+describe('a corrupted disk', () => {
+  it('detects a flipped bit in written data, and ignores one in unused space', async () => {
+    const files = await afterWorkload();
+    const paths = await pathsOf(files);
+    expect(paths.some((path) => path.endsWith('.image'))).toBe(true);
+    for (const path of paths) {
+      const written = lengthOf(files, path);
+      // Try every byte of the headers and markers, and a sample of the rest.
+      for (let at = 0; at < files.content(path).length; at += at % 512 < 24 || at % 512 > 508 ? 1 : 5) {
+        const next = files.afterExit();
+        next.damage(path, (bytes) => void (bytes[at] = (bytes[at] ?? 0) ^ (1 << (at % 8))));
+        expect(await opened(next), `${path}, byte ${at}`).toBe(at < written ? `HS-2024 in ${path}` : BATCHES.length);
+      }
+    }
+  });
+
+  it('detects a lost sector, except in the last write, which looks torn; never returns a partial batch', async () => {
+    for (let batches = 2; batches <= BATCHES.length; batches++) {
+      const files = await afterWorkload(batches);
+      const paths = await pathsOf(files);
+      const last = paths.findLast((path) => path.endsWith('.log') && lengthOf(files, path) > 512);
+      for (const path of paths) {
+        for (let at = 0; at < lengthOf(files, path); at += 512) {
+          const next = files.afterExit();
+          next.damage(path, (bytes) => bytes.fill(0, at, at + 512));
+          const found = await opened(next);
+          const where = `${batches} batches, ${path}, byte ${at}`;
+          if (typeof found === 'string') expect(found, where).toMatch(/^HS-2024 /);
+          else expect([path, [batches - 2, batches - 1].includes(found)], where).toEqual([last, true]);
+        }
+      }
+    }
+  });
+
+  it('detects a missing or misnamed file', async () => {
+    const files = await afterWorkload();
+    const paths = await pathsOf(files);
+    for (const path of paths.slice(0, -1)) {
+      const next = files.afterExit();
+      await next.remove(path);
+      expect(await opened(next), path).toMatch(/^HS-2024 /);
+    }
+    const young = await afterWorkload(4);
+    const [first, second] = (await pathsOf(young)) as [string, string];
+    await young.rename(second, first);
+    expect(await opened(young)).toBe(`HS-2024 in ${first}`);
+  });
+
+  it('detects a missing or truncated last segment, even if the preallocated next one is missing too', async () => {
+    for (let batches = 4; batches <= BATCHES.length; batches++) {
+      const files = await afterWorkload(batches);
+      const logs = (await pathsOf(files)).filter((path) => path.endsWith('.log'));
+      const newest = logs.findLast((path) => lengthOf(files, path) > 512)!;
+      for (const path of logs) if (path > newest) await files.remove(path);
+      files.damage(newest, (bytes) => bytes.subarray(0, 512));
+      expect(await opened(files.afterExit()), `${batches} batches, cut`).toMatch(/^HS-2024 /);
+      await files.remove(newest);
+      // An empty directory can be detected only by the caller, which knows that it was used.
+      if ((await pathsOf(files)).length > 0) expect(await opened(files), `${batches} batches`).toMatch(/^HS-2024 /);
+    }
+  });
+
+  it('detects a truncated segment that another follows', async () => {
+    const files = await afterWorkload(8);
+    const [first] = (await pathsOf(files)) as [string];
+    files.damage(first, (bytes) => bytes.subarray(0, 1024));
+    expect(await opened(files)).toMatch(/^HS-2024 /);
+  });
+
+  it('is not misled by a value that looks like a record', async () => {
+    const record = frame(new Uint8Array(300).fill(1), { sequence: 3, salt: 0 }, Buffer.alloc(0)).subarray(0, 511);
+    // Fill the space that the record's first sector has left after the header, key and length.
+    const value = Buffer.concat([Buffer.alloc(511 - 20 - 5, 1), record]);
+    const files = await withLastWriteUnderWay(BATCHES[0] ?? [], [{ op: 'put', key: 'k', value }]);
+    expect(await opened(files.afterPowerCut((offset) => offset >= 512, false))).toBe(1);
+  });
+
+  it('refuses a newer format without reporting corruption', async () => {
+    const files = await afterWorkload(1);
+    const [path] = (await pathsOf(files)) as [string];
+    const writer = new AbiWriter(100);
+    writer.text('hypersync log');
+    for (const value of [2, 1, 0]) writer.uint(value);
+    const head = frame(writer.written(), { sequence: 0, salt: 0 }, Buffer.alloc(0));
+    files.damage(path, (bytes) => bytes.set(head));
+    await expect(open(files)).rejects.toMatchObject({ code: 'HS-2025', details: { file: path, format: 2 } });
+  });
+});

@@ -1,0 +1,145 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { IS_STRICT } from '../../../../../test/strict.ts';
+import type { CreateNodeOptions } from '../../src/create-node.ts';
+import { durableStorage } from '../../src/datadir/durable-storage.ts';
+import type { Node } from '../../src/node/node.ts';
+import type { Host } from '../../src/plugins/host.ts';
+import { readDurable, writeDurably } from '../../src/storage/durable-file.ts';
+import { handMadeHost, type HandMade } from '../hand-made.ts';
+import { realMechanism } from '../real.ts';
+import { startNodes } from '../running-nodes.ts';
+import { fill, intactKeys, RAISE, singleNode, stateIn } from '../single-node.ts';
+
+const KEYS = 10;
+const folder = mkdtempSync(join(tmpdir(), 'hypersync state '));
+let raft: HandMade;
+let host: Host;
+beforeAll(async () => {
+  raft = await realMechanism('raft');
+  host = await handMadeHost([raft]);
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+async function withNode<T>(dataDir: string, use: (node: Node) => Promise<T>, more: Partial<CreateNodeOptions> = {}) {
+  const node = await (await singleNode(host, dataDir, more)).start();
+  try {
+    return await use(node);
+  } finally {
+    await node.stop({ drainMs: 0 });
+  }
+}
+
+async function filledDirectory(name: string, featureVersion: number): Promise<string> {
+  const dataDir = join(folder, name);
+  await withNode(dataDir, (node) => fill(node, KEYS), { featureVersion });
+  return dataDir;
+}
+
+const recover = async (dataDir: string) => (await singleNode(host, dataDir)).recover();
+const ownerOf = async (dataDir: string) => Buffer.from((await readDurable(join(dataDir, 'node'), 256))!).toString();
+
+it('the owner file holds only the ID, as release 0.1.0 requires, until the feature version is raised', async () => {
+  const dataDir = await filledDirectory('marked', 1);
+  expect(await ownerOf(dataDir)).toBe('a');
+  await withNode(dataDir, (node) => node.migration.start(RAISE));
+  const owner = await ownerOf(dataDir);
+  expect(owner).toMatch(/newer HyperSync release.*feature version 2/);
+  await expect(durableStorage(dataDir, 'b')).rejects.toThrow('belongs to node "a", not to node "b"');
+  await writeDurably(join(dataDir, 'node'), Buffer.from(owner.replace('2', '3')));
+  await expect(durableStorage(dataDir, 'a')).rejects.toMatchObject({ code: 'HS-2025' });
+});
+
+it('a recovery continues with the store, and keeps the old checkpoints as hard links', async () => {
+  const dataDir = await filledDirectory('recovered', 2);
+  await withNode(dataDir, (node) => node.store.execute({ type: 'grant', lease: 7, ttlSeconds: 600 }));
+  const files = readdirSync(stateIn(dataDir)).filter((name) => !name.startsWith('index'));
+  await recover(dataDir);
+  const kept = join(dataDir, 'before-recovery/1/state');
+  expect(files.length).toBeGreaterThan(2);
+  expect(files.map((name) => statSync(join(kept, name)).nlink)).toEqual(files.map(() => 2));
+  await withNode(dataDir, async (node) => {
+    expect(await intactKeys(node)).toBe(KEYS);
+    expect(node.store.status).toMatchObject({ keys: KEYS, leases: 1, revision: KEYS + 1 });
+  });
+});
+
+it('a recovery works if the majority was lost while the feature version was being raised', async () => {
+  const dataDir = await filledDirectory('half-raised', 1);
+  const obstacle = join(dataDir, 'epochs/2/begin.new');
+  mkdirSync(obstacle, { recursive: true });
+  await withNode(dataDir, (node) =>
+    expect(node.migration.start(RAISE, { timeoutMs: 1500 })).rejects.toThrow('Epoch 1'),
+  );
+  rmSync(obstacle, { recursive: true });
+  await recover(dataDir);
+  expect(await withNode(dataDir, intactKeys)).toBe(KEYS);
+}, 30_000);
+
+it('a recovery refuses a member whose state directory is gone', async () => {
+  const dataDir = await filledDirectory('gone', 1);
+  await withNode(dataDir, (node) => node.migration.start(RAISE));
+  rmSync(stateIn(dataDir), { recursive: true });
+  await expect(recover(dataDir)).rejects.toMatchObject({ code: 'HS-2024', message: expect.stringContaining('state') });
+  expect(readdirSync(join(dataDir, 'epochs')).at(-1)).toBe('2');
+});
+
+it('a node does not start without a file of its checkpoint, and rebuilds a damaged index', async () => {
+  const dataDir = await filledDirectory('damaged', 2);
+  writeFileSync(join(stateIn(dataDir), 'index.sqlite'), 'not a database');
+  expect(await withNode(dataDir, intactKeys)).toBe(KEYS);
+  for (const name of readdirSync(stateIn(dataDir))) if (name.length === 64) rmSync(join(stateIn(dataDir), name));
+  await expect(withNode(dataDir, intactKeys)).rejects.toMatchObject({ code: 'HS-2024' });
+});
+
+it.runIf(IS_STRICT)(
+  'a member whose state directory was deleted fetches it from the others',
+  async () => {
+    const dataDir = join(folder, 'refetched');
+    await using running = await startNodes({
+      host,
+      mechanism: 'raft',
+      nodes: 3,
+      each: (id) => (id === 'n3' ? { dataDir } : {}),
+    });
+    const [first, , third] = running.nodes as [Node, Node, Node];
+    await fill(first, KEYS);
+    await expect.poll(() => readdirSync(stateIn(dataDir))).toContain('index.sqlite');
+    await third.stop();
+    rmSync(stateIn(dataDir), { recursive: true });
+    expect(await intactKeys(await running.startAgain('n3'))).toBe(KEYS);
+  },
+  60_000,
+);
+
+it.runIf(IS_STRICT)(
+  'a process that is killed at any step of the conversion loses nothing',
+  async () => {
+    const [original, plugin] = [await filledDirectory('original', 1), join(folder, 'raft.json')];
+    writeFileSync(plugin, JSON.stringify(raft));
+    const script = fileURLToPath(new URL('../recovery/killed-conversion.ts', import.meta.url));
+    let step = 0;
+    for (let isKilled = true; isKilled;) {
+      const dataDir = join(folder, `step-${++step}`);
+      cpSync(original, dataDir, { recursive: true });
+      const child = spawn(process.execPath, [script, plugin, dataDir, String(step)], { stdio: 'inherit' });
+      const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
+      isKilled = signal === 'SIGKILL';
+      expect(code, `step ${step}`).toBe(isKilled ? null : 0);
+      await withNode(dataDir, async (node) => {
+        expect(await intactKeys(node), `step ${step}`).toBe(KEYS);
+        // Before the stop sign, the operator has to ask again.
+        if (!node.store.isAvailable) await node.migration.start(RAISE);
+        expect([await intactKeys(node), node.store.status?.keys], `step ${step}`).toEqual([KEYS, KEYS]);
+      });
+      rmSync(dataDir, { recursive: true });
+    }
+    expect(step).toBeGreaterThan(7);
+  },
+  300_000,
+);

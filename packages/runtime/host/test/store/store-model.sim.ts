@@ -1,0 +1,29 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { IS_STRICT } from '../../../../../test/strict.ts';
+import { SEED } from '../migration/simulation.ts';
+import { Trial } from './trial.ts';
+
+const COMMANDS = 600;
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => 1000 * (SEED - 1) + i + 1);
+
+it('the store answers like the model, and its replicas write identical checkpoints', async () => {
+  const seen = new Set<string>();
+  for (const seed of seeds(IS_STRICT ? 40 : 8)) {
+    const trial = new Trial(seed);
+    await trial.run(COMMANDS);
+    for (const what of trial.counts.keys()) seen.add(what);
+  }
+  const wanted = ['txn', 'revoke', 'expire', 'restore-commit', 'full', 'compacted', 'merging', 'dropped', 'watched'];
+  expect([...seen]).toEqual(expect.arrayContaining(wanted));
+});
+
+it.each(seeds(IS_STRICT ? 6 : 1))('so do replicas that keep or lose their index files (seed %i)', async (seed) => {
+  const directory = mkdtempSync(join(tmpdir(), 'hypersync-store-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const trial = new Trial(seed, directory);
+  await trial.run(COMMANDS);
+  expect(trial.counts.get('dropped')).toBeGreaterThan(0);
+});

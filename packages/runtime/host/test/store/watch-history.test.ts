@@ -1,0 +1,89 @@
+import { connect, type ResumePosition } from '@hypersync/client';
+import { openClientService } from '@hypersync/network';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { IS_STRICT } from '../../../../../test/strict.ts';
+import type { Node } from '../../src/node/node.ts';
+import { clientHandler } from '../../src/service/client-handler.ts';
+import { watchNode } from '../../src/service/watch.ts';
+import { handMadeHost } from '../hand-made.ts';
+import { realMechanism } from '../real.ts';
+import { startNodes } from '../running-nodes.ts';
+
+async function start(mechanism = 'raft', size = 3): Promise<readonly [Node, Node, ...Node[]]> {
+  const host = await handMadeHost([await realMechanism(mechanism)]);
+  const running = await startNodes({ host, mechanism, nodes: size });
+  onTestFinished(async () => running[Symbol.asyncDispose]());
+  return running.nodes as [Node, Node];
+}
+
+async function write(node: Node, ...values: string[]): Promise<void> {
+  for (const value of values) await node.propose({ key: 'n', value }, { timeoutMs: 30_000 });
+}
+
+/** Opens a watch over gRPC. The returned function gives its next decision or gap. */
+async function watchAt(node: Node, from: ResumePosition) {
+  const handler = clientHandler(node);
+  const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
+  const client = connect({ addresses: [service.address], insecure: true });
+  onTestFinished(() => (client.close(), service.close({ drainMs: 0 })));
+  const events = client.watch(from);
+  return async () => {
+    for (;;) {
+      const { done, value } = await events.next();
+      if (done === true) throw new Error('The watch ended.');
+      if (value.type !== 'event') return value;
+    }
+  };
+}
+
+/** Returns the position after a node's first decision, with that decision's checksum. */
+async function afterFirst(node: Node): Promise<ResumePosition> {
+  const first = await (await watchAt(node, { epoch: 1, index: 1 }))();
+  return { epoch: 1, index: 2, checksum: first.type === 'decision' ? first.checksum : undefined };
+}
+
+it('a position that the cluster never reached gives a gap, and then the new decisions', async () => {
+  const [node] = await start();
+  await write(node, 'old');
+  const next = await watchAt(node, { epoch: 1, index: 5000 });
+  expect(await next()).toEqual({ type: 'gap', next: { epoch: 1, index: 2 } });
+  await write(node, 'new');
+  expect(await next()).toMatchObject({ type: 'decision', position: { index: 2 } });
+});
+
+it('a position from another cluster gives a gap, even if this one wrote the same values and has passed it', async () => {
+  const [[lost], [restored]] = await Promise.all([start(), start()]);
+  await Promise.all([write(lost, 'a'), write(restored, 'a', 'b', 'c')]);
+  const next = await watchAt(restored, await afterFirst(lost));
+  expect(await next()).toEqual({ type: 'gap', next: { epoch: 1, index: 4 } });
+});
+
+const OTHERS = ['paxos', 'pbft', 'hotstuff', 'tendermint', 'simple-bft', 'proof-of-stake'];
+
+it.each(['raft', ...(IS_STRICT ? OTHERS : [])])('%s: every member accepts the checksum of another', async (id) => {
+  const [first, ...others] = await start(id, 4);
+  await write(first, 'a', 'b');
+  const from = await afterFirst(first);
+  expect(from.checksum).toMatch(/^[0-9a-f]{8}$/);
+  await others[0].restart();
+  for (const node of others)
+    expect(await (await watchAt(node, from))()).toMatchObject({ type: 'decision', position: { index: 2 } });
+});
+
+it('a node that only lags behind the client catches up instead of reporting a gap', async () => {
+  const [node] = await start();
+  await write(node, 'a');
+  // The node learns of two more decisions while it asks the cluster for its position, at the second attempt.
+  const read = node.read.bind(node);
+  vi.spyOn(node, 'read')
+    .mockRejectedValueOnce(new Error('No quorum.'))
+    .mockImplementationOnce(async (key) => (await write(node, 'b', 'c'), read(key)));
+  const watch = watchNode(node, { epoch: 1, index: 3 });
+  expect((await watch.next()).value).toMatchObject({ type: 'bearing', next: { index: 3 }, missed: false });
+  expect((await watch.next()).value).toMatchObject({ decision: { position: { index: 3 } } });
+
+  const cancelled = watchNode(node, { epoch: 9, index: 1 });
+  const pending = cancelled.next();
+  await cancelled.return();
+  expect((await pending).done).toBe(true);
+});

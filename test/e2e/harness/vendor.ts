@@ -1,0 +1,203 @@
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { systemClock } from '@hypersync/base';
+import { loadCatalog } from '@hypersync/manifest';
+import { issueCertificates } from '@hypersync/network';
+import { secretOf } from '@hypersync/registry-client';
+import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
+import { publish } from '../../../packages/delivery/publisher/src/publication/publish.ts';
+import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
+import { madeOnce, removeTree } from './shared.ts';
+
+const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
+const PASSPHRASE = 'a passphrase for one test run';
+
+export interface Run {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+  // oxlint-disable-next-line typescript/no-explicit-any
+  readonly json: any;
+}
+
+/** A minimal environment that excludes the user's settings but keeps Node's compile cache. */
+function bareEnvironment(): Record<string, string> {
+  const { PATH = '', NODE_COMPILE_CACHE: compiled } = process.env;
+  return { PATH, HOME: tmpdir(), ...(compiled === undefined ? {} : { NODE_COMPILE_CACHE: compiled }) };
+}
+
+/** Runs a process and waits for it to exit. */
+export async function run(command: string, args: readonly string[], env: Record<string, string> = {}): Promise<Run> {
+  const child = spawn(command, args, {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: { ...bareEnvironment(), ...env },
+  });
+  let [stdout, stderr] = ['', ''];
+  child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
+  const [code] = (await once(child, 'close')) as [number | null];
+  let json: unknown = null;
+  try {
+    json = JSON.parse(stdout);
+  } catch {
+    // The output is not JSON.
+  }
+  return { code, stdout, stderr, json };
+}
+
+/** Copies a tree, preserving links and modes. */
+export function copyTree(from: string, to: string): void {
+  execFileSync('cp', ['-a', `${from}/.`, to]);
+}
+
+/** A vendor with everything published and its installer bundle; all by the real programs. */
+export class Vendor {
+  readonly folder: string;
+  #server: ChildProcess | null = null;
+
+  private constructor(folder: string) {
+    this.folder = folder;
+  }
+
+  /** Creates a private copy of the vendor that is built once per run. Its registry is not started. */
+  static async create(): Promise<Vendor> {
+    const built = await madeOnce('vendor', (folder) => new Vendor(folder).#build());
+    const vendor = new Vendor(mkdtempSync(join(tmpdir(), 'hypersync e2e ')));
+    copyTree(built, vendor.folder);
+    return vendor;
+  }
+
+  /** The registry address that is built into the installer. */
+  get address(): string {
+    return (JSON.parse(readFileSync(this.path('vendor/vendor.json'), 'utf8')) as { registry: string }).registry;
+  }
+
+  /** The command that runs the installer. */
+  get installer(): readonly [string, string] {
+    return [process.execPath, this.path('hyper-install', 'hyper-install.mjs')];
+  }
+
+  path(...parts: string[]): string {
+    return join(this.folder, ...parts);
+  }
+
+  async publish(...args: string[]): Promise<Run> {
+    const program = join(CHECKOUT, 'packages/delivery/publisher/src/main.ts');
+    const done = await run(process.execPath, [
+      program,
+      ...args,
+      '-w',
+      this.path('vendor'),
+      '--passphrase-file',
+      this.path('pass'),
+    ]);
+    if (done.code !== 0) throw new Error(`hyper-publish ${args.join(' ')} ended with ${done.code}:\n${done.stderr}`);
+    return done;
+  }
+
+  /**
+   * Publishes with only these mechanisms in the Advanced tier. Every installation change self-tests all plugins, so a
+   * smaller tier saves time.
+   */
+  async publishAdvancedWith(mechanisms: readonly string[]): Promise<void> {
+    const all = loadCatalog();
+    const tiers = all.tiers.map((tier) => (tier.id === 'advanced' ? { ...tier, mechanisms } : tier));
+    const workspace = openWorkspace({ directory: this.path('vendor'), clock: systemClock });
+    await publish(workspace, secretOf(PASSPHRASE), { catalog: { ...all, tiers } });
+  }
+
+  async license(tier: string): Promise<string> {
+    const file = this.path(`${tier}.jwt`);
+    await this.publish('license', 'issue', '--customer', 'Customer', '--tier', tier, '--out', file);
+    return file;
+  }
+
+  /** Runs the installer on `root` with JSON output. */
+  install(root: string, ...args: string[]): Promise<Run> {
+    const [node, bundle] = this.installer;
+    return run(node, [bundle, ...args, '--root', this.path(root), '--output', 'json']);
+  }
+
+  runtime(root: string, ...args: string[]): Promise<Run> {
+    return run(process.execPath, [this.path(root, 'current/runtime/runtime.mjs'), ...args, '--output', 'json']);
+  }
+
+  /**
+   * Starts the registry at the built-in address. All copies share that address, so only one test file may call this.
+   * Others use `serveAt`.
+   */
+  serve(): Promise<void> {
+    return this.#serve('--port', new URL(this.address).port);
+  }
+
+  /** Starts the registry with TLS at another local address. Returns the installer flags that select it. */
+  async serveAt(host: string): Promise<readonly string[]> {
+    const { authority, nodes } = issueCertificates({ nodes: [{ id: 'registry', hosts: [host] }] });
+    const { certificate, key } = nodes.get('registry')!;
+    const file = (name: string, text: string): string => {
+      writeFileSync(this.path(name), text, { mode: 0o600 });
+      return this.path(name);
+    };
+    const port = String(await freePort());
+    const origin = `https://${host}:${port}`;
+    const tls = ['--tls-cert', file('registry.crt', certificate), '--tls-key', file('registry.key', key)];
+    await this.#serve('--host', host, '--port', port, '--origin', origin, ...tls);
+    return ['--registry', origin, '--ca', file('registry-ca.crt', authority.certificate)];
+  }
+
+  /** Runs `body` with the registry stopped, and counts connection attempts to its port. */
+  async withoutNetwork<T>(body: () => Promise<T>): Promise<{ readonly result: T; readonly knocks: number }> {
+    await this.#stop();
+    let knocks = 0;
+    const door = createServer((socket) => {
+      knocks++;
+      socket.destroy();
+    });
+    door.listen(Number(new URL(this.address).port), '127.0.0.1');
+    await once(door, 'listening');
+    try {
+      const result = await body();
+      return { result, knocks };
+    } finally {
+      door.close();
+      await once(door, 'close');
+      await this.serve();
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#stop();
+    removeTree(this.folder);
+  }
+
+  async #build(): Promise<void> {
+    writeFileSync(this.path('pass'), `${PASSPHRASE}\n`, { mode: 0o600 });
+    await this.publish('init', '--vendor', 'End to End', '--registry', `http://127.0.0.1:${await freePort()}`);
+    await this.publish('build');
+    await this.publish('publish');
+    await this.publish('installer', '--out', this.folder);
+  }
+
+  async #serve(...where: readonly string[]): Promise<void> {
+    const args = ['serve', '--tree', this.path('vendor', 'tree'), ...where, '--log-level', 'silent'];
+    const server = spawn(process.execPath, [join(CHECKOUT, 'registry/src/main.ts'), ...args], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    const [first] = await Promise.race([once(server.stdout, 'data'), once(server, 'exit')]);
+    if (!Buffer.isBuffer(first)) throw new Error(`hyper-registry ended with ${first}`);
+    this.#server = server;
+  }
+
+  async #stop(): Promise<void> {
+    const server = this.#server;
+    if (server === null) return;
+    this.#server = null;
+    server.kill();
+    await once(server, 'close');
+  }
+}
