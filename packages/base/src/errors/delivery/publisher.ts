@@ -21,7 +21,7 @@ export const PUBLISHER_ERRORS = {
     title: 'Published versions are immutable',
     cause:
       "This version was already published with different content, and customers' lock files and caches refer to its digest.",
-    hint: 'Build under a new version, for example hyper-publish build raft --version 1.0.1, and publish again.',
+    hint: 'Build under a new version, for example hyper-publish build raft --version 1.1.0, and publish again.',
     exit: 65,
     http: 409,
   },
