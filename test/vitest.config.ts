@@ -1,8 +1,12 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { IS_STRICT } from './strict.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+
+/** Tests that need outside programs. */
+const INTEGRATION = '**/*.integration.test.ts';
 
 /** Defines one Vitest project. `test/run.ts` runs the projects in order and checks their time budgets. */
 function project(name: string, include: string[], timeoutSeconds: number, exclude: string[] = []) {
@@ -11,7 +15,8 @@ function project(name: string, include: string[], timeoutSeconds: number, exclud
       name,
       root,
       include,
-      exclude: ['**/node_modules/**', '**/dist/**', ...exclude],
+      exclude: ['**/node_modules/**', '**/dist/**', ...(name === 'integration' ? [] : [INTEGRATION]), ...exclude],
+      tags: [{ name: 'slow', description: 'Too slow for a plain `npm test`.', skip: !IS_STRICT }],
       testTimeout: timeoutSeconds * 1000,
       hookTimeout: timeoutSeconds * 1000,
       // Conditions usually hold within milliseconds, but a busy machine can starve the signing threads for a second.
@@ -50,6 +55,7 @@ export default defineConfig({
       project('crash', ['test/crash/*.test.ts'], 400),
       project('e2e', ['test/e2e/**/*.test.ts'], 240),
       project('browser', [BROWSER], 120),
+      project('integration', [INTEGRATION], 240),
       project('chaos', ['test/chaos/*.test.ts'], 240),
       project('compat', ['test/compat/*.test.ts'], 400),
       project('clients', ['test/clients/*.test.ts'], 240),
