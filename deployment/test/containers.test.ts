@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { NODE_SETTINGS } from '../../packages/delivery/manifest/src/settings/node-setting-names.ts';
+import { NODE_SETTINGS } from '../../packages/runtime/settings/src/node-setting-names.ts';
 import { CHART, COMPOSE, isInstalled, outputOf, PACKAGE_DIR } from './programs.ts';
 
 const read = (path: string): string => readFileSync(join(PACKAGE_DIR, path), 'utf8');

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { errorsOf, type Operation, type Schema } from '../runtime/api/src/contract/operation.ts';
 import { OPERATIONS } from '../runtime/api/src/contract/operations/index.ts';
-import { NODE_SETTINGS } from '../delivery/manifest/src/settings/node-setting-names.ts';
+import { NODE_SETTINGS } from '../runtime/settings/src/node-setting-names.ts';
 import { auditEvents } from './audit-events.ts';
 
 const MARK = '<!-- Generated from the schemas by `npm run docs`. Do not edit. -->';

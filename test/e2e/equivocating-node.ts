@@ -7,8 +7,8 @@ import { dirname, join } from 'node:path';
 import { createNode } from '../../packages/runtime/host/src/index.ts';
 import { bundle } from '../../packages/runtime/host/test/bundle.ts';
 import { handMadeHost } from '../../packages/runtime/host/test/hand-made.ts';
-import type { NodeConfigurationFile } from '../../packages/delivery/manifest/src/node-configuration.ts';
-import { parseYaml } from '../../packages/delivery/manifest/src/parse-yaml.ts';
+import type { NodeConfigurationFile } from '../../packages/runtime/settings/src/node-configuration-file.ts';
+import { parseYaml } from '../../packages/delivery/document-parser/src/parse-yaml.ts';
 import plugin from './equivocating-plugin.ts';
 
 const [path, config] = process.argv.slice(2) as [string, string];

@@ -5,7 +5,7 @@ import { parseSync } from 'rolldown/utils';
 import { beforeAll, expect, it } from 'vitest';
 import { ERRORS } from '../../packages/base/src/index.ts';
 import { loadCatalog } from '../../packages/delivery/manifest/src/index.ts';
-import { NODE_SETTINGS } from '../../packages/delivery/manifest/src/settings/node-setting-names.ts';
+import { NODE_SETTINGS } from '../../packages/runtime/settings/src/node-setting-names.ts';
 import { filesBelow, read, ROOT } from './source-files.ts';
 
 const PROGRAMS = {

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, LIMITS, readUserText, toUtf8 } from '@hypersync/base';
 import type { Catalog, MechanismCapabilities } from './catalog.ts';
-import type { Config } from './documents.ts';
-import { parseYaml } from './parse-yaml.ts';
+import type { Config } from '@hypersync/settings';
+import { parseYaml } from '@hypersync/document-parser';
 import { profileProblem } from './rules.ts';
 import type { MechanismFacts, ResourceProfile } from './tier-manifest.ts';
 import { tierCovers } from './tier.ts';

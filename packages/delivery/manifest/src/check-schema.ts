@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { ValidateFunction } from 'ajv';
 import type { SchemaId } from './documents.ts';
-import { explainProblem } from './explain-problem.ts';
+import { explainProblem } from '@hypersync/document-parser';
 
 /**
  * Validates a parsed document. It stops at the first violation, because an attacker could craft a document with

@@ -9,6 +9,9 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+/** The validators of settings belong to the package that reads them. */
+const SETTINGS = '../../../../runtime/settings/src/generated';
+
 const SUFFIX = '.schema.json';
 
 /** The schemas that the installer and host need at every start. They get their own module to keep startup fast. */
@@ -58,7 +61,7 @@ export function createAjv(schemas: ReadonlyMap<string, AnySchemaObject>): Ajv202
   });
 }
 
-/** Returns the generated modules by file name. Each is a single statement, so one comment disables the formatter. */
+/** Returns the generated modules by their path from `generated/`. Each is a single statement, so one comment disables the formatter. */
 export function generateValidators(): ReadonlyMap<string, string> {
   const schemas = readSchemas();
   const ajv = createAjv(schemas);
@@ -82,9 +85,9 @@ export function generateValidators(): ReadonlyMap<string, string> {
   const others = names.filter((name) => ![...own, ...node, ...federation, ...access].includes(name));
   return new Map([
     ['installation-validators.mjs', module('INSTALLATION_VALIDATORS', own)],
-    ['node-validators.mjs', module('NODE_VALIDATORS', node)],
-    ['federation-validators.mjs', module('FEDERATION_VALIDATORS', federation)],
-    ['access-validators.mjs', module('ACCESS_VALIDATORS', access)],
+    [`${SETTINGS}/node-validators.mjs`, module('NODE_VALIDATORS', node)],
+    [`${SETTINGS}/federation-validators.mjs`, module('FEDERATION_VALIDATORS', federation)],
+    [`${SETTINGS}/access-validators.mjs`, module('ACCESS_VALIDATORS', access)],
     ['vendor-validators.mjs', module('VENDOR_VALIDATORS', others)],
   ]);
 }

@@ -3,15 +3,13 @@ import type { SignedEvidence } from './evidence/signed.ts';
 import type { MeasuredCost, MechanismCapabilities, TierSource } from './catalog.ts';
 import type { CatalogEntry } from './catalog-entry.ts';
 import type { LockFile } from './lock-file.ts';
-import type { NodeConfigurationFile } from './node-configuration.ts';
+import type { NodeConfigurationFile, Config } from '@hypersync/settings';
 import type { AccessTable, RegistryInfo, TierView } from './registry-tree.ts';
 import type { RevocationList } from './revocations.ts';
-import type { Rules } from './rules.ts';
+import type { Rules } from './catalog-types.ts';
 import type { SignerPolicy } from './signer-policy.ts';
 import type { MechanismFacts, ResourceProfile, TierManifest } from './tier-manifest.ts';
 import type { TierId } from './tier.ts';
-
-export type Config = Readonly<Record<string, unknown>>;
 
 interface Head<K extends string> {
   readonly schemaVersion: 1;

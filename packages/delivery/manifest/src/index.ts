@@ -36,8 +36,10 @@ export {
 } from './catalog.ts';
 export { readCatalogEntry, withCatalogEntry, type CatalogEntry } from './catalog-entry.ts';
 export { effectiveConfig, mechanismOf } from './mechanism.ts';
-export { canonicalSettings } from './mechanism-settings.ts';
-export { configurationProblems, type CatalogRule, type ConfigurationRule, type Rules } from './rules.ts';
+export { canonicalSettings } from '@hypersync/settings';
+export { configurationProblems } from '@hypersync/settings';
+export type { CatalogRule, Rules } from './catalog-types.ts';
+export type { ConfigurationRule } from '@hypersync/settings';
 export {
   parseAccessTable,
   parseRegistryInfo,
@@ -56,19 +58,19 @@ export {
   type Requirements,
 } from './recommend.ts';
 export { compareMechanisms, type Aspect } from './compare.ts';
-export { parseYaml, type YamlLimits } from './parse-yaml.ts';
+export { parseYaml, type YamlLimits } from '@hypersync/document-parser';
 export {
   readNodeConfiguration,
   type AuditConfiguration,
   type MechanismOffer,
   type NodeConfiguration,
   type PeerConfiguration,
-} from './node-configuration.ts';
-export type { SettingSources, SettingSources as NodeSettingSources } from './settings/sources.ts';
+} from '@hypersync/settings';
+export type { SettingSources, SettingSources as NodeSettingSources } from '@hypersync/settings';
 export { interfaceAccepts, newestVersion } from './compatibility.ts';
 export { isOlderVersion, planChanges, type PlanChange, type PlanChanges } from './plan-changes.ts';
 export { SCHEMA_IDS, validateDocument } from './validate.ts';
-export { explainProblem } from './explain-problem.ts';
+export { explainProblem } from '@hypersync/document-parser';
 export type { Documents, SchemaId } from './documents.ts';
 export { readDocument } from './read-document.ts';
 export * from './deprecated.ts';

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Catalog, MechanismSource } from './catalog.ts';
-import type { Config } from './documents.ts';
+import type { Config } from '@hypersync/settings';
 import { tierCovers, tierName, type TierId } from './tier.ts';
 
 /**

@@ -4,7 +4,7 @@
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { createAjv, readSchemas } from './compile-validators.ts';
-import { explainProblem } from './explain-problem.ts';
+import { explainProblem } from '@hypersync/document-parser';
 
 let ajv: ReturnType<typeof createAjv> | undefined;
 

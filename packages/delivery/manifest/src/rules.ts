@@ -2,32 +2,8 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { join } from 'node:path';
 import type { Catalog, MechanismSource, TierSource } from './catalog.ts';
 import { TIERS, type TierId } from './tier.ts';
-
-/** A consistency rule across manifest files. The fields that it uses depend on `check`. */
-export interface CatalogRule {
-  readonly check: 'tier-has' | 'tiers-grow' | 'profile-order' | 'profile-range' | 'byzantine-nodes';
-  readonly tier?: TierId;
-  readonly mechanisms?: number;
-  readonly maxNodes?: number;
-  readonly minNodes?: number;
-  readonly field?: 'maxNodes' | 'evidence' | 'cpuCores' | 'memoryBytes';
-  readonly why?: string;
-}
-
-/** Requires `key >= atLeast * times` in a configuration of `mechanism`. It is skipped if either key is absent. */
-export interface ConfigurationRule {
-  readonly mechanism: string;
-  readonly key: string;
-  readonly atLeast: number;
-  readonly times: string;
-  readonly why: string;
-}
-
-/** The rules in `validation-rules.yaml`. */
-export interface Rules {
-  readonly catalog: readonly CatalogRule[];
-  readonly configuration: readonly ConfigurationRule[];
-}
+import type { CatalogRule } from './catalog-types.ts';
+import { configurationProblems } from '@hypersync/settings';
 
 /**
  * Checks all rules in the catalog.
@@ -62,30 +38,6 @@ export function checkRules(catalog: Catalog, directory: string): void {
       }
     }
   }
-}
-
-/**
- * Returns the violations of `validation-rules.yaml` in one configuration. The plugin's `validateConfig` checks it
- * further.
- */
-export function configurationProblems(
-  rules: Rules,
-  mechanism: string,
-  config: Readonly<Record<string, unknown>>,
-): readonly { readonly key: string; readonly message: string }[] {
-  const problems: { key: string; message: string }[] = [];
-  for (const rule of rules.configuration) {
-    const [value, other] = [config[rule.key], config[rule.times]];
-    if (rule.mechanism !== mechanism || typeof value !== 'number' || typeof other !== 'number') continue;
-    if (value < rule.atLeast * other) {
-      const bound = rule.atLeast === 1 ? rule.times : `${rule.atLeast} times ${rule.times}`;
-      problems.push({
-        key: rule.key,
-        message: `is ${value}; it must be at least ${bound}, ${rule.atLeast * other} (${rule.why})`,
-      });
-    }
-  }
-  return problems;
 }
 
 /** Checks one mechanism against the rules about cluster sizes. Returns the first problem, or null. */

@@ -1,6 +1,6 @@
 import type { SchemaId } from './documents.ts';
 import { INSTALLATION_VALIDATORS } from './generated/installation-validators.mjs';
-import { NODE_VALIDATORS } from './generated/node-validators.mjs';
+import { NODE_VALIDATORS } from '@hypersync/settings';
 import { checkSchema } from './check-schema.ts';
 import { VENDOR_VALIDATORS } from './generated/vendor-validators.mjs';
 

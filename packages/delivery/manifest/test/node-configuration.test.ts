@@ -2,7 +2,7 @@ import { isHyperSyncError, toUtf8 } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { readSchemas } from '../src/compile-validators.ts';
 import { loadCatalog, readNodeConfiguration, type NodeConfiguration } from '../src/index.ts';
-import { NODE_SETTINGS } from '../src/settings/node-setting-names.ts';
+import { NODE_SETTINGS } from '../../../runtime/settings/src/node-setting-names.ts';
 
 const catalog = loadCatalog();
 const offer = {

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { createAjv, readSchemas } from '../src/compile-validators.ts';
-import { ACCESS_VALIDATORS } from '../src/generated/access-validators.mjs';
-import { FEDERATION_VALIDATORS } from '../src/generated/federation-validators.mjs';
+import { ACCESS_VALIDATORS } from '../../../runtime/settings/src/generated/access-validators.mjs';
+import { FEDERATION_VALIDATORS } from '../../../runtime/settings/src/generated/federation-validators.mjs';
 import { parseYaml, SCHEMA_IDS, TIERS, validateDocument, type SchemaId } from '../src/index.ts';
 
 const FIXTURES = new URL('fixtures/', import.meta.url);

@@ -2,15 +2,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
-import {
-  certifiedClient,
-  Refusals,
-  type ClientIdentity,
-  type ClientToken,
-  type Role,
-  type Roster,
-} from '@hypersync/network';
-import { AccessGuard, DEFAULT_POLICY, type DecisionPoint } from '@hypersync/network/access';
+import { certifiedClient, Refusals, type ClientToken, type Roster } from '@hypersync/network';
+import { type ClientIdentity, type Role, AccessGuard, DEFAULT_POLICY, type DecisionPoint } from '@hypersync/access';
 import { namesLoopback } from './listen.ts';
 import { RateLimit } from './rate-limit.ts';
 import { identify, LOCAL_CALLER } from './tokens.ts';

@@ -2,8 +2,7 @@ import type { Clock } from '@hypersync/base';
 import type { PersonalDataService } from '@hypersync/compliance/personal-data';
 import type { AuditLog, Host, Metrics, Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
-import type { ClientIdentity } from '@hypersync/network';
-import type { AccessGuard, Permission } from '@hypersync/network/access';
+import type { ClientIdentity, AccessGuard, Permission } from '@hypersync/access';
 import type { Streams } from './streams.ts';
 
 /** Dependencies of the route handlers. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
-import type { ClientIdentity } from '@hypersync/network';
+import type { ClientIdentity } from '@hypersync/access';
 import type { Call } from './call.ts';
 
 /** Lowest derived session ID, above the 48-bit range from which nodes and clients draw their own. */

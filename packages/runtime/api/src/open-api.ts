@@ -4,7 +4,7 @@ import { codes, HyperSyncError, systemClock, type Clock, type ErrorCode } from '
 import { Metrics, type AuditLog, type Host, type MetricsOptions, type Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientToken, Refusal, Roster } from '@hypersync/network';
-import type { DecisionPoint } from '@hypersync/network/access';
+import type { DecisionPoint } from '@hypersync/access';
 import type { FastifyInstance } from 'fastify';
 import type { Selection, ApiContext, PersonalDataSource } from './call.ts';
 import { Authenticator } from './auth.ts';

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { holderOf, ROLES, type ClientIdentity, type ClientToken } from '@hypersync/network';
+import { holderOf, type ClientToken } from '@hypersync/network';
+import { ROLES, type ClientIdentity } from '@hypersync/access';
 
 /**
  * Parses an access list. Each line is `<role> <name> <sha256>` for a token or certificate, with the digest as sha256sum

@@ -2,12 +2,8 @@ import { existsSync } from 'node:fs';
 import { LIMITS, readUserText, toUtf8 } from '@hypersync/base';
 import type { Credentials } from '@hypersync/network';
 import type { BootstrapOptions, Host } from '@hypersync/host';
-import {
-  readNodeConfiguration,
-  type MechanismOffer,
-  type NodeConfiguration,
-  type SettingSources,
-} from '@hypersync/manifest';
+import type { MechanismOffer } from '@hypersync/manifest';
+import { readNodeConfiguration, type NodeConfiguration, type SettingSources } from '@hypersync/settings';
 import { absolute, type Context } from './context.ts';
 
 /** The configuration file and the settings given as flags, under commander's camelCase names. */

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import type { Context } from './context.ts';
 import { dataDirOf, nodesDirOf, writeDurably } from './data-directory.ts';
 

@@ -1,6 +1,6 @@
 /** @file Compares the store responses of several nodes, of which some may be Byzantine. */
 import { createHash } from 'node:crypto';
-import type { StoreResponse } from '@hypersync/network';
+import type { StoreResponse } from '@hypersync/kv-model';
 
 /** The fields in which correct nodes may differ when they answer a query, because they answer at different times. */
 const TIME_DEPENDENT = new Set(['revision', 'remainingSeconds']);

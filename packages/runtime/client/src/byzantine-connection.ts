@@ -1,13 +1,8 @@
 import { codes, HyperSyncError, isHyperSyncError, toHex, type JsonValue } from '@hypersync/base';
 import {
   connectClient,
-  isStoreQuery,
   type StoreConnection,
   type ExecuteOptions,
-  type KeyWatchBatch,
-  type KeyWatchRequest,
-  type StoreRequest,
-  type StoreResponse,
   type ClientWatchEvent,
   type ClientOptions,
   type CommittedAnswer,
@@ -17,6 +12,13 @@ import {
   type ReadRequest,
   type ValuesAnswer,
 } from '@hypersync/network';
+import {
+  isStoreQuery,
+  type KeyWatchBatch,
+  type KeyWatchRequest,
+  type StoreRequest,
+  type StoreResponse,
+} from '@hypersync/kv-model';
 import { fingerprintOf, lowestOf } from './agreed-response.ts';
 
 /**

@@ -11,21 +11,23 @@ import {
   connectClient,
   assertValidKey,
   SessionPool,
-  checkKeyWatch,
-  checkStoreRequest,
-  isStoreQuery,
   isStoreRefusal,
   type ExecuteOptions,
-  type KeyWatchBatch,
-  type KeyWatchRequest,
-  type StoreRequest,
-  type StoreResponse,
   type StoreConnection,
   type ClientOptions,
   type CommittedAnswer,
   type ResumePosition,
   type ProposeRequest,
 } from '@hypersync/network';
+import {
+  checkKeyWatch,
+  checkStoreRequest,
+  isStoreQuery,
+  type KeyWatchBatch,
+  type KeyWatchRequest,
+  type StoreRequest,
+  type StoreResponse,
+} from '@hypersync/kv-model';
 import { FollowLeader } from './follow-leader.ts';
 import { ByzantineConnection } from './byzantine-connection.ts';
 import { Election } from './election.ts';

@@ -9,11 +9,8 @@ import {
   type ReadRequest,
   type ValuesAnswer,
   type ExecuteOptions,
-  type KeyWatchBatch,
-  type KeyWatchRequest,
-  type StoreRequest,
-  type StoreResponse,
 } from '@hypersync/network';
+import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
 import { isNodeFailure } from './retry.ts';
 
 /**

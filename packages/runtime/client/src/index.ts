@@ -23,7 +23,7 @@ export { LEASE_MARGIN, type Lease } from './lease.ts';
 export type { LeaseDetails, Leases } from './leases.ts';
 export type { Lock, LockOptions } from './lock.ts';
 export type { Election, Leader } from './election.ts';
-export { keyAfter, prefixRange } from '@hypersync/network';
+export { keyAfter, prefixRange } from '@hypersync/kv-model';
 export type {
   Comparison,
   KeyChange,
@@ -36,7 +36,7 @@ export type {
   LeaseInfo,
   StoreRequest,
   StoreResponse,
-} from '@hypersync/network';
+} from '@hypersync/kv-model';
 export type { Place, WatchNews } from './deprecated.ts';
 
 /**

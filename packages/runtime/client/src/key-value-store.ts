@@ -1,4 +1,4 @@
-import { keyAfter, type KeyWatchBatch, type KeyWatchRequest } from '@hypersync/network';
+import { keyAfter, type KeyWatchBatch, type KeyWatchRequest } from '@hypersync/kv-model';
 import { mapWatch } from './abort.ts';
 import { entryOf, keyBytes, rangeOf, type Entry, type Key, type Keys } from './keys.ts';
 import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';

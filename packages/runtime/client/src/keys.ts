@@ -1,6 +1,7 @@
 /** @file Keys and entries as applications see them, and their conversion to and from the store's bytes. */
 import { toUtf8 } from '@hypersync/base';
-import { assertValidKey, prefixRange, type KeyEntry, type KeyRange } from '@hypersync/network';
+import { assertValidKey } from '@hypersync/network';
+import { prefixRange, type KeyEntry, type KeyRange } from '@hypersync/kv-model';
 import { Value } from './value.ts';
 
 /** A key: text, which is encoded as UTF-8, bytes, or the key of an entry. */

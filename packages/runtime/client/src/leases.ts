@@ -1,5 +1,5 @@
 import { codes, errorFrom, type Random } from '@hypersync/base';
-import type { LeaseInfo } from '@hypersync/network';
+import type { LeaseInfo } from '@hypersync/kv-model';
 import { Lease, type Renewal } from './lease.ts';
 import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
 import { Value } from './value.ts';

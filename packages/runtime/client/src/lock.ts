@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { Comparison } from '@hypersync/network';
+import type { Comparison } from '@hypersync/kv-model';
 import { abortable } from './abort.ts';
 import type { KeyValueStore } from './key-value-store.ts';
 import type { Entry } from './keys.ts';

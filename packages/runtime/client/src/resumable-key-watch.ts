@@ -1,4 +1,4 @@
-import type { KeyWatchBatch, KeyWatchRequest } from '@hypersync/network';
+import type { KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
 import { isClosed, RETRY_MS, type Retrier } from './retry.ts';
 
 type Open = (request: KeyWatchRequest) => AsyncIterableIterator<KeyWatchBatch>;

@@ -1,5 +1,5 @@
 import type { ReadLevel } from '@hypersync/interface';
-import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/network';
+import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
 
 export interface RequestOptions {
   /** Timeout for each request, including retries, in ms. The default is that of the client. */

@@ -1,4 +1,4 @@
-import type { Comparison, KeyRequest, KeyResult, PutRequest, TxnRequest } from '@hypersync/network';
+import type { Comparison, KeyRequest, KeyResult, PutRequest, TxnRequest } from '@hypersync/kv-model';
 import { entryOf, keyBytes, rangeOf, type Entry, type Key, type Keys } from './keys.ts';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
 import { bytesOf, type Writable } from './value.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { executeFor, type AuditLog, type Node, type StoreOptions } from '@hypersync/host';
-import type { StoreRequest, StoreResponse } from '@hypersync/network';
+import type { StoreRequest, StoreResponse } from '@hypersync/kv-model';
 import { etcdError } from './errors.ts';
 import { ResponseHeaderSchema } from './generated/rpc_pb.ts';
 import { encodeHeaderOnly } from './put-codec.ts';

@@ -1,5 +1,5 @@
 /** @file `MemberList` of the Cluster service and `Status` of the Maintenance service. */
-import { permissionsFor } from '@hypersync/network/access';
+import { permissionsFor } from '@hypersync/access';
 import { idOf } from './backend.ts';
 import { etcdError, statusOf } from './errors.ts';
 import * as etcd from './generated/rpc_pb.ts';

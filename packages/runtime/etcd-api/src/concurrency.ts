@@ -4,9 +4,15 @@
  */
 import { status } from '@grpc/grpc-js';
 import { codes } from '@hypersync/base';
-import { prefixRange } from '@hypersync/network';
-import type { Comparison, KeyChange, KeyEntry, KeyRange, KeyRequest } from '@hypersync/network';
-import { permissionsFor } from '@hypersync/network/access';
+import {
+  prefixRange,
+  type Comparison,
+  type KeyChange,
+  type KeyEntry,
+  type KeyRange,
+  type KeyRequest,
+} from '@hypersync/kv-model';
+import { permissionsFor } from '@hypersync/access';
 import { clamp, keyValueOf, leaseOf, NO_BYTES, rangeOf } from './convert.ts';
 import { EtcdError, etcdError, hasCode, statusOf } from './errors.ts';
 import type { Exchange } from './exchange.ts';

@@ -1,6 +1,6 @@
 /** @file Conversions between etcd's keys and 64-bit numbers and those of the store. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import type { KeyEntry, KeyRange } from '@hypersync/network';
+import type { KeyEntry, KeyRange } from '@hypersync/kv-model';
 import { etcdError } from './errors.ts';
 import type { KeyValueSchema } from './generated/rpc_pb.ts';
 

@@ -1,5 +1,5 @@
 /** @file The KV service. */
-import { permissionsFor } from '@hypersync/network/access';
+import { permissionsFor } from '@hypersync/access';
 import { clamp } from './convert.ts';
 import { etcdError } from './errors.ts';
 import * as etcd from './generated/rpc_pb.ts';

@@ -1,6 +1,6 @@
 /** @file etcd's Range over the pages of the store, which neither sorts nor filters. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { keyAfter, type KeyEntry, type RangeRequest as PageRequest } from '@hypersync/network';
+import { keyAfter, type KeyEntry, type RangeRequest as PageRequest } from '@hypersync/kv-model';
 import { clamp, keyValueOf, NO_BYTES, rangeOf, sizeOf } from './convert.ts';
 import { etcdError } from './errors.ts';
 import type { Exchange } from './exchange.ts';

@@ -1,6 +1,6 @@
 /** @file Checks etcd's key-value requests as etcd does, and translates them for the store. */
 import { codes, LIMITS } from '@hypersync/base';
-import { checkStoreRequest } from '@hypersync/network';
+import { checkStoreRequest } from '@hypersync/kv-model';
 import type * as store from '@hypersync/network';
 import { clamp, leaseOf, NO_BYTES, rangeOf, UNREACHED } from './convert.ts';
 import { etcdError, hasCode } from './errors.ts';

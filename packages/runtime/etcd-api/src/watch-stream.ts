@@ -1,8 +1,8 @@
 /** @file The Watch service. */
 import { Metadata } from '@grpc/grpc-js';
 import { codes, errorFrom } from '@hypersync/base';
-import { checkKeyWatch, type KeyRange } from '@hypersync/network';
-import { permissionsFor } from '@hypersync/network/access';
+import { checkKeyWatch, type KeyRange } from '@hypersync/kv-model';
+import { permissionsFor } from '@hypersync/access';
 import { rangeOf } from './convert.ts';
 import { etcdError, hasCode, statusOf } from './errors.ts';
 import type { Exchange } from './exchange.ts';

@@ -1,6 +1,6 @@
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { StoreWatch } from '@hypersync/host';
-import type { KeyChange, KeyRange, KeyWatchBatch } from '@hypersync/network';
+import type { KeyChange, KeyRange, KeyWatchBatch } from '@hypersync/kv-model';
 import { clamp, keyValueOf, sizeOf } from './convert.ts';
 import { hasCode } from './errors.ts';
 import type { Exchange } from './exchange.ts';

@@ -1,5 +1,5 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { rangeContains } from '@hypersync/network';
+import { rangeContains } from '@hypersync/kv-model';
 import type * as store from '@hypersync/network';
 import type { Header } from './backend.ts';
 import { keyValueOf, rangeOf } from './convert.ts';

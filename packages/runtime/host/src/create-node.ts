@@ -1,5 +1,5 @@
 import { errorFrom, systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
-import { canonicalSettings } from '@hypersync/manifest';
+import { canonicalSettings } from '@hypersync/settings';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
 import { keyRingFrom } from './driver/key-ring.ts';

@@ -34,7 +34,7 @@ export {
   type NodeConnection,
   type StoreConnection,
 } from './rpc-client/connection.ts';
-export { ROLES } from './tls/identity.ts';
+export { ROLES } from '@hypersync/access';
 export type {
   ClientWatchEvent,
   CommittedAnswer,
@@ -48,7 +48,7 @@ export type {
 } from './rpc/messages.ts';
 export { isStoreRefusal } from './rpc/store-refusal.ts';
 export { CURSOR_PATTERN, formatCursor, parseCursor } from './rpc/cursor.ts';
-export type { ClientIdentity, Role } from './tls/identity.ts';
+export type { ClientIdentity, Role } from '@hypersync/access';
 export { SessionPool } from './rpc-client/session-pool.ts';
 export { decodeWrite, assertValidKey, encodeWrite, type KeyWrite } from './rpc/key-write.ts';
 export { Deadline, withDeadline, type Waiter } from './primitives/deadline.ts';
@@ -56,6 +56,4 @@ export { PendingCalls } from './primitives/pending-calls.ts';
 export { ConnectionLimiter } from './grpc/connection-limiter.ts';
 export { TokenBucket } from './primitives/token-bucket.ts';
 export { demandKey, OpenCalls, Places, within, type ClientNews, type Greeting, type Place } from './deprecated.ts';
-export * from './store/model.ts';
-export { checkKeyWatch, checkStoreRequest } from './store/check-request.ts';
-export { decodeSavedEntries, encodeSavedEntry, type SavedEntry } from './store/saved-entry.ts';
+export * from '@hypersync/kv-model';

@@ -4,7 +4,7 @@ import { decodeAnswers, decodeRequests, encodeAnswer, encodeRequest } from '../s
 import { decodeExecuteOptions, decodeStoreRequest, executeAsk } from '../src/rpc/store-requests.ts';
 import { executedOutcome, storeResponse } from '../src/rpc/store-responses.ts';
 import type { Execute } from '../src/generated/client_pb.ts';
-import type { StoreRequest, StoreResult } from '../src/store/model.ts';
+import type { StoreRequest, StoreResult } from '@hypersync/kv-model';
 
 const [key, value, empty] = [Uint8Array.of(0, 0xff), Uint8Array.of(1), new Uint8Array()];
 const LARGE = Number.MAX_SAFE_INTEGER;

@@ -1,6 +1,5 @@
 import { codes, type ErrorCode } from '@hypersync/base';
-import type { Role } from '@hypersync/network';
-import { permissionsFor, type Action, type Permission } from '@hypersync/network/access';
+import { type Role, permissionsFor, type Action, type Permission } from '@hypersync/access';
 
 /** A JSON Schema 2020-12 object. */
 export type Schema = Readonly<Record<string, unknown>>;

@@ -2,7 +2,6 @@ import { availableParallelism, totalmem } from 'node:os';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { validateMechanismConfig, type Host } from '@hypersync/host';
 import {
-  canonicalSettings,
   compareMechanisms as compare,
   configurationProblems,
   effectiveConfig,
@@ -14,6 +13,7 @@ import {
   type MechanismSource,
   type TierSource,
 } from '@hypersync/manifest';
+import { canonicalSettings } from '@hypersync/settings';
 import type { Handler, ApiContext } from '../call.ts';
 
 export const listTiers: Handler = async (_call, { catalog, host }) => ({

@@ -10,7 +10,7 @@ import {
   type WatchItem,
 } from '@hypersync/host';
 import { formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
-import { permissionsFor, permissionsForProposal } from '@hypersync/network/access';
+import { permissionsFor, permissionsForProposal } from '@hypersync/access';
 import { fromJson, toJson } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
 import { sessionOf } from '../idempotency.ts';

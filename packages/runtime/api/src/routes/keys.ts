@@ -1,5 +1,5 @@
-import { keyAfter, type KeyRange, type KeyWatchBatch } from '@hypersync/network';
-import { permissionsFor } from '@hypersync/network/access';
+import { keyAfter, type KeyRange, type KeyWatchBatch } from '@hypersync/kv-model';
+import { permissionsFor } from '@hypersync/access';
 import type { Handler } from '../call.ts';
 import { KeyEvents, parseEventId } from '../store/key-events.ts';
 import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '../store/parameters.ts';

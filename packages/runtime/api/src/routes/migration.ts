@@ -8,7 +8,7 @@ import {
   type MigrationTarget,
   type Node,
 } from '@hypersync/host';
-import { canonicalSettings } from '@hypersync/manifest';
+import { canonicalSettings } from '@hypersync/settings';
 import type { Handler, Selection } from '../call.ts';
 
 interface TargetBody {

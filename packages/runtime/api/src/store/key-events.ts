@@ -1,4 +1,4 @@
-import type { KeyChange, KeyWatchBatch } from '@hypersync/network';
+import type { KeyChange, KeyWatchBatch } from '@hypersync/kv-model';
 import { toJson } from '../bytes-as-json.ts';
 import { errorOf, problemOf } from '../problem.ts';
 import type { StreamedEvent } from '../streams.ts';

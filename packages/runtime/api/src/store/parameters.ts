@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { executeFor, type StoreOptions } from '@hypersync/host';
 import type { ReadLevel } from '@hypersync/interface';
-import { prefixRange, type KeyRange, type StoreRequest, type StoreResponse } from '@hypersync/network';
+import { prefixRange, type KeyRange, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
 import type { ApiContext, Call } from '../call.ts';
 import { requestOf, sessionOf } from '../idempotency.ts';
 

@@ -1,5 +1,5 @@
 import { LIMITS, parseJson } from '@hypersync/base';
-import type { TxnRequest } from '@hypersync/network';
+import type { TxnRequest } from '@hypersync/kv-model';
 import { KEYS } from '../contract/operations/keys.ts';
 import { RequestValidator } from '../contract/request-validator.ts';
 import { transactionOf, type TransactionBody } from './requests.ts';

@@ -1,6 +1,6 @@
 /** @file Converts request bodies that match the contract to store requests. */
 import type { JsonBytes, JsonValue } from '@hypersync/base';
-import type { Comparison, KeyRange, KeyRequest, PutRequest, TxnRequest } from '@hypersync/network';
+import type { Comparison, KeyRange, KeyRequest, PutRequest, TxnRequest } from '@hypersync/kv-model';
 import { fromJson } from '../bytes-as-json.ts';
 import { invalidRequest, rangeOf } from './parameters.ts';
 

@@ -7,7 +7,7 @@ import type {
   PutResult,
   TxnRequest,
   TxnResult,
-} from '@hypersync/network';
+} from '@hypersync/kv-model';
 import { toJson } from '../bytes-as-json.ts';
 
 export function metadataOf({ createRevision, modRevision, version, lease }: KeyEntry): object {

@@ -3,7 +3,7 @@ import {
   FORGE_SETTINGS,
   QUERY_SETTINGS,
   type FederationSetting,
-} from '@hypersync/manifest/federation-settings';
+} from '@hypersync/settings/federation-setting-names';
 import type { Command } from 'commander';
 import type { DemoFlags } from '../commands/federation/demo.ts';
 import type { HistoryFlags, StatusFlags } from '../commands/federation/queries.ts';

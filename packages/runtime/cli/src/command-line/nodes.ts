@@ -1,4 +1,4 @@
-import { NODE_SETTINGS } from '@hypersync/manifest/node-settings';
+import { NODE_SETTINGS } from '@hypersync/settings/node-setting-names';
 import type { CertsFlags } from '../commands/certs.ts';
 import type { DemoFlags } from '../commands/demo.ts';
 import type { ConfigurationFlags } from '../configuration.ts';

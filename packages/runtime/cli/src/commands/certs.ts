@@ -2,14 +2,8 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'no
 import { dirname, join } from 'node:path';
 import { cannotWrite, LIMITS, readUserText } from '@hypersync/base';
 import { mechanismOf } from '@hypersync/manifest';
-import {
-  formatAddress,
-  isGeneratedAuthority,
-  loopbackHost,
-  ROLES,
-  splitAddress,
-  type ClientIdentity,
-} from '@hypersync/network';
+import { formatAddress, isGeneratedAuthority, loopbackHost, splitAddress } from '@hypersync/network';
+import { ROLES, type ClientIdentity } from '@hypersync/access';
 import { clusterFiles, listeningAt, type ClusterFile, type NewMember } from '../cluster-files.ts';
 import { publicKeyOf } from '../signing-key.ts';
 import { membersIn } from '../stored-members.ts';

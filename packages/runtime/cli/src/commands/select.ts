@@ -1,6 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { validateMechanismConfig } from '@hypersync/host';
-import { canonicalSettings, mechanismOf, parseTier, tierCovers, tierName } from '@hypersync/manifest';
+import { mechanismOf, parseTier, tierCovers, tierName } from '@hypersync/manifest';
+import { canonicalSettings } from '@hypersync/settings';
 import type { Selection } from '@hypersync/api';
 import { jsonObjectFlag, type Context } from '../context.ts';
 import { nodesDirOf } from '../data-directory.ts';

@@ -13,7 +13,7 @@ import {
   type Log,
   type Node,
 } from '@hypersync/host';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import { podApi, type DiscoverySource } from '@hypersync/network';
 import { AccessReloader } from '../node/access-reloader.ts';
 import { checkMechanism } from '../node/check-mechanism.ts';

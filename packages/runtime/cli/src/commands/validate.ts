@@ -1,5 +1,5 @@
 import { codes, isHyperSyncError } from '@hypersync/base';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import { checkMechanism } from '../node/check-mechanism.ts';
 import { findConfiguration, offerOf, offerOfVendor, readConfiguration } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';

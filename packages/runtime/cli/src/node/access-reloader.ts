@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Api } from '@hypersync/api';
 import { errorFrom, systemClock, type Clock } from '@hypersync/base';
 import type { AuditLog, Log, NewNode } from '@hypersync/host';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import type { ClientService, ClientToken, Credentials } from '@hypersync/network';
 import { checkHandshake, checkTls, isApiGuarded, readTokens } from './check-start.ts';
 import { readCredentials } from '../configuration.ts';

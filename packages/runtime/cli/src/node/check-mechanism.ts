@@ -1,7 +1,7 @@
 import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkNodes, requirePublicKeys, validateMechanismConfig, type Host } from '@hypersync/host';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import { hasEpochs } from '../data-directory.ts';
 
 /**

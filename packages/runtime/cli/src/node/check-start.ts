@@ -1,7 +1,7 @@
 import { createPrivateKey } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS, readUserText, systemClock } from '@hypersync/base';
 import { isBeyondLoopback, parseTokens, safeListenAddress } from '@hypersync/api';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import {
   checkCredentials,
   listenAddress,

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { codes } from '@hypersync/base';
 import type { Log } from '@hypersync/host';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import { describeCertificate, firstToExpire, type Credentials } from '@hypersync/network';
 
 const DAY_MS = 86_400_000;

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, parseJson, readUserText, toUtf8 } from '@hypersync/base';
 import type { Log } from '@hypersync/host';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import { readCredentials } from '../configuration.ts';
 import { writeDurably } from '../data-directory.ts';
 import { identifyPeers } from './identify-peers.ts';

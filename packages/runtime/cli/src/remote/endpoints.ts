@@ -1,6 +1,6 @@
 import { LIMITS, readUserText, tokenIn } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import { formatAddress, loopbackHost, parseAddress, type ClientCredentials } from '@hypersync/network';
 import { isApiGuarded } from '../node/check-start.ts';
 import { findConfiguration, offerOfVendor, readConfiguration, readCredentials } from '../configuration.ts';

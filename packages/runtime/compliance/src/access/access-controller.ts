@@ -1,5 +1,5 @@
 import { systemClock, type Clock } from '@hypersync/base';
-import type { DecisionPoint, Denial, Permission, Requester } from '@hypersync/network/access';
+import type { DecisionPoint, Denial, Permission, Requester } from '@hypersync/access';
 import { DenialLog, type DenialSink } from './denial-log.ts';
 import { describeVerdict, type Policy, type Verdicts } from './policy.ts';
 import type { Rule } from './rules.ts';

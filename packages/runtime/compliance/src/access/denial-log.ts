@@ -1,5 +1,5 @@
 import type { JsonValue } from '@hypersync/base';
-import type { Permission, Requester } from '@hypersync/network/access';
+import type { Permission, Requester } from '@hypersync/access';
 import { describeKeys } from './key-space.ts';
 import type { Verdict } from './policy.ts';
 

@@ -2,7 +2,7 @@
  * @file Keys as strings with one character per byte, which compare like the bytes and need no conversion for ASCII
  * text.
  */
-import { prefixRange, type KeyRange } from '@hypersync/network/access';
+import { prefixRange, type KeyRange } from '@hypersync/kv-model';
 
 /** The keys from `start` up to but excluding `end`. */
 export interface Span {

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import type { Action, Permission, Requester } from '@hypersync/network/access';
+import type { Action, Permission, Requester } from '@hypersync/access';
 import { DefaultRoleManager, newEnforcer, newModelFromString, type Enforcer } from 'casbin';
 import { endOf, EVERY_KEY, pointOf, segmentOf, segmentStarts, spanOfPrefix, type Span } from './key-space.ts';
 import { parseRules, TENANT, type Rule, type RuleSet } from './rules.ts';

@@ -1,7 +1,7 @@
 /** @file Checks what the schema of a policy file cannot, and compiles the conditions of its rules. */
 import { BlockList, isIP } from 'node:net';
-import { parseAccessPolicyFile, type AccessPolicyFile, type RuleEntry } from '@hypersync/manifest/access-policy';
-import { ACTIONS, isKeyAction, ROLES } from '@hypersync/network/access';
+import { parseAccessPolicyFile, type AccessPolicyFile, type RuleEntry } from '@hypersync/settings/access-policy-file';
+import { ACTIONS, isKeyAction, ROLES } from '@hypersync/access';
 import { compileWindow, type TimeWindow } from './time-window.ts';
 
 export interface Rule {

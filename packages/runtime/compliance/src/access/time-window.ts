@@ -1,5 +1,5 @@
 import { parseInstant } from '@hypersync/base';
-import type { TimeWindowEntry } from '@hypersync/manifest/access-policy';
+import type { TimeWindowEntry } from '@hypersync/settings/access-policy-file';
 
 /** Whether a time, in ms since the Unix epoch, is inside a window. */
 export type TimeWindow = (now: number) => boolean;

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { ACTIONS, type Action, type DecisionPoint } from '@hypersync/network/access';
+import { ACTIONS, type Action, type DecisionPoint } from '@hypersync/access';
 
 /** What a node refuses while its audit log cannot be written, besides the actions that must be logged first. */
 export type FullDiskPolicy = 'continue' | 'refuse-writes' | 'refuse-all';

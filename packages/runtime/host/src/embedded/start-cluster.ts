@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { canonicalSettings } from '@hypersync/manifest';
+import { canonicalSettings } from '@hypersync/settings';
 import { MemoryNetwork } from '@hypersync/network';
 import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';

@@ -1,6 +1,6 @@
 import { canonicalJson, codes, HyperSyncError, isHyperSyncError, type JsonValue } from '@hypersync/base';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
-import { canonicalSettings } from '@hypersync/manifest';
+import { canonicalSettings } from '@hypersync/settings';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';

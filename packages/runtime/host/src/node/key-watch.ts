@@ -1,4 +1,4 @@
-import type { KeyWatchBatch, KeyWatchRequest } from '@hypersync/network';
+import type { KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
 import { endOfTurn } from '../primitives/time.ts';
 import { Refusal } from '../store/refusal.ts';
 import type { Store } from '../store/store.ts';

@@ -1,14 +1,16 @@
 import type { ReadLevel } from '@hypersync/interface';
-import { checkKeyWatch, checkStoreRequest, isStoreQuery } from '@hypersync/network';
-import type {
-  KeyWatchBatch,
-  KeyWatchRequest,
-  LeaseInfo,
-  RangeRequest,
-  StoreQuery,
-  StoreRequest,
-  StoreResponse,
-} from '@hypersync/network';
+import {
+  checkKeyWatch,
+  checkStoreRequest,
+  isStoreQuery,
+  type KeyWatchBatch,
+  type KeyWatchRequest,
+  type LeaseInfo,
+  type RangeRequest,
+  type StoreQuery,
+  type StoreRequest,
+  type StoreResponse,
+} from '@hypersync/kv-model';
 import { endOfTurn } from '../primitives/time.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import type { Lease } from '../store/leases.ts';

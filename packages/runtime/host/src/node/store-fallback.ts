@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { KeyedValues } from '@hypersync/interface';
-import type { KeyEntry, RangeRequest, StoreRequest, StoreResponse } from '@hypersync/network';
+import type { KeyEntry, RangeRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { exportState } from '../lifecycle/state-export.ts';
 import type { CallOptions, ProposeOptions } from '../requests/calls.ts';

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { AbiWriter, decodeProblems, encodeConfig, type ConfigProblem } from '@hypersync/interface';
-import { canonicalSettings } from '@hypersync/manifest';
+import { canonicalSettings } from '@hypersync/settings';
 import { DEFAULT_LIMITS, type Realm } from '../sandbox/plugin-worker.ts';
 import type { AdmittedPlugin } from './admission.ts';
 import type { Host } from './host.ts';

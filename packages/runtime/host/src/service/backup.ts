@@ -1,7 +1,7 @@
 /** @file Streams the built-in store as a snapshot file, at one revision and without holding up writes. */
 import { randomInt } from 'node:crypto';
 import { codes, isHyperSyncError } from '@hypersync/base';
-import { keyAfter, type KeyEntry } from '@hypersync/network';
+import { keyAfter, type KeyEntry } from '@hypersync/kv-model';
 import type { Node } from '../node/node.ts';
 import { endOfTurn } from '../primitives/time.ts';
 import { SnapshotWriter, type SnapshotHead } from '../state/saved-state.ts';

@@ -4,10 +4,10 @@ import type {
   ClientHandler,
   ClientWatchEvent,
   CommittedAnswer,
-  KeyWatchBatch,
   ResumePosition,
   ProposeRequest,
 } from '@hypersync/network';
+import type { KeyWatchBatch } from '@hypersync/kv-model';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
 import type { StoreOptions } from '../node/node-store.ts';

@@ -1,5 +1,5 @@
 import { errorFrom } from '@hypersync/base';
-import type { StoreRequest, StoreResponse } from '@hypersync/network';
+import type { StoreRequest, StoreResponse } from '@hypersync/kv-model';
 import type { AuditedAct, AuditLog } from '../audit/audit-log.ts';
 import type { AuditEventId } from '../audit/catalogue.ts';
 import type { StoreOptions } from '../node/node-store.ts';

@@ -1,6 +1,6 @@
 /** @file Reads of this node's copy of the built-in store, for needs that `NodeStore.execute` does not meet. */
 import type { Position } from '@hypersync/interface';
-import { checkStoreRequest, type KeyEntry, type RangeRequest, type StoreResponse } from '@hypersync/network';
+import { checkStoreRequest, type KeyEntry, type RangeRequest, type StoreResponse } from '@hypersync/kv-model';
 import type { Node } from '../node/node.ts';
 import { noStoreError } from '../node/store-fallback.ts';
 import type { ReadOptions } from '../requests/calls.ts';

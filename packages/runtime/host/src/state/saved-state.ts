@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { createHash, type Hash } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import type { KeyedValues, Position } from '@hypersync/interface';
-import type { KeyEntry, SavedEntry } from '@hypersync/network';
+import type { KeyEntry, SavedEntry } from '@hypersync/kv-model';
 
 /** A cluster's key-value state as of one position. */
 export interface SavedState {

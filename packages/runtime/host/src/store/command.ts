@@ -1,7 +1,15 @@
 /** @file The encoding of store commands in the log: `MARK`, the index of the type in `TYPES`, and the fields. */
 import { AbiReader, AbiWriter } from '@hypersync/interface';
-import { checkStoreRequest, COMPARISON_OPERATORS, COMPARISON_TARGETS } from '@hypersync/network';
-import type { Comparison, KeyRange, KeyRequest, RangeRequest, StoreCommand } from '@hypersync/network';
+import {
+  checkStoreRequest,
+  COMPARISON_OPERATORS,
+  COMPARISON_TARGETS,
+  type Comparison,
+  type KeyRange,
+  type KeyRequest,
+  type RangeRequest,
+  type StoreCommand,
+} from '@hypersync/kv-model';
 import { pooledCopy } from '../primitives/buffer-memory.ts';
 import { readUptimeReport, writeUptimeReport, type UptimeReport } from './uptime-reports.ts';
 

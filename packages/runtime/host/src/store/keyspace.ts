@@ -1,4 +1,4 @@
-import type { KeyEntry, KeyRange } from '@hypersync/network';
+import type { KeyEntry, KeyRange } from '@hypersync/kv-model';
 import type { BlobStore } from '../checkpoint/blob-store.ts';
 import { KeyIndex, type Obsolete } from './key-index.ts';
 import { merged, type Bounds, type IndexEntry } from './memtable.ts';

@@ -8,7 +8,7 @@ import type {
   StoreCommand,
   StoreResponse,
   StoreResult,
-} from '@hypersync/network';
+} from '@hypersync/kv-model';
 import { boundsOf, entryOf, type Keyspace } from './keyspace.ts';
 import { bytesOfKey, type Locator } from './record.ts';
 import { throwIfRefused } from './refusal.ts';

@@ -1,6 +1,6 @@
 import { concatBytes, LIMITS } from '@hypersync/base';
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
-import { decodeSavedEntries, type RestoreBeginRequest, type SavedEntry } from '@hypersync/network';
+import { decodeSavedEntries, type RestoreBeginRequest, type SavedEntry } from '@hypersync/kv-model';
 import { count, type Keyspace } from './keyspace.ts';
 import { LeaseTable } from './leases.ts';
 import { keyOf } from './record.ts';

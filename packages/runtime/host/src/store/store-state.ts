@@ -1,6 +1,7 @@
 import { LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, type KeyedValues, type NodeId } from '@hypersync/interface';
-import type { KeyWrite, RestoreBeginRequest, StoreResult } from '@hypersync/network';
+import type { KeyWrite } from '@hypersync/network';
+import type { RestoreBeginRequest, StoreResult } from '@hypersync/kv-model';
 import type { BlobRef, BlobStore } from '../checkpoint/blob-store.ts';
 import { CHANGED, UNCHANGED } from '../state/key-value.ts';
 import { clean, continueMerge, needsCleaning } from './cleaner.ts';

@@ -7,7 +7,7 @@ import type {
   PutRequest,
   RangeRequest,
   RangeResult,
-} from '@hypersync/network';
+} from '@hypersync/kv-model';
 import { boundsOf, quotaSize, type Keyspace } from './keyspace.ts';
 import type { LeaseTable } from './leases.ts';
 import type { IndexEntry } from './memtable.ts';

@@ -1,5 +1,5 @@
 import { LIMITS } from '@hypersync/base';
-import type { KeyChange, KeyWatchBatch, KeyWatchRequest } from '@hypersync/network';
+import type { KeyChange, KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
 import { boundsOf, entryOf, type Keyspace } from './keyspace.ts';
 import { isWithin, type Bounds } from './memtable.ts';
 import { DELETED, SEGMENT_SPAN, type Key, type Locator, type LogRecord } from './record.ts';

@@ -1,7 +1,7 @@
-/** @file The decision point that all listeners ask. It is also an entry point that does not load gRPC. */
-export { ACTIONS, isKeyAction, type Action } from './actions.ts';
-export { DEFAULT_POLICY, type DecisionPoint, type Denial, type Permission, type Requester } from './decision-point.ts';
-export { AccessGuard } from './guard.ts';
-export { accessFor, ALL_KEYS, permissionsFor, permissionsForProposal } from './permissions.ts';
-export { prefixRange, type KeyRange } from '../store/model.ts';
-export { ROLES, type Role } from '../tls/identity.ts';
+/** @file The released entry point of the access rules, which are now in `@hypersync/access`. */
+export { ACTIONS, isKeyAction, type Action } from '@hypersync/access';
+export { DEFAULT_POLICY, type DecisionPoint, type Denial, type Permission, type Requester } from '@hypersync/access';
+export { AccessGuard } from '@hypersync/access';
+export { accessFor, ALL_KEYS, permissionsFor, permissionsForProposal } from '@hypersync/access';
+export { prefixRange, type KeyRange } from '@hypersync/kv-model';
+export { ROLES, type Role } from '@hypersync/access';

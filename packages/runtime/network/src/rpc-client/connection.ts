@@ -14,7 +14,7 @@ import type {
 } from '../rpc/messages.ts';
 import { executeAsk, watchKeysAsk } from '../rpc/store-requests.ts';
 import { keyWatchBatch, storeResponse } from '../rpc/store-responses.ts';
-import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '../store/model.ts';
+import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
 import { ClientWatch, sizeOfBatch, sizeOfEvent } from './watch.ts';
 import type { Answer, Rejected } from '../generated/client_pb.ts';
 import { tlsOptions, type ClientCredentials } from '../tls/credentials.ts';

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { ClientWatchEvent } from '../rpc/messages.ts';
-import type { KeyEntry, KeyWatchBatch } from '../store/model.ts';
+import type { KeyEntry, KeyWatchBatch } from '@hypersync/kv-model';
 
 /** Maximum bytes buffered for a slow consumer. */
 const MAX_BUFFERED_BYTES = 16 * 1024 * 1024;

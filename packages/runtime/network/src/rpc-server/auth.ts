@@ -2,7 +2,8 @@ import { createHash, timingSafeEqual, X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket, type PeerCertificate } from 'node:tls';
 import { codes, HyperSyncError, sha256Hex } from '@hypersync/base';
-import { clientOf, nodeOf, type ClientIdentity, type Role } from '../tls/identity.ts';
+import { clientOf, nodeOf } from '../tls/identity.ts';
+import type { ClientIdentity, Role } from '@hypersync/access';
 import { identifyMember, type CertificateNames, type Roster } from '../tls/member-identity.ts';
 
 /**

@@ -9,8 +9,8 @@ import type {
   ReadRequest,
   ValuesAnswer,
 } from '../rpc/messages.ts';
-import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '../store/model.ts';
-import type { ClientIdentity } from '../tls/identity.ts';
+import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
+import type { ClientIdentity } from '@hypersync/access';
 
 /**
  * The node behind the client service. A thrown error reaches the client with its code and message. `details.retryable`,

@@ -1,8 +1,7 @@
 import type { Socket } from 'node:net';
 import { Metadata, status } from '@grpc/grpc-js';
 import { codes, errorFrom, HyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
-import { DEFAULT_POLICY, type DecisionPoint } from '../access/decision-point.ts';
-import { AccessGuard } from '../access/guard.ts';
+import { DEFAULT_POLICY, type DecisionPoint, AccessGuard, type ClientIdentity } from '@hypersync/access';
 import { ClientAuthenticator, type ClientToken } from './auth.ts';
 import { Accounts } from './accounts.ts';
 import type { ClientHandler } from './handler.ts';
@@ -10,7 +9,6 @@ import { HealthService } from './health.ts';
 import { REFLECTION_METHODS, serveReflection } from './reflection.ts';
 import { ClientSession, type ClientLimits, type SessionDeps } from './session.ts';
 import { tlsOptions, type Credentials } from '../tls/credentials.ts';
-import type { ClientIdentity } from '../tls/identity.ts';
 import { failCall, listen, type Call, type Method } from '../grpc/listener.ts';
 import type { Roster } from '../tls/member-identity.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';

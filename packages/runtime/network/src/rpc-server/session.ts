@@ -1,8 +1,12 @@
 import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import { BatchWriter } from '../rpc/batch-writer.ts';
-import type { Permission } from '../access/decision-point.ts';
-import type { AccessGuard } from '../access/guard.ts';
-import { permissionsFor, permissionsForProposal } from '../access/permissions.ts';
+import {
+  type Permission,
+  type AccessGuard,
+  permissionsFor,
+  permissionsForProposal,
+  type ClientIdentity,
+} from '@hypersync/access';
 import {
   decodeRequests,
   encodeAnswer,
@@ -16,8 +20,7 @@ import {
 import { MAX_REPLY_BYTES, type ProposeRequest } from '../rpc/messages.ts';
 import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
 import { executedOutcome, keyChangesOutcome } from '../rpc/store-responses.ts';
-import { isStoreQuery, type StoreResponse } from '../store/model.ts';
-import type { ClientIdentity } from '../tls/identity.ts';
+import { isStoreQuery, type StoreResponse } from '@hypersync/kv-model';
 import type { ClientHandler } from './handler.ts';
 import type { Reader, Quota, QuotaLimits } from './quota.ts';
 import type { Execute, Request } from '../generated/client_pb.ts';

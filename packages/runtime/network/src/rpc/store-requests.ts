@@ -9,7 +9,7 @@ import {
   type KeyRequest,
   type KeyWatchRequest,
   type StoreRequest,
-} from '../store/model.ts';
+} from '@hypersync/kv-model';
 import { ownBytes, sessionToken, type Ask } from './codec.ts';
 import type { ExecuteOptions } from './messages.ts';
 

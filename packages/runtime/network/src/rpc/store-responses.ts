@@ -1,8 +1,15 @@
 /** @file Converts store responses and the batches of key watches to and from the messages of client.proto. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type * as pb from '../generated/client_pb.ts';
-import type { KeyChange, KeyEntry, KeyResult, KeyWatchBatch, LeaseInfo } from '../store/model.ts';
-import type { StoreResponse, StoreResult } from '../store/model.ts';
+import type {
+  KeyChange,
+  KeyEntry,
+  KeyResult,
+  KeyWatchBatch,
+  LeaseInfo,
+  StoreResponse,
+  StoreResult,
+} from '@hypersync/kv-model';
 import type { Outcome } from './codec.ts';
 
 type ResultInit = NonNullable<MessageInitShape<typeof pb.ExecutedSchema>['result']>;

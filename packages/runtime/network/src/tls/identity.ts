@@ -1,14 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-
-/** Client roles. Each includes the permissions of those before it. */
-export const ROLES = ['read', 'write', 'admin'] as const;
-export type Role = (typeof ROLES)[number];
-
-/** A client, authenticated by token or certificate. */
-export interface ClientIdentity {
-  readonly name: string;
-  readonly role: Role;
-}
+import { ROLES, type ClientIdentity } from '@hypersync/access';
 
 const NAMESPACE = 'urn:hypersync:';
 const NODE = `${NAMESPACE}node:`;

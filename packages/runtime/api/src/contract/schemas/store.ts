@@ -1,5 +1,5 @@
 import { LIMITS } from '@hypersync/base';
-import { COMPARISON_OPERATORS, COMPARISON_TARGETS } from '@hypersync/network';
+import { COMPARISON_OPERATORS, COMPARISON_TARGETS } from '@hypersync/kv-model';
 import type { Schema } from '../operation.ts';
 import { choice, count, flag, list, object, orNull, ref, text } from '../schema.ts';
 import { ENTRY_METADATA, proposedValue } from './values.ts';

@@ -1,7 +1,8 @@
 import { isIP } from 'node:net';
 import { parseInstant, systemClock, toUtf8 } from '@hypersync/base';
 import { describeVerdict, Policy } from '@hypersync/compliance/access';
-import { ACTIONS, isKeyAction, permissionsFor, prefixRange, type Action, type Role } from '@hypersync/network/access';
+import { ACTIONS, isKeyAction, permissionsFor, type Action, type Role } from '@hypersync/access';
+import { prefixRange } from '@hypersync/kv-model';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { ownNode } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';

@@ -11,7 +11,7 @@ import {
   type HoldChange,
 } from '@hypersync/compliance/audit';
 import { applyRetention, type AuditLog, type Log } from '@hypersync/host';
-import type { AuditConfiguration } from '@hypersync/manifest';
+import type { AuditConfiguration } from '@hypersync/settings';
 
 export { refusingWhenFull } from '@hypersync/compliance/audit';
 

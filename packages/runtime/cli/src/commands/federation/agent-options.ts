@@ -1,6 +1,6 @@
 /** @file Turns an agent's settings into the options of `startAgent`, and checks those that depend on each other. */
 import { engineAddressFrom, type AgentOptions, type ElectionMethod } from '@hypersync/federation';
-import type { FederationSettings } from '@hypersync/manifest/federation';
+import type { FederationSettings } from '@hypersync/settings/federation-settings';
 import { isLoopback } from '@hypersync/network';
 import type { Context } from '../../context.ts';
 import type { NodeFlags } from '../../remote/endpoints.ts';

@@ -1,5 +1,5 @@
 import { startAgent, type Agent, type AgentOptions } from '@hypersync/federation';
-import { AGENT_SETTINGS } from '@hypersync/manifest/federation-settings';
+import { AGENT_SETTINGS } from '@hypersync/settings/federation-setting-names';
 import type { ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
 import { agentOptionsOf, clusterFlagsOf } from './agent-options.ts';

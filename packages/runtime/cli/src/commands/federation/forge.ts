@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { startForge, type LedgerOptions } from '@hypersync/federation';
-import type { FederationSettings } from '@hypersync/manifest/federation';
-import { FORGE_SETTINGS } from '@hypersync/manifest/federation-settings';
+import type { FederationSettings } from '@hypersync/settings/federation-settings';
+import { FORGE_SETTINGS } from '@hypersync/settings/federation-setting-names';
 import type { ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
 import { readTokens, Secrets } from './secrets.ts';

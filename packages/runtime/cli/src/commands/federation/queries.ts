@@ -1,7 +1,7 @@
 import { LIMITS } from '@hypersync/base';
 import { DEFAULT_AGENT_LISTEN, fetchAgentStatus, ForgeClient } from '@hypersync/federation';
-import type { FederationSettings } from '@hypersync/manifest/federation';
-import { AGENT_SETTINGS, QUERY_SETTINGS } from '@hypersync/manifest/federation-settings';
+import type { FederationSettings } from '@hypersync/settings/federation-settings';
+import { AGENT_SETTINGS, QUERY_SETTINGS } from '@hypersync/settings/federation-setting-names';
 import { formatAddress } from '@hypersync/network';
 import type { ConfigurationFlags } from '../../configuration.ts';
 import { aborted, integerFlag, usageError, type Context } from '../../context.ts';

@@ -1,6 +1,6 @@
 import { codes, errorFrom, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { Seals, type Log } from '@hypersync/federation';
-import type { FederationSettings, SecretSource } from '@hypersync/manifest/federation';
+import type { FederationSettings, SecretSource } from '@hypersync/settings/federation-settings';
 
 /** The seals and deploy tokens of a process. Those that come from files can be reloaded. */
 export class Secrets {

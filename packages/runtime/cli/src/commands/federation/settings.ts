@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { LIMITS, readUserText } from '@hypersync/base';
 import type { ForgeClientOptions } from '@hypersync/federation';
-import { FederationSettings } from '@hypersync/manifest/federation';
-import type { FederationSetting } from '@hypersync/manifest/federation-settings';
+import { FederationSettings } from '@hypersync/settings/federation-settings';
+import type { FederationSetting } from '@hypersync/settings/federation-setting-names';
 import { bindableHost, parseAddress } from '@hypersync/network';
 import { settingSources, type ConfigurationFlags } from '../../configuration.ts';
 import { absolute, type Context } from '../../context.ts';

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { quorumOf, type Epoch } from '@hypersync/host';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import type { Context } from '../../context.ts';
 import { offerOfVendor } from '../../configuration.ts';
 

@@ -3,7 +3,8 @@ import type { KeyObject } from 'node:crypto';
 import { bytesEqual, codes, HyperSyncError } from '@hypersync/base';
 import type { AuditLog, Host, Log, Node } from '@hypersync/host';
 import { multiSignatureDriver, MultiSigner } from '@hypersync/host/multisig';
-import { firstTierWith, tierCovers, tierName, type NodeConfiguration } from '@hypersync/manifest';
+import { firstTierWith, tierCovers, tierName } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 import { invalidKeys, readMemberKeys, readPrivateKey } from './keys.ts';
 
 type Settings = NonNullable<NodeConfiguration['multiSignatures']>;

@@ -2,7 +2,7 @@
 import { codes, HyperSyncError, toUtf8, LIMITS } from '@hypersync/base';
 import { PersonalDataService, type RecordStore, type StoredRecord } from '@hypersync/compliance/personal-data';
 import type { AuditLog, Log, Node } from '@hypersync/host';
-import { keyAfter, prefixRange, type KeyEntry } from '@hypersync/network';
+import { keyAfter, prefixRange, type KeyEntry } from '@hypersync/kv-model';
 
 const TOPIC = 'personal data';
 

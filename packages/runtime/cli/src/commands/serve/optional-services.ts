@@ -1,7 +1,7 @@
 /** @file The services that a node loads only if they are configured. */
 import type { Api } from '@hypersync/api';
 import type { AuditLog, Host, Log, Node } from '@hypersync/host';
-import type { NodeConfiguration } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
 
 export interface ServiceDeps {
   readonly dataDir: string;

@@ -22,3 +22,5 @@ export function canonicalSettings<T>(config: Readonly<Record<string, T>>): Reado
   });
   return Object.fromEntries(entries);
 }
+
+export type Config = Readonly<Record<string, unknown>>;

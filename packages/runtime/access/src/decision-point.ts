@@ -1,5 +1,5 @@
-import type { KeyRange } from '../store/model.ts';
-import { ROLES, type ClientIdentity, type Role } from '../tls/identity.ts';
+import type { KeyRange } from '@hypersync/kv-model';
+import { ROLES, type ClientIdentity, type Role } from './roles.ts';
 import { ACTIONS, type Action } from './actions.ts';
 
 /** An authenticated client at a source address. */

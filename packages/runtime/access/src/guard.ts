@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
-import type { StoreRequest, StoreResponse } from '../store/model.ts';
+import type { StoreRequest, StoreResponse } from '@hypersync/kv-model';
 import type { Action } from './actions.ts';
 import type { DecisionPoint, Permission, Requester } from './decision-point.ts';
 import { accessFor, ALL_KEYS, type LeaseAccess } from './permissions.ts';

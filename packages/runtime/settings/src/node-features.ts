@@ -1,5 +1,5 @@
 import { formatSize, LIMITS, parseSize } from '@hypersync/base';
-import type { NodeSettings } from './settings/node-settings.ts';
+import type { NodeSettings } from './node-settings.ts';
 
 export interface FeatureConfiguration {
   readonly featureVersion?: number;

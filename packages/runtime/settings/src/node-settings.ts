@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
-import { NODE_VALIDATORS } from '../generated/node-validators.mjs';
-import type { NodeConfigurationFile } from '../node-configuration.ts';
+import { NODE_VALIDATORS } from './generated/node-validators.mjs';
+import type { NodeConfigurationFile } from './node-configuration-file.ts';
 import { LayeredSettings, READERS, type Override } from './layered-settings.ts';
 import { NODE_SETTINGS } from './node-setting-names.ts';
 import type { SettingSources } from './sources.ts';

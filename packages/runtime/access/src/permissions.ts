@@ -1,5 +1,5 @@
 /** @file Derives the permissions that a request needs. The one that takes the highest role comes first. */
-import type { KeyRange, KeyRequest, StoreRequest } from '../store/model.ts';
+import type { KeyRange, KeyRequest, StoreRequest } from '@hypersync/kv-model';
 import { isKeyAction, type Action } from './actions.ts';
 import type { Permission } from './decision-point.ts';
 

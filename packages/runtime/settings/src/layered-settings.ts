@@ -1,7 +1,6 @@
 import { codes, HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
 import type { ValidateFunction } from 'ajv';
-import { explainProblem, type Problem } from '../explain-problem.ts';
-import { parsePositionedYaml, type PositionedYaml } from '../parse-yaml.ts';
+import { explainProblem, type Problem, parsePositionedYaml, type PositionedYaml } from '@hypersync/document-parser';
 import type { SettingPath, SettingSources } from './sources.ts';
 
 /** A configuration key that also has a flag and an environment variable. */

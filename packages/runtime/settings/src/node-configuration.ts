@@ -1,77 +1,13 @@
 import { isIP } from 'node:net';
 import type { HyperSyncError } from '@hypersync/base';
-import type { Config } from './documents.ts';
-import { nearestOf } from './explain-problem.ts';
-import { canonicalSetting, canonicalSettings } from './mechanism-settings.ts';
+import { type Config, canonicalSetting, canonicalSettings } from './mechanism-settings.ts';
+import { nearestOf } from '@hypersync/document-parser';
 import { defaultMechanismIn, isLoopback, loopbackBeside, PORT_OFFSETS } from './node-defaults.ts';
 import { featuresOf, type FeatureConfiguration } from './node-features.ts';
-import { NodeSettings } from './settings/node-settings.ts';
-import type { SettingSources } from './settings/sources.ts';
-import { configurationProblems, type Rules } from './rules.ts';
-
-type LogLevel = 'debug' | 'info' | 'warn' | 'error';
-
-/** The validated configuration file, with schema defaults applied. Durations are strings such as `5s`. */
-export interface NodeConfigurationFile {
-  readonly consensus: {
-    readonly node_id: string;
-    readonly cluster_name: string;
-    readonly bind_address: string;
-    readonly client_address?: string;
-    readonly api_address?: string;
-    readonly etcd_address?: string;
-    readonly data_dir?: string;
-    readonly log_level: LogLevel;
-    readonly traces_endpoint?: string;
-    readonly record: boolean;
-    readonly join: boolean;
-    readonly feature_version?: number;
-    readonly state?: { readonly quota?: string | number; readonly history?: number };
-    readonly personal_data?: { readonly enabled?: boolean; readonly key_dir?: string };
-    readonly governance?: {
-      readonly enabled?: boolean;
-      readonly minimum_stake?: number;
-      readonly slash_percent?: number;
-      readonly epoch_seconds?: number;
-    };
-    readonly audit?: {
-      readonly retention_days?: number;
-      readonly when_full?: AuditConfiguration['whenFull'];
-      readonly checkpoint_key_file?: string;
-      readonly checkpoint_dir?: string;
-      readonly checkpoint_interval?: string;
-    };
-    readonly multi_signatures?: { readonly key_file: string; readonly members_file: string };
-    readonly discovery?: string;
-    readonly peers: readonly {
-      readonly address?: string;
-      readonly id?: string;
-      readonly weight: number;
-      readonly public_key?: string;
-    }[];
-    readonly protocol: {
-      readonly type?: string;
-      readonly timeout: string;
-      readonly retries: number;
-      readonly config: Config;
-    };
-    readonly security: {
-      readonly tls_enabled: boolean;
-      readonly cert_file?: string;
-      readonly key_file?: string;
-      readonly ca_file?: string;
-      readonly api_tokens_file?: string;
-      readonly access_policy_file?: string;
-      readonly signing_key_file?: string;
-    };
-    readonly fault_tolerance: {
-      readonly failure_detector: 'phi_accrual';
-      readonly suspect_threshold: number;
-      readonly heartbeat_interval: string;
-      readonly max_clock_error: string;
-    };
-  };
-}
+import { NodeSettings } from './node-settings.ts';
+import type { SettingSources } from './sources.ts';
+import { configurationProblems, type ConfigurationRules } from './configuration-rules.ts';
+import type { LogLevel, AuditFullAction } from './node-configuration-file.ts';
 
 /** The resolved configuration of a node. Paths are absolute, durations are in ms, and unset options are null. */
 export interface NodeConfiguration {
@@ -126,7 +62,7 @@ export interface NodeConfiguration {
 /** How a node maintains its audit log. */
 export interface AuditConfiguration {
   readonly retentionDays: number | null;
-  readonly whenFull: 'continue' | 'refuse-writes' | 'refuse-all';
+  readonly whenFull: AuditFullAction;
   readonly checkpoints: { readonly keyFile: string; readonly directory: string; readonly intervalMs: number } | null;
 }
 
@@ -154,7 +90,7 @@ export interface PeerConfiguration {
 export interface MechanismOffer {
   /** The default configuration of each mechanism, by ID. */
   readonly mechanisms: ReadonlyMap<string, Config>;
-  readonly rules: Rules;
+  readonly rules: ConfigurationRules;
 }
 
 /**

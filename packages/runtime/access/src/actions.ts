@@ -1,4 +1,4 @@
-import type { Role } from '../tls/identity.ts';
+import type { Role } from './roles.ts';
 
 /** Everything that a client can be allowed to do, with the lowest role that may do it under the default policy. */
 export const ACTIONS = {

@@ -1,0 +1,10 @@
+/** Client roles. Each includes the permissions of those before it. */
+export const ROLES = ['read', 'write', 'admin'] as const;
+
+export type Role = (typeof ROLES)[number];
+
+/** A client, authenticated by token or certificate. */
+export interface ClientIdentity {
+  readonly name: string;
+  readonly role: Role;
+}

@@ -1,0 +1,4 @@
+/** @file The data model of the key-value store: its requests and responses, their checks, and saved entries. */
+export * from './model.ts';
+export { checkKeyWatch, checkStoreRequest } from './check-request.ts';
+export { decodeSavedEntries, encodeSavedEntry, type SavedEntry } from './saved-entry.ts';

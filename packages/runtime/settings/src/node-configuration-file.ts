@@ -1,0 +1,68 @@
+import type { Config } from './mechanism-settings.ts';
+
+export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
+
+/** What a node does when it cannot write its audit log. */
+export type AuditFullAction = 'continue' | 'refuse-writes' | 'refuse-all';
+
+/** The validated configuration file, with schema defaults applied. Durations are strings such as `5s`. */
+export interface NodeConfigurationFile {
+  readonly consensus: {
+    readonly node_id: string;
+    readonly cluster_name: string;
+    readonly bind_address: string;
+    readonly client_address?: string;
+    readonly api_address?: string;
+    readonly etcd_address?: string;
+    readonly data_dir?: string;
+    readonly log_level: LogLevel;
+    readonly traces_endpoint?: string;
+    readonly record: boolean;
+    readonly join: boolean;
+    readonly feature_version?: number;
+    readonly state?: { readonly quota?: string | number; readonly history?: number };
+    readonly personal_data?: { readonly enabled?: boolean; readonly key_dir?: string };
+    readonly governance?: {
+      readonly enabled?: boolean;
+      readonly minimum_stake?: number;
+      readonly slash_percent?: number;
+      readonly epoch_seconds?: number;
+    };
+    readonly audit?: {
+      readonly retention_days?: number;
+      readonly when_full?: AuditFullAction;
+      readonly checkpoint_key_file?: string;
+      readonly checkpoint_dir?: string;
+      readonly checkpoint_interval?: string;
+    };
+    readonly multi_signatures?: { readonly key_file: string; readonly members_file: string };
+    readonly discovery?: string;
+    readonly peers: readonly {
+      readonly address?: string;
+      readonly id?: string;
+      readonly weight: number;
+      readonly public_key?: string;
+    }[];
+    readonly protocol: {
+      readonly type?: string;
+      readonly timeout: string;
+      readonly retries: number;
+      readonly config: Config;
+    };
+    readonly security: {
+      readonly tls_enabled: boolean;
+      readonly cert_file?: string;
+      readonly key_file?: string;
+      readonly ca_file?: string;
+      readonly api_tokens_file?: string;
+      readonly access_policy_file?: string;
+      readonly signing_key_file?: string;
+    };
+    readonly fault_tolerance: {
+      readonly failure_detector: 'phi_accrual';
+      readonly suspect_threshold: number;
+      readonly heartbeat_interval: string;
+      readonly max_clock_error: string;
+    };
+  };
+}
