@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, readUserText, toUtf8 } from '@hypersync/base';
 import { parseYaml } from '@hypersync/manifest';
-import { CONFIG_LIMITS, settingText } from './settings.ts';
+import { CONFIG_LIMITS, settingText } from './config-values.ts';
 
 interface FileSetting {
   readonly value: string;

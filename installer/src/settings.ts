@@ -1,4 +1,4 @@
-import { codes, containsJwt, HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
+import { codes, containsJwt, HyperSyncError } from '@hypersync/base';
 import type { InstallerEnvironment } from './environment.ts';
 
 export type OutputForm = 'text' | 'json' | 'ndjson';
@@ -206,13 +206,3 @@ function withoutTrailingSlash(path: string): string {
 }
 
 const kebab = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-
-/**
- * Converts a YAML value to a string so that all sources are validated alike. Returns null unless it is a string or
- * number.
- */
-export function settingText(value: JsonValue | undefined): string | null {
-  return typeof value === 'string' || typeof value === 'number' ? String(value) : null;
-}
-
-export const CONFIG_LIMITS = { maxBytes: LIMITS.configBytes, maxDepth: 4 } as const;

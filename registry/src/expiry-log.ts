@@ -1,6 +1,6 @@
 import type { Clock } from '@hypersync/base';
 import { describeExpiry, expiriesOf } from './tree/expiry.ts';
-import type { RegistryLogger } from './server.ts';
+import type { RegistryLogger } from './logger.ts';
 import type { SignedRole } from './tree/signed-roles.ts';
 
 const REPEAT_MS = 24 * 3_600_000;

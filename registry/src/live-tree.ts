@@ -4,7 +4,7 @@ import { createAuthenticator, type Authenticator } from './authentication.ts';
 import { expiriesOf } from './tree/expiry.ts';
 import { createExpiryLog } from './expiry-log.ts';
 import { createMetadataPackages } from './metadata-package.ts';
-import type { RegistryLogger } from './server.ts';
+import type { RegistryLogger } from './logger.ts';
 import type { SignedRole } from './tree/signed-roles.ts';
 import { createTarballStore, type TarballStore } from './tree/tarball-store.ts';
 import { readTree } from './tree/tree.ts';

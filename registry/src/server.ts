@@ -9,13 +9,7 @@ import { createLiveTree, folderSource, type LiveTree } from './live-tree.ts';
 import { createMonitoring, type Monitoring } from './monitoring.ts';
 import { parseAddress } from './resource.ts';
 import { problemReply, replyTo, type Conditions, type Reply } from './respond.ts';
-
-/** The server's logger. A pino logger satisfies this interface. */
-export interface RegistryLogger {
-  info(facts: object, message: string): void;
-  warn(facts: object, message: string): void;
-  error(facts: object, message: string): void;
-}
+import type { RegistryLogger } from './logger.ts';
 
 export interface RegistryServerOptions {
   /** The directory of the registry tree that `hyper-publish` writes. It is ignored if `store` is given. */

@@ -1,20 +1,10 @@
 import { codes, HyperSyncError, LIMITS, readUserText, toUtf8 } from '@hypersync/base';
-import type { Catalog, MechanismCapabilities } from './catalog.ts';
-import type { Config } from '@hypersync/settings';
+import type { Catalog } from './catalog-types.ts';
 import { parseYaml } from '@hypersync/document-parser';
 import { profileProblem } from './rules.ts';
-import type { MechanismFacts, ResourceProfile } from './tier-manifest.ts';
 import { tierCovers } from './tier.ts';
 import { validateDocument } from './validate.ts';
-
-/** Everything that the catalog says about one mechanism. A vendor writes it for a mechanism of their own. */
-export interface CatalogEntry extends MechanismFacts {
-  readonly schemaVersion: 1;
-  readonly kind: 'catalog-entry';
-  readonly capabilities: MechanismCapabilities;
-  readonly profile: ResourceProfile;
-  readonly defaults: Config;
-}
+import type { CatalogEntry } from './catalog-types.ts';
 
 /** The most mechanisms that a tier manifest can list. */
 const MAX_MECHANISMS = 64;

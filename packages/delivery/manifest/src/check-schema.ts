@@ -1,6 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { ValidateFunction } from 'ajv';
-import type { SchemaId } from './documents.ts';
 import { explainProblem } from '@hypersync/document-parser';
 
 /**
@@ -11,7 +10,7 @@ import { explainProblem } from '@hypersync/document-parser';
 export function checkSchema(
   validate: ValidateFunction,
   value: unknown,
-  { schema, source }: { readonly schema: SchemaId; readonly source: string },
+  { schema, source }: { readonly schema: string; readonly source: string },
 ): void {
   if (validate(value)) return;
   const { path, message, fix } = explainProblem(validate.errors?.[0], value);

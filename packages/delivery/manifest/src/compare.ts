@@ -1,4 +1,4 @@
-import type { MechanismSource } from './catalog.ts';
+import type { MechanismSource } from './catalog-types.ts';
 import { formatEstimate, mebibytes, messagesPerDecision, GUARANTEE_NAMES, survives } from './recommend.ts';
 import { TIERS, tierName } from './tier.ts';
 

@@ -1,12 +1,9 @@
 import type { EvidencePolicy } from './evidence/policy.ts';
 import type { SignedEvidence } from './evidence/signed.ts';
-import type { MeasuredCost, MechanismCapabilities, TierSource } from './catalog.ts';
-import type { CatalogEntry } from './catalog-entry.ts';
+import type { MeasuredCost, MechanismCapabilities, TierSource, Rules, CatalogEntry } from './catalog-types.ts';
 import type { LockFile } from './lock-file.ts';
 import type { NodeConfigurationFile, Config } from '@hypersync/settings';
-import type { AccessTable, RegistryInfo, TierView } from './registry-tree.ts';
 import type { RevocationList } from './revocations.ts';
-import type { Rules } from './catalog-types.ts';
 import type { SignerPolicy } from './signer-policy.ts';
 import type { MechanismFacts, ResourceProfile, TierManifest } from './tier-manifest.ts';
 import type { TierId } from './tier.ts';
@@ -67,3 +64,34 @@ export interface Documents extends InstallationDocuments, NodeDocuments {
 
 /** Names of the schemas in `schemas/`, without `.schema.json`. */
 export type SchemaId = keyof Documents;
+
+/** The contents of `registry.json`, the first file that a registry server reads. */
+export interface RegistryInfo {
+  readonly schemaVersion: 1;
+  readonly kind: 'registry';
+  readonly vendor: string;
+  /** The public URL, without a trailing slash. Every packument's `dist.tarball` starts with it. */
+  readonly origin: string;
+  /**
+   * Increases with every publication, starting from 0. It is written last, so a reader that sees it sees the whole
+   * release.
+   */
+  readonly release: number;
+}
+
+/**
+ * The contents of `access.json`: the lowest tier that includes each npm package. The server cannot start without it.
+ */
+export interface AccessTable {
+  readonly schemaVersion: 1;
+  readonly kind: 'access';
+  readonly packages: Readonly<Record<string, TierId>>;
+}
+
+/** The contents of `views/<slug>.json`: the versions of each npm package that have been promoted to the tier. */
+export interface TierView {
+  readonly schemaVersion: 1;
+  readonly kind: 'tier-view';
+  readonly tier: TierId;
+  readonly packages: Readonly<Record<string, readonly string[]>>;
+}

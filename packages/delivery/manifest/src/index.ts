@@ -26,28 +26,17 @@ export { parseTierManifest } from './tier-manifest.ts';
 export { parseSignerPolicy, type PackageRule, type SignerKey, type SignerPolicy } from './signer-policy.ts';
 export { parseRevocationList, yankOf, type Revocation, type RevocationList, type YankLevel } from './revocations.ts';
 export { parseLockFile, serializeLockFile, type LockedArtifact, type LockFile } from './lock-file.ts';
-export {
-  loadCatalog,
-  type Catalog,
-  type MeasuredCost,
-  type MechanismCapabilities,
-  type MechanismSource,
-  type TierSource,
-} from './catalog.ts';
-export { readCatalogEntry, withCatalogEntry, type CatalogEntry } from './catalog-entry.ts';
+export { loadCatalog } from './catalog.ts';
+export type { Catalog, MeasuredCost, MechanismCapabilities, MechanismSource, TierSource } from './catalog-types.ts';
+export { readCatalogEntry, withCatalogEntry } from './catalog-entry.ts';
+export type { CatalogEntry } from './catalog-types.ts';
 export { effectiveConfig, mechanismOf } from './mechanism.ts';
 export { canonicalSettings } from '@hypersync/settings';
 export { configurationProblems } from '@hypersync/settings';
 export type { CatalogRule, Rules } from './catalog-types.ts';
 export type { ConfigurationRule } from '@hypersync/settings';
-export {
-  parseAccessTable,
-  parseRegistryInfo,
-  parseTierView,
-  type AccessTable,
-  type RegistryInfo,
-  type TierView,
-} from './registry-tree.ts';
+export { parseAccessTable, parseRegistryInfo, parseTierView } from './registry-tree.ts';
+export type { AccessTable, RegistryInfo, TierView } from './documents.ts';
 export {
   messagesPerDecision,
   GUARANTEE_NAMES,

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { Catalog, MechanismSource } from './catalog.ts';
+import type { Catalog, MechanismSource } from './catalog-types.ts';
 import type { Config } from '@hypersync/settings';
 import { tierCovers, tierName, type TierId } from './tier.ts';
 

@@ -1,4 +1,4 @@
-import type { Catalog, MechanismSource, TierSource } from './catalog.ts';
+import type { Catalog, MechanismSource, TierSource } from './catalog-types.ts';
 import type { MechanismFacts } from './tier-manifest.ts';
 import { tierCovers, tierName, type TierId } from './tier.ts';
 

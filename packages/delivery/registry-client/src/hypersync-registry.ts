@@ -2,7 +2,7 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { appendPath, checkMetadataPath, checkVersion, splitName } from './http/address.ts';
 import { fetchBytes, type Connection } from './connection.ts';
 import { downloadExactly } from './download.ts';
-import type { Registry } from './registry.ts';
+import type { Registry } from './registry-interface.ts';
 
 /** Creates a client for a HyperSync registry, which serves TUF metadata and signature bundles under `/-/hypersync/`. */
 export function hypersyncRegistry(connection: Connection, partials: string | null): Registry {

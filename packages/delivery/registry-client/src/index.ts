@@ -2,7 +2,8 @@
  * @file Clients for HyperSync registries and standard npm registries, with size limits, credentials, proxies and
  * retries. Callers must verify everything that these clients return.
  */
-export { openRegistry, type Registry, type RegistryOptions } from './registry.ts';
+export { openRegistry, type RegistryOptions } from './registry.ts';
+export type { Registry } from './registry-interface.ts';
 export type { NetworkLimits } from './connection.ts';
 export type { DownloadProgress } from './download.ts';
 export { METADATA_PACKAGE, type Unpack } from './npm-registry.ts';

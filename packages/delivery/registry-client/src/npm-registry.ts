@@ -5,7 +5,7 @@ import { downloadExactly, downloadUnsigned } from './download.ts';
 import { displayUrl } from './http/failures.ts';
 import { bundleFile, checkSize } from './hypersync-registry.ts';
 import { distOf, fetchPackument, isObject, matchesDist, notPackument, packumentUrl, tarballUrl } from './packument.ts';
-import type { Registry } from './registry.ts';
+import type { Registry } from './registry-interface.ts';
 import { isGzip } from './http/response.ts';
 
 /** Extracts a gzipped tarball in memory, and returns its files by path. */

@@ -1,10 +1,10 @@
 import { codes, LIMITS, type HyperSyncError } from '@hypersync/base';
 import { appendPath } from './http/address.ts';
 import { createConnection, fetchBytes, type Connection, type ConnectionOptions } from './connection.ts';
-import type { DownloadProgress } from './download.ts';
 import { hypersyncRegistry } from './hypersync-registry.ts';
 import { METADATA_PACKAGE, npmRegistry, readPackument, type Unpack } from './npm-registry.ts';
 import { isUnknownPath } from './http/refusals.ts';
+import type { Registry } from './registry-interface.ts';
 
 export interface RegistryOptions extends ConnectionOptions {
   /**
@@ -14,30 +14,6 @@ export interface RegistryOptions extends ConnectionOptions {
   readonly kind: 'hypersync' | 'npm' | 'auto';
   /** The directory in which to save partial downloads, or null to resume only within this process. */
   readonly partials: string | null;
-}
-
-/**
- * A source of unverified metadata and artifacts. Every call has size and time limits, and fails with an HS-14xx code
- * that identifies the cause.
- */
-export interface Registry {
-  readonly address: string;
-  readonly kind: 'hypersync' | 'npm';
-  /** Fetches a file of the TUF repository, such as `metadata/timestamp.json`. Returns null if it does not exist. */
-  metadata(path: string, maxBytes: number): Promise<Uint8Array | null>;
-  /** Downloads a tarball, resuming if necessary. Throws HS-1408 unless it has the given size and digest. */
-  tarball(
-    wanted: { name: string; version: string; size: number; sha512: string },
-    onProgress?: (progress: DownloadProgress) => void,
-  ): Promise<Uint8Array>;
-  bundle(wanted: { name: string; version: string; size: number }): Promise<Uint8Array>;
-  /** Fetches one of a package's additional bundles. Returns null if it does not exist. */
-  additionalBundle?(wanted: {
-    name: string;
-    version: string;
-    kind: 'ml-dsa' | 'witnessed';
-  }): Promise<Uint8Array | null>;
-  close(): Promise<void>;
 }
 
 /**

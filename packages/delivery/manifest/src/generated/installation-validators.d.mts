@@ -1,4 +1,8 @@
 import type { ValidateFunction } from 'ajv';
-import type { InstallationDocuments } from '../documents.ts';
 
-export declare const INSTALLATION_VALIDATORS: Readonly<Record<keyof InstallationDocuments, ValidateFunction>>;
+export declare const INSTALLATION_VALIDATORS: Readonly<
+  Record<
+    'evidence-policy' | 'lock' | 'revocations' | 'signed-evidence' | 'signer-policy' | 'tier-manifest',
+    ValidateFunction
+  >
+>;

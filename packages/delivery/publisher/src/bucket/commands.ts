@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { AddCommand } from '../cli/program.ts';
+import type { AddCommand } from '../cli/command.ts';
 
 /** Adds the `tree move` command. */
 export function addTreeCommands(program: Command, add: AddCommand): void {

@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { Option, type Command } from 'commander';
 import { report } from '../cli/catalog-commands.ts';
 import { readLine } from '../cli/passphrase.ts';
-import type { AddCommand, CommandContext } from '../cli/program.ts';
+import type { AddCommand, CommandContext } from '../cli/command.ts';
 import type { Signer } from '../signer.ts';
 import type { Ceremony } from './ceremony-file.ts';
 

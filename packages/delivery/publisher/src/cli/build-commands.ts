@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { Option, type Command } from 'commander';
 import { ownCheckout } from '../own-checkout.ts';
-import type { AddCommand } from './program.ts';
+import type { AddCommand } from './command.ts';
 
 interface PackageVersion {
   readonly name: string;

@@ -1,6 +1,6 @@
 import { parseTier, tierName } from '@hypersync/manifest';
 import type { Command } from 'commander';
-import { wholeNumber, type AddCommand } from './program.ts';
+import { wholeNumber, type AddCommand } from './command.ts';
 
 const DEFAULT_DAYS = 90;
 

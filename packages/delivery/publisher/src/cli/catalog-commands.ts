@@ -5,7 +5,7 @@ import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.
 import { expiryWarnings, formatExpiries } from '../expiry.ts';
 import { KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { formatPlan } from '../publication/publication-plan.ts';
-import type { AddCommand, CommandContext } from './program.ts';
+import type { AddCommand, CommandContext } from './command.ts';
 
 interface ChangeFlags {
   readonly dryRun?: boolean;

@@ -6,7 +6,7 @@ import { addBundleCommand } from './bundle-command.ts';
 import { addCatalogCommands } from './catalog-commands.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLicenseCommands } from './license-commands.ts';
-import type { AddCommand } from './program.ts';
+import type { AddCommand } from './command.ts';
 import { addSigstoreCommands } from '../sigstore/commands.ts';
 import { addStatusCommand } from './status-command.ts';
 

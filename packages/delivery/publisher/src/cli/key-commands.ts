@@ -3,7 +3,7 @@ import { addCeremonyCommands } from '../ceremony/commands.ts';
 import { formatPlan } from '../publication/publication-plan.ts';
 import { exportPublicKey, KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { report } from './catalog-commands.ts';
-import type { AddCommand } from './program.ts';
+import type { AddCommand } from './command.ts';
 
 /** Adds the `keys list`, `keys export` and `keys rotate` commands. */
 export function addKeyCommands(program: Command, add: AddCommand): void {

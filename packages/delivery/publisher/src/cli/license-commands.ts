@@ -2,7 +2,7 @@ import { parseTier, tierName } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import type { IssuedLicense } from '../licenses.ts';
 import { report } from './catalog-commands.ts';
-import { wholeNumber, type AddCommand } from './program.ts';
+import { wholeNumber, type AddCommand } from './command.ts';
 
 interface IssueFlags {
   readonly customer: string;

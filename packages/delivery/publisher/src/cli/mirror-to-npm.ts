@@ -6,7 +6,7 @@ import { publishToNpm } from '../publish-to-npm.ts';
 import { requirePublished } from '../publication/publish.ts';
 import { readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
-import type { CommandContext } from './program.ts';
+import type { CommandContext } from './command.ts';
 import { checkSecretPath } from './secret-path.ts';
 
 /** `hyper-publish publish --to-npm`. A dry run lists the packages and does not contact the registry. */

@@ -1,45 +1,10 @@
 import { codes, errorFrom, HyperSyncError, redact } from '@hypersync/base';
 import { Command, CommanderError, Option } from 'commander';
-import { createConsole, type Console, type OutputForm, type PublisherEnvironment } from './console.ts';
+import { createConsole, type Console, type PublisherEnvironment } from './console.ts';
 import type { Secret } from '@hypersync/registry-client';
 import about from '../../package.json' with { type: 'json' };
 import { ignoreSecrets } from '../gitignore.ts';
-import type { Workspace } from '../workspace.ts';
-
-/** The flags common to all commands. */
-export interface CommonFlags {
-  readonly workspace: string;
-  readonly output: OutputForm;
-  readonly passphraseFile?: string;
-  readonly passphraseStdin?: boolean;
-  readonly pinFile?: string;
-  readonly pinStdin?: boolean;
-  readonly dryRun?: boolean;
-}
-
-/** The dependencies of a command. */
-export interface CommandContext {
-  readonly environment: PublisherEnvironment;
-  readonly console: Console;
-  /** Opens the workspace, with progress going to stderr. A command that writes also completes its `.gitignore`. */
-  workspace(options?: { readonly readOnly: boolean }): Promise<Workspace>;
-  /** Reads the passphrase, or returns null if none was given. `neededPassphrase` throws HS-1706 instead. */
-  passphrase(): Promise<Secret | null>;
-  neededPassphrase(): Promise<Secret>;
-  /** Runs another command with the given context, and throws its error. */
-  run(argv: readonly string[], context: CommandContext): Promise<void>;
-}
-
-export type Action<F> = (context: CommandContext, flags: F & CommonFlags, args: readonly string[]) => Promise<void>;
-
-/** Adds a command with the common flags, output and error handling. */
-export type AddCommand = <F>(
-  parent: Command,
-  usage: string,
-  summary: string,
-  examples: readonly string[],
-  action: Action<F>,
-) => Command;
+import type { CommonFlags, CommandContext, AddCommand } from './command.ts';
 
 /** Runs `hyper-publish` and resolves to its exit code. Errors of a command are printed instead of thrown. */
 export async function runPublisher(argv: readonly string[], environment: PublisherEnvironment): Promise<number> {
@@ -159,15 +124,4 @@ function contextFor(environment: PublisherEnvironment, console: Console, flags: 
       return secret;
     },
   };
-}
-
-/** Parses a flag's value as a non-negative integer, or throws HS-1002. */
-export function wholeNumber(flag: string, text: string | undefined, otherwise: number): number {
-  if (text === undefined) return otherwise;
-  const value = Number(text);
-  if (/^\d{1,9}$/.test(text)) return value;
-  throw new HyperSyncError(
-    codes.invalidUsage,
-    `${flag} must be a whole number, 0 or more, but it is ${JSON.stringify(text.slice(0, 40))}.`,
-  );
 }

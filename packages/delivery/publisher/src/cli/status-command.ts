@@ -2,7 +2,7 @@ import { parseTier, tierName } from '@hypersync/manifest';
 import type { Command } from 'commander';
 import { expiryPhrase, formatExpiries } from '../expiry.ts';
 import type { WorkspaceStatus } from '../status.ts';
-import type { AddCommand } from './program.ts';
+import type { AddCommand } from './command.ts';
 
 /** Adds the `status` command. */
 export function addStatusCommand(program: Command, add: AddCommand): void {

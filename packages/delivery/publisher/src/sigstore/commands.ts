@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { codes, HyperSyncError, LIMITS, parseJson, readUserText, toUtf8 } from '@hypersync/base';
 import type { Command } from 'commander';
-import type { AddCommand, CommandContext } from '../cli/program.ts';
+import type { AddCommand, CommandContext } from '../cli/command.ts';
 import type { SigstoreSettings } from './settings.ts';
 import type { VerifyFlags } from './verify-file.ts';
 
