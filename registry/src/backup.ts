@@ -7,6 +7,7 @@ import { Pack } from 'tar';
 import { fsck, type FsckReport } from './fsck.ts';
 import { treeFingerprint } from './tree/tree-files.ts';
 import { listTree } from './tree/tree-listing.ts';
+import { flush } from '@hypersync/base/durable-write';
 
 /** The result of {@link backup}. */
 export interface BackupReport {
@@ -126,15 +127,6 @@ async function copyTree(tree: string, to: string): Promise<{ files: number; byte
   }
   for (const folder of folders) await flush(folder);
   return { files: files.length, bytes };
-}
-
-async function flush(path: string): Promise<void> {
-  const handle = await open(path, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
 }
 
 /** Streams the tree into a tar file and fsyncs it. Times, owners and modes are fixed, so the output is reproducible. */

@@ -1,13 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { codes, HyperSyncError, isHyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, systemRandom, toUtf8 } from '@hypersync/base';
+import { backoffDelay, equalJitter, type Backoff } from '@hypersync/base/backoff';
 import { ServiceError } from './responses.ts';
 import { storeSettings, type StoreOptions, type StoreSettings } from './settings.ts';
 import type { ListedObject, ObjectStore } from './store.ts';
 
 /** A transfer may take one more millisecond for this many bytes. */
 const BYTES_PER_MS = 64;
-const FIRST_BACKOFF_MS = 200;
+const BACKOFF: Backoff = { firstMs: 200, maxMs: Infinity };
 
 /**
  * Opens an object store, loading only its own client library. It sends no request.
@@ -33,7 +34,7 @@ export async function openStore(options: StoreOptions): Promise<ObjectStore> {
         if (attempt >= attempts)
           throw failure(codes.storeUnreachable, settings, what, signal.aborted ? 'timed out' : reasonOf(thrown));
       }
-      await delay(FIRST_BACKOFF_MS * 2 ** (attempt - 1) * (0.5 + Math.random() / 2));
+      await delay(equalJitter(backoffDelay(BACKOFF, attempt - 1), systemRandom));
     }
   };
   return {

@@ -1,49 +1,13 @@
-import {
-  closeSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeSync,
-} from 'node:fs';
-import { dirname } from 'node:path';
+import { readFileSync, statSync } from 'node:fs';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { replaceFileSync } from '@hypersync/base/durable-write';
 
 /** Replaces a file atomically and durably: writes a temporary file, fsyncs it, renames it and fsyncs the directory. */
 export function writeDurably(path: string, bytes: Uint8Array, mode = 0o644): void {
-  const directory = dirname(path);
-  const temporary = `${path}.${process.pid}.new`;
   try {
-    mkdirSync(directory, { recursive: true });
-    rmSync(temporary, { force: true });
-    writeFlushed(temporary, bytes, mode);
-    renameSync(temporary, path);
-    syncDirectory(directory);
+    replaceFileSync(path, bytes, { mode, temporary: `${path}.${process.pid}.new` });
   } catch (cause) {
     throw diskError(path, cause);
-  }
-}
-
-/** Creates and fsyncs a file. The caller must fsync the directory. It throws raw system errors. */
-export function writeFlushed(path: string, bytes: Uint8Array, mode = 0o644): void {
-  const file = openSync(path, 'wx', mode);
-  try {
-    for (let written = 0; written < bytes.length;) written += writeSync(file, bytes, written);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
-}
-
-export function syncDirectory(directory: string): void {
-  const handle = openSync(directory, 'r');
-  try {
-    fsyncSync(handle);
-  } finally {
-    closeSync(handle);
   }
 }
 

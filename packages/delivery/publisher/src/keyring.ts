@@ -14,7 +14,8 @@ import {
 import { TIERS, type TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { deferralOf, isOfflineRole } from './ceremony/deferral.ts';
-import { readBounded, syncDirectory, writeDurably } from './durable-files.ts';
+import { readBounded, writeDurably } from './durable-files.ts';
+import { flushSync } from '@hypersync/base/durable-write';
 import { generateInToken, tokenSigner, type TokenKey } from './keys/token-keys.ts';
 import {
   makePrivateKey,
@@ -146,7 +147,7 @@ export function adoptKeys(workspace: Pick<Workspace, 'paths'>, digest: string | 
   const bytes = readBounded(join(workspace.paths.keys, NEXT), LIMITS.policyBytes);
   if (bytes === null || sha512Hex(bytes) !== digest) return;
   renameSync(join(workspace.paths.keys, NEXT), join(workspace.paths.keys, INDEX));
-  syncDirectory(workspace.paths.keys);
+  flushSync(workspace.paths.keys);
 }
 
 function keyListBytes(keys: readonly KeyRecord[]): Uint8Array {

@@ -1,6 +1,7 @@
 import { codes, errorFrom, HyperSyncError, LIMITS, type Random } from '@hypersync/base';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isTransient } from './http/failures.ts';
+import { backoffDelay, fullJitter, type Backoff } from '@hypersync/base/backoff';
 
 /** A sleep function. Tests replace it so that they need no real time. */
 export type Wait = (milliseconds: number, signal: AbortSignal | undefined) => Promise<void>;
@@ -24,8 +25,7 @@ export interface RetryPolicy {
   readonly onRetry: RetryListener | undefined;
 }
 
-const FIRST_PAUSE_MS = 200;
-const LONGEST_PAUSE_MS = 10_000;
+const BACKOFF: Backoff = { firstMs: 200, maxMs: 10_000 };
 
 /**
  * Retries transient failures. It honours Retry-After, and otherwise uses exponential backoff with full jitter so that
@@ -44,8 +44,8 @@ export async function withRetries<T>(
       const error = errorFrom(thrown);
       failures = madeProgress() ? 0 : failures + 1;
       if (!isTransient(error) || failures > policy.retries) throw error;
-      const ceiling = Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.max(0, failures - 1));
-      const pause = requestedPause(error) ?? ceiling * fraction(policy.random);
+      const ceiling = backoffDelay(BACKOFF, Math.max(0, failures - 1));
+      const pause = requestedPause(error) ?? fullJitter(ceiling, policy.random);
       policy.onRetry?.(error, pause);
       await policy.wait(pause, policy.signal);
     }
@@ -59,10 +59,4 @@ function requestedPause({ code, message, details }: HyperSyncError): number | nu
   if (seconds * 1000 <= LIMITS.downloadRetryAfterMs) return seconds * 1000;
   const hint = `The server asks for a pause of ${Math.ceil(seconds / 60)} minutes. Run the command again after that.`;
   throw new HyperSyncError(code, message, { hint, details });
-}
-
-/** Returns a uniform value in [0, 1) with 16 bits of precision. */
-function fraction(random: Random): number {
-  const [high = 0, low = 0] = random.bytes(2);
-  return (high * 256 + low) / 65536;
 }

@@ -1,8 +1,9 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, readdirSync, renameSync, writeSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { cannotWrite } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/settings';
 import type { Context } from './context.ts';
+import { replaceFileSync } from '@hypersync/base/durable-write';
 
 /** Returns the directory that holds the default data directories of an installation. */
 export const nodesDirOf = ({ root }: Context): string => `${root}/nodes`;
@@ -25,15 +26,7 @@ export function hasEpochs(dataDir: string): boolean {
 export function writeDurably(dataDir: string, name: string, text: string): void {
   const path = join(dataDir, name);
   try {
-    mkdirSync(dataDir, { recursive: true });
-    const file = openSync(`${path}.new`, 'w', 0o644);
-    writeSync(file, text);
-    fsyncSync(file);
-    closeSync(file);
-    renameSync(`${path}.new`, path);
-    const folder = openSync(dataDir, 'r');
-    fsyncSync(folder);
-    closeSync(folder);
+    replaceFileSync(path, text);
   } catch (cause) {
     throw cannotWrite(path, cause);
   }

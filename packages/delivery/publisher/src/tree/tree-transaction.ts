@@ -1,7 +1,8 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { canonicalJsonBytes, codes, HyperSyncError, isSha512Hex, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
-import { diskError, readBounded, syncDirectory, writeDurably, writeFlushed } from '../durable-files.ts';
+import { diskError, readBounded, writeDurably } from '../durable-files.ts';
+import { flushSync, createFileSync } from '@hypersync/base/durable-write';
 
 /** One file of a publication, with its path relative to the tree. */
 export interface TreeFile {
@@ -28,9 +29,9 @@ export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (s
     mkdirSync(staging, { recursive: true });
     for (const [number, file] of files.entries()) {
       onStep(`stage ${file.path}`);
-      writeFlushed(join(staging, String(number)), file.bytes);
+      createFileSync(join(staging, String(number)), file.bytes);
     }
-    syncDirectory(staging);
+    flushSync(staging);
   } catch (cause) {
     throw (cause as NodeJS.ErrnoException).syscall === undefined ? cause : diskError(staging, cause);
   }
@@ -90,7 +91,7 @@ function finishCommit(tree: string, onStep: (step: string) => void): void {
     }
   }
   // Keep the journal until the renames are durable, so that they can be redone after a power loss.
-  for (const folder of folders) syncDirectory(folder);
+  for (const folder of folders) flushSync(folder);
   onStep('done');
   rmSync(journalPath(tree), { force: true });
   rmSync(staging, { recursive: true, force: true });

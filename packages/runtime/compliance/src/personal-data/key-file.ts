@@ -3,6 +3,7 @@ import { mkdir, open, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { ENTRY_BYTES } from './key-entry.ts';
+import { flush } from '@hypersync/base/durable-write';
 
 const MAGIC = Buffer.from('hypersync data keys 1\n');
 /** The offset of the header's flag that the file has been filled from the other members. */
@@ -72,10 +73,7 @@ export class KeyFile {
 async function initialize(handle: FileHandle, directory: string): Promise<void> {
   await handle.write(Buffer.concat([MAGIC], ENTRY_BYTES), 0, ENTRY_BYTES, 0);
   await handle.sync();
-  for (const path of [directory, dirname(directory)]) {
-    await using folder = await open(path);
-    await folder.sync();
-  }
+  for (const path of [directory, dirname(directory)]) await flush(path);
 }
 
 function failure(action: string, path: string, cause: unknown): HyperSyncError {

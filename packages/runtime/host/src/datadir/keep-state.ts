@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
-import { copyFile, link, open, readdir, rm } from 'node:fs/promises';
+import { copyFile, link, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
+import { flush } from '@hypersync/base/durable-write';
 
 /** The files of `state/` that are never changed in place. The key index is left out, because it can be rebuilt. */
 const IMMUTABLE = /^(checkpoint|[0-9a-f]{64})$/;
@@ -34,7 +35,6 @@ async function linkOrCopy(from: string, to: string): Promise<void> {
     await link(from, to);
   } catch {
     await copyFile(from, to);
-    await using file = await open(to, 'r+');
-    await file.sync();
+    await flush(to);
   }
 }

@@ -1,12 +1,12 @@
 import type { Random } from '@hypersync/base';
+import { backoffDelay, fullJitter, type Backoff } from '@hypersync/base/backoff';
 
-const [FIRST_MS, LONGEST_MS] = [100, 5000];
+const RECONNECT_BACKOFF: Backoff = { firstMs: 100, maxMs: 5000 };
 
 /**
  * Returns the delay before the next attempt, in ms. Uses exponential backoff with full jitter, so that nodes that lost
  * the same peer do not reconnect together.
  */
 export function retryDelay(attempt: number, random: Random): number {
-  const [a = 0, b = 0, c = 0] = random.bytes(3);
-  return ((a << 16) | (b << 8) | c) * 2 ** -24 * Math.min(LONGEST_MS, FIRST_MS * 2 ** attempt);
+  return fullJitter(backoffDelay(RECONNECT_BACKOFF, attempt), random);
 }
