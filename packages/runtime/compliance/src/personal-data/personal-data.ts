@@ -152,7 +152,7 @@ export class PersonalData {
   }
 
   /** @internal Settles a subject's keys, destroys those whose retention has ended, and returns the others. */
-  async liveKeys(subjectHash: string, changes: readonly KeyEntry[] = []): Promise<readonly DataKey[]> {
+  async syncAndExpireKeys(subjectHash: string, changes: readonly KeyEntry[] = []): Promise<readonly DataKey[]> {
     const { keys, now } = await this.#deps.replica.settle(subjectHash, changes, 'majority');
     const expired = keys.filter(({ expiresAt }) => expiresAt !== null && expiresAt <= now).map(({ id }) => id);
     if (expired.length === 0) return keys;
@@ -161,7 +161,7 @@ export class PersonalData {
   }
 
   async #keysOf(selector: SubjectSelector, changes?: readonly KeyEntry[]): Promise<readonly DataKey[]> {
-    return forPurpose(await this.liveKeys(hashSubject(selector.subject), changes), selector);
+    return forPurpose(await this.syncAndExpireKeys(hashSubject(selector.subject), changes), selector);
   }
 
   async #destroy(subjectHash: string, ids: readonly string[], waitFor: 'majority' | 'all'): Promise<SubjectKeys> {

@@ -79,7 +79,7 @@ export class PersonalDataService {
   async maintain(): Promise<void> {
     this.#unsynchronized = await this.#replica.synchronize();
     for (const subjectHash of this.#table.expiredSubjects(this.#clock.now()).values().take(EXPIRIES_PER_ROUND))
-      await this.data.liveKeys(subjectHash);
+      await this.data.syncAndExpireKeys(subjectHash);
     await this.#sweep();
   }
 

@@ -54,7 +54,7 @@ export class Governor {
     this.#alarm = new Alarm(time, () => this.#tick());
   }
 
-  saw(event: NodeEvent): void {
+  onEvent(event: NodeEvent): void {
     if (event.type === 'epoch') this.#begin(this.#node.member);
     else if (event.type === 'evidence' && event.report.provable && this.#round?.reachable.has(event.report.culprit))
       this.#round.hasProof = true;
@@ -95,7 +95,7 @@ export class Governor {
     if (round.isBusy || round.member.sealed) return;
     round.isBusy = true;
     // A failure means that the cluster is not committing. A later tick tries again.
-    void this.#act(round)
+    void this.#endEpochIfDue(round)
       .catch(() => {})
       .finally(() => (round.isBusy = false));
   }
@@ -109,7 +109,7 @@ export class Governor {
     }
   }
 
-  async #act(round: Round): Promise<void> {
+  async #endEpochIfDue(round: Round): Promise<void> {
     const now = this.#now;
     const isOver = round.hasProof || now - round.startedAt >= round.intervalMs;
     const shouldRequest = isOver && now - round.requestedAt >= REPEAT_MS;

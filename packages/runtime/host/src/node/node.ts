@@ -93,7 +93,7 @@ export class Node {
       emit: (event) => {
         if (event.type === 'epoch') this.record.entered(this.epoch);
         this.emit(event);
-        this.#governor.saw(event);
+        this.#governor.onEvent(event);
         if (event.type === 'epoch' || event.type === 'node-failed') this.store.recheckWatches();
         if (event.type === 'epoch' && this.store.isAvailable) this.#housekeeping.wake();
         if (event.type === 'peer' && event.peer.connected) this.migration.resendPrepare(event.peer.id);
@@ -356,7 +356,7 @@ export class Node {
 
   /** @internal Publishes an event to the statistics, the `witness` callback and all subscribers. */
   emit(event: NodeEvent): void {
-    this.record.saw(event);
+    this.record.onEvent(event);
     this.#onEvent(event);
     this.#events.push(event);
   }

@@ -45,7 +45,7 @@ export class Contradictions {
   }
 
   /** Counts an equivocation, unless the member already has an open one or has lost its vote. */
-  saw(now: number, member: NodeId = '', offence = ''): void {
+  record(now: number, member: NodeId = '', offence = ''): void {
     if (this.#open.has(member) || !this.#members.includes(member)) return;
     this.#found++;
     this.#open.set(member, { offence, since: now });

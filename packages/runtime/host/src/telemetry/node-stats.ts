@@ -89,7 +89,7 @@ export class NodeStats {
   }
 
   /** Updates the statistics with an event. */
-  saw(event: NodeEvent): void {
+  onEvent(event: NodeEvent): void {
     const at = this.#now();
     this.journal.push(event);
     if (event.type === 'decision') {
@@ -100,7 +100,7 @@ export class NodeStats {
       return this.#activity.decided(at);
     }
     if (event.type === 'evidence' && event.report.provable)
-      this.contradictions.saw(this.clock(), event.report.culprit, event.report.kind);
+      this.contradictions.record(this.clock(), event.report.culprit, event.report.kind);
     this.#counts.set(event.type, this.count(event.type) + 1);
     const noted = { number: (this.#noted.at(-1)?.number ?? 0) + 1, at, event };
     this.#noted.push(noted);

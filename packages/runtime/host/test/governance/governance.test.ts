@@ -112,7 +112,7 @@ it('the threat level rises in the epoch after a conviction, and drops one step a
 it('a fork counts once per member, and fails if the member keeps its vote', () => {
   const seen = new Contradictions();
   seen.entered(0, 1, ['a', 'b', 'c']);
-  for (const member of ['a', 'a', 'b', 'former']) seen.saw(1, member, 'double-vote');
+  for (const member of ['a', 'a', 'b', 'former']) seen.record(1, member, 'double-vote');
   expect([seen.found, seen.open]).toEqual([2, 2]);
   seen.entered(2, 2, ['b', 'c']);
   expect(seen.forks.map(({ status }) => status)).toEqual(['resolved', 'failed']);

@@ -29,7 +29,7 @@ describe('node statistics', () => {
   it('count decisions and proposals per second, and drop old samples', () => {
     const time = heldTime();
     const record = new NodeStats(time);
-    record.saw({ type: 'decision', node: 'a', decision, applied: true });
+    record.onEvent({ type: 'decision', node: 'a', decision, applied: true });
     const began = record.clock();
     time.seconds += 0.3;
     record.committed(began);
@@ -49,7 +49,7 @@ describe('node statistics', () => {
   it('number events, keep the latest, and stream them to subscribers', async () => {
     const record = new NodeStats(heldTime());
     const following = record.follow();
-    for (let term = 1; term <= 3000; term++) record.saw({ type: 'leader', node: 'a', leader: 'a', term });
+    for (let term = 1; term <= 3000; term++) record.onEvent({ type: 'leader', node: 'a', leader: 'a', term });
     const { noted } = record;
     expect(noted.length).toBeLessThanOrEqual(2000);
     expect(noted.at(-1)).toMatchObject({ number: 3000, event: { term: 3000 } });

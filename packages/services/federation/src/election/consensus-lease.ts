@@ -91,7 +91,7 @@ export class ConsensusLeaseElection implements Election {
       onAttempt(undefined);
     };
     while (!signal.aborted) {
-      const error = await this.#stand(onJoined).catch(errorFrom);
+      const error = await this.#runCandidacy(onJoined).catch(errorFrom);
       if (signal.aborted) break;
       const fields = { code: error.code, error: error.message, hint: error.hint };
       if (error.code !== lastCode) {
@@ -106,7 +106,7 @@ export class ConsensusLeaseElection implements Election {
   }
 
   /** Stands as a candidate under one lease, and throws the reason why that ended. */
-  async #stand(onJoined: () => void): Promise<never> {
+  async #runCandidacy(onJoined: () => void): Promise<never> {
     const { ttlSeconds } = this.#register.self;
     const granted = this.#client.leases.grant(ttlSeconds, { timeoutMs: ttlSeconds * 1000 });
     const revoke = (): Promise<void> =>
@@ -164,7 +164,8 @@ export class ConsensusLeaseElection implements Election {
       return undefined;
     const { agent, fencingToken } = next;
     if (this.#challenger?.fencingToken !== fencingToken) this.#challenger = { fencingToken, since: performance.now() };
-    const waitMs = this.#challenger.since + (this.#takeoverDelayMs ?? agent.ttlSeconds * 2000) - performance.now();
+    const ttlMs = agent.ttlSeconds * 1000;
+    const waitMs = this.#challenger.since + (this.#takeoverDelayMs ?? 2 * ttlMs) - performance.now();
     if (waitMs > 0) return waitMs;
     this.#settings.log('info', 'Resigning in favor of a better candidate.', { candidate: agent.nodeId });
     this.#campaign?.end('resigned');

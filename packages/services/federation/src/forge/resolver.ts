@@ -41,11 +41,11 @@ export class Resolver {
   }
 
   heartbeat(heartbeat: Heartbeat): Promise<HeartbeatAnswer> {
-    return this.#hear(heartbeat, false);
+    return this.#recordHeartbeat(heartbeat, false);
   }
 
   async report({ leader, ...heartbeat }: ConsensusReport): Promise<ReportAnswer> {
-    const answer = await this.#hear(heartbeat, true);
+    const answer = await this.#recordHeartbeat(heartbeat, true);
     return { accepted: leader === answer.leader.leader, ...answer };
   }
 
@@ -89,7 +89,7 @@ export class Resolver {
     return environment;
   }
 
-  async #hear(heartbeat: Heartbeat, isReport: boolean): Promise<HeartbeatAnswer> {
+  async #recordHeartbeat(heartbeat: Heartbeat, isReport: boolean): Promise<HeartbeatAnswer> {
     const known = this.#get(heartbeat.environment);
     if (known?.roster.get(heartbeat.nodeId) === undefined) this.#checkCapacity(known === undefined);
     const environment = known ?? Environment.create(heartbeat, this.#deps);
