@@ -1,41 +1,16 @@
 // With stand-ins. What the scripts make of a real Helm and control plane: kubernetes/main.ts.
-import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { COMPOSE, outputOf, PACKAGE_DIR } from './programs.ts';
+import { createStandIns, runWithStandIns } from './stand-ins.ts';
 
-const STAND_IN = `#!/bin/sh
-case "$*" in
-  'compose version') exit ;;
-  *'config --services') printf 'n2\\ninstall\\nn1\\n'; exit ;;
-  *'get statefulset'*updateStrategy*) echo OnDelete; exit ;;
-  *'get statefulset'*) echo 1 1 1 current; exit ;;
-  *'get pods'*jsonpath*) echo hs-0 ours uid current True; exit ;;
-  *'get pods'*) echo pod/hs-0 pod/hs-1; exit ;;
-  *'get all'*) echo 1; exit ;;
-  *'get manifest'*) exit ;;
-esac
-echo "$*\${HYPERSYNC_TIER:+ ($HYPERSYNC_TIER $HYPERSYNC_REVISION $HYPERSYNC_ALLOW_LOSS)}" >> "$CALLS"
-case "$*" in *"$FAILS"*) exit 80 ;; 'compose ps'*) echo healthy ;; esac`;
 const check = (verb: string): string => `node /opt/hyper-install/hyper-install.mjs ${verb} --root /var/lib/hypersync`;
 
 let box = '';
-beforeEach(() => {
-  box = mkdtempSync(join(tmpdir(), 'container scripts '));
-  for (const name of ['docker', 'helm', 'kubectl']) writeFileSync(join(box, name), STAND_IN, { mode: 0o755 });
-  writeFileSync(join(box, 'compose.yaml'), readFileSync(join(PACKAGE_DIR, 'container/compose.yaml')));
-});
+beforeEach(() => void (box = createStandIns()));
 afterEach(() => rmSync(box, { recursive: true }));
 
-/** A call that contains `fails` ends with 80. */
-function run([script = '', ...args]: readonly string[], fails = 'nothing') {
-  const env = { PATH: `${box}:/usr/bin:/bin`, CALLS: join(box, 'calls'), FAILS: fails };
-  writeFileSync(env.CALLS, '');
-  const { status } = spawnSync('sh', [join(PACKAGE_DIR, script), ...args], { env });
-  return { status, calls: readFileSync(env.CALLS, 'utf8').split('\n').slice(0, -1) };
-}
+const run = (command: readonly string[], fails?: string) => runWithStandIns(box, command, fails);
 
 it.each([
   '--helm hs --compose .',
@@ -83,19 +58,6 @@ describe('with --compose', () => {
     });
     expect(compose('validate.sh --dry-run').calls).toEqual([`compose run --rm -T install ${check('verify')}`]);
     expect(['validate', 'n2'].map((fails) => compose('validate.sh', fails).status)).toEqual([80, 69]);
-  });
-
-  it.skipIf(COMPOSE === null)('Compose finds what was deployed (needs the conda-forge package docker-compose)', () => {
-    writeFileSync(join(box, '.env'), 'HYPERSYNC_LICENSE=/license/license.jwt');
-    run(['deploy.sh', '--compose', box, '--tier', 'QM Venture', '--revision', '2', '--yes']);
-    const { services } = JSON.parse(outputOf([...COMPOSE!, '--project-directory', box, 'config', '--format=json']));
-    expect(services.n1.labels).toEqual({ 'hypersync.installation': 'QM Venture, revision 2' });
-    expect(services.install.environment).toEqual({
-      HYPERSYNC_TIER: 'QM Venture',
-      HYPERSYNC_REVISION: '2',
-      HYPERSYNC_LICENSE: '/license/license.jwt',
-      HYPERSYNC_ALLOW_LOSS: 'false',
-    });
   });
 });
 

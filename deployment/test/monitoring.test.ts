@@ -1,40 +1,12 @@
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { dashboard as source } from '../monitoring/dashboard.ts';
-
-const room = fileURLToPath(new URL('../monitoring', import.meta.url));
-const read = (path: string): string => readFileSync(join(room, path), 'utf8');
-
-interface Panel {
-  readonly id: number;
-  readonly type: string;
-  readonly title: string;
-  readonly datasource?: { readonly uid: string };
-  readonly gridPos: { readonly x: number; readonly y: number; readonly w: number; readonly h: number };
-  readonly targets?: readonly { readonly expr: string; readonly datasource: { readonly uid: string } }[];
-}
-
-const dashboard = JSON.parse(read('grafana-dashboard.json')) as {
-  readonly panels: readonly Panel[];
-  readonly annotations: { readonly list: readonly { readonly expr: string }[] };
-  readonly templating: { readonly list: readonly { readonly name: string; readonly query: unknown }[] };
-};
-const queries = [
-  ...dashboard.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr)),
-  ...dashboard.annotations.list.map(({ expr }) => expr),
-];
+import { CASES, dashboard, queries, read } from './monitoring-files.ts';
 
 const { groups } = parse(read('alerts.yaml')) as {
   readonly groups: readonly { readonly rules: readonly { readonly alert: string; readonly expr: string }[] }[];
 };
 const alerts = groups.flatMap(({ rules }) => rules);
-
-const CASES = ['alerts.test.yaml', 'alerts-slow.test.yaml', 'alerts-federation.test.yaml'];
 
 interface AlertCases {
   readonly input_series: readonly { readonly series: string }[];
@@ -108,26 +80,5 @@ describe('monitoring', () => {
       });
     expect(alerts.filter((rule) => !isTried(rule)).map(({ alert }) => alert)).toEqual([]);
     expect(read('../README.md')).toContain(`${alerts.length} alerts`);
-  });
-
-  const promtool = spawnSync('promtool', ['--version']).status === 0;
-  const run = (...args: string[]) => spawnSync('promtool', args, { cwd: room, encoding: 'utf8' });
-
-  it.skipIf(!promtool)('has alerts that fire when they should (needs the Debian package prometheus)', () => {
-    const [checked, tested] = [run('check', 'rules', 'alerts.yaml'), run('test', 'rules', ...CASES)];
-    expect([checked.status, tested.status], `${checked.stderr}${tested.stdout}${tested.stderr}`).toEqual([0, 0]);
-  });
-
-  it.skipIf(!promtool)('has queries that Prometheus understands (needs the Debian package prometheus)', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'queries-'));
-    const rules = queries.map((query, i) => ({
-      record: `query:${i}`,
-      expr: query.replaceAll('$__rate_interval', '5m'),
-    }));
-    // JSON is YAML.
-    writeFileSync(join(folder, 'queries.yaml'), JSON.stringify({ groups: [{ name: 'dashboard', rules }] }));
-    const { status, stderr } = run('check', 'rules', join(folder, 'queries.yaml'));
-    rmSync(folder, { recursive: true });
-    expect([status, stderr]).toEqual([0, '']);
   });
 });

@@ -16,12 +16,9 @@ export function outputOf([program = '', ...args]: readonly string[], input = '')
   return stdout;
 }
 
-/** Compose as a program of its own, or as Docker's plugin; null where there is neither. */
-export const COMPOSE = findCompose();
-
-function findCompose(): readonly string[] | null {
-  if (isInstalled('docker-compose')) return ['docker-compose'];
-  return spawnSync('docker', ['compose', 'version']).status === 0 ? ['docker', 'compose'] : null;
+/** Returns the command that runs Compose: a program of its own if there is one, and otherwise Docker's plugin. */
+export function composeCommand(): readonly string[] {
+  return isInstalled('docker-compose') ? ['docker-compose'] : ['docker', 'compose'];
 }
 
 export const REGISTRY_CHART = join(PACKAGE_DIR, 'registry/helm');

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { isInstalled, REGISTRY_CHART, REGISTRY_VALUES } from './programs.ts';
+import { REGISTRY_CHART, REGISTRY_VALUES } from './programs.ts';
 
 const render = (values: object) =>
   spawnSync('helm', ['template', 'acme', REGISTRY_CHART, '--values=-'], {
@@ -9,7 +9,7 @@ const render = (values: object) =>
     encoding: 'utf8',
   });
 
-describe.skipIf(!isInstalled('helm'))("the registry's chart (needs the conda-forge package kubernetes-helm)", () => {
+describe("the registry's chart", () => {
   it('passes its values as arguments that Kubernetes does not expand', () => {
     const { stdout } = render({ rateLimits: [20, 'A "B" $(AWS_SECRET_ACCESS_KEY)=5'] });
     const objects = parseAllDocuments(stdout).map((document) => document.toJS());

@@ -3,13 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { isInstalled, PACKAGE_DIR } from './programs.ts';
+import { PACKAGE_DIR } from './programs.ts';
 
 const FOLDER = join(PACKAGE_DIR, 'registry');
 const SERVICES = ['hyper-registry.service', 'hyper-publish-renew.service'];
 const analyze = (...args: string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' });
 
-describe.skipIf(!isInstalled('systemd-analyze'))('the units of a registry (need the Debian package systemd)', () => {
+describe('the units of a registry', () => {
   it.each(SERVICES)('%s exposes at most 2.0 of 10', (name) => {
     const run = analyze('security', '--offline=true', '--threshold=20', '--no-pager', join(FOLDER, name));
     expect(run).toMatchObject({ status: 0, stderr: '', stdout: expect.stringContaining('Overall exposure level') });

@@ -246,23 +246,3 @@ describe('where systemd runs nodes', () => {
     expect(text).toContain('next: journalctl -u hypersync@a.service');
   });
 });
-
-const shellcheck = spawnSync('shellcheck', ['--version']).status === 0;
-it.skipIf(!shellcheck)('the scripts are shellcheck-clean (needs the Debian package shellcheck)', () => {
-  const files = [
-    'common.sh',
-    'helm.sh',
-    'compose.sh',
-    'cloud.sh',
-    'cloud/cluster/boot/boot.sh',
-    'cloud/cluster/boot/aws.sh',
-    'cloud/cluster/boot/azure.sh',
-    'deploy.sh',
-    'validate.sh',
-    'rollback.sh',
-    'container/install.sh',
-    'helm/files/copy-identity.sh',
-  ].map((name) => join('deployment', name));
-  const result = spawnSync('shellcheck', ['-x', ...files], { cwd: join(scripts, '..'), encoding: 'utf8' });
-  expect(result.stdout).toBe('');
-});

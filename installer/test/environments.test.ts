@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { FileSystem } from '@hypersync/store';
 import { createFakeVendor, faultyDisk } from '@hypersync/testkit';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { unsupportedPlatform } from '../src/platform.ts';
 import { Host, ROOT } from './fixture.ts';
 import { removeAll } from './real-host.ts';
@@ -49,27 +49,27 @@ async function lab() {
 }
 
 describe('a layered file system', () => {
-  it.skipIf(!isPossible(`${ON_TMPFS}; mkdir lower; ${OVERLAY}`))(
-    'allows repair, gc and uninstall of what a lower layer holds (needs overlayfs in a user namespace)',
-    async () => {
-      const { served, sh } = await lab();
-      await sh('$HI --tier core --root image');
-      await served.vendor.addPlugin('gossip', '1.1.0');
-      served.vendor.publish();
-      const output = await sh(
-        `${ON_TMPFS}; cp -a ../image lower; ${OVERLAY}
+  it('allows repair, gc and uninstall of what a lower layer holds', async ({ skip }) => {
+    skip(
+      !isPossible(`${ON_TMPFS}; mkdir lower; ${OVERLAY}`),
+      'the machine does not allow overlayfs in a user namespace',
+    );
+    const { served, sh } = await lab();
+    await sh('$HI --tier core --root image');
+    await served.vendor.addPlugin('gossip', '1.1.0');
+    served.vendor.publish();
+    const output = await sh(
+      `${ON_TMPFS}; cp -a ../image lower; ${OVERLAY}
         echo >> root/current/runtime/LICENSE
         $HI upgrade --root root; $HI gc --keep 0 --root root; $HI verify --root root
         echo left: $(ls -A root/generations) $(ls -A root/store | wc -l)
         $HI uninstall --yes --root root; echo "last: $(ls -A root)."`,
-        PRIVATE_MOUNTS,
-      );
-      expect(output).toContain('1 to repair');
-      expect(output).toContain('left: 2 2.health.json 2\n');
-      expect(output).toContain('last: .');
-    },
-    60_000,
-  );
+      PRIVATE_MOUNTS,
+    );
+    expect(output).toContain('1 to repair');
+    expect(output).toContain('left: 2 2.health.json 2\n');
+    expect(output).toContain('last: .');
+  }, 60_000);
 
   it('never shows a half-deleted generation if gc is killed', async () => {
     const vendor = await createFakeVendor({ mechanisms: ['gossip'], tiers: ['core'] });
@@ -110,7 +110,9 @@ it('installs with the usual modes under a strict umask, from linked input files'
   expect(output).toContain('closed: new/root/license new/root/partial 2\n');
 }, 60_000);
 
-describe.skipIf(!canMount)('in a user namespace', () => {
+describe('in a user namespace', () => {
+  beforeEach(({ skip }) => skip(!canMount, 'the machine does not allow user namespaces'));
+
   it('needs no HOME, PATH, passwd entry or temporary directory', async () => {
     const { sh } = await lab();
     const bare = 'unshare --map-user=54321 --map-group=54321 env -i PATH= TMPDIR=/nowhere';

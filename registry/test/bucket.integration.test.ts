@@ -7,7 +7,6 @@ import { keyOf, openStore, readVersion } from '@hypersync/object-store';
 import { writeVendorTree } from '@hypersync/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startAzurite, startSeaweed, type StoreServer } from '../../packages/delivery/object-store/test/servers.ts';
-import { IS_STRICT } from '../../test/strict.ts';
 import { createRegistryServer, runProgram } from '../src/index.ts';
 import { makeTree, vendorWithRevokedLicense } from './fixture.ts';
 import { startNginx } from './nginx.ts';
@@ -15,10 +14,10 @@ import { startNginx } from './nginx.ts';
 const RAFT = '/@hypersync/mechanism-raft/-/mechanism-raft-1.0.0.tgz';
 const TUF = '/-/hypersync/tuf';
 
-describe.runIf(IS_STRICT).each([
+describe.each([
   ['SeaweedFS', startSeaweed],
   ['Azurite', startAzurite],
-])('a tree in %s (needs HYPERSYNC_STRICT=1)', (_name, start) => {
+])('a tree in %s', (_name, start) => {
   let service: StoreServer;
   beforeAll(async () => void (service = await start()), 300_000);
   afterAll(() => service[Symbol.asyncDispose]());

@@ -5,7 +5,7 @@ import { SPARING } from './load.ts';
 import { openLan } from './open-lan.ts';
 import { Trial } from './trial.ts';
 
-const told: string[] = [];
+const report: string[] = [];
 let vendor: Vendor;
 let trial: Trial;
 
@@ -13,7 +13,10 @@ beforeAll(async () => {
   vendor = await Vendor.create();
   const lan = openLan();
   const { possible, missing } = sortOut(QUICK_FAULTS, lan);
-  told.push(`four hosts ${lan.kind}; writes stood still, host back`, ...missing.map((line) => `left out: ${line}`));
+  report.push(
+    `four hosts ${lan.kind}; longest pause of writes, recovery time`,
+    ...missing.map((line) => `left out: ${line}`),
+  );
   const seed = Number(process.env['HYPERSYNC_SEED'] ?? 1);
   trial = new Trial(vendor, lan, { faults: possible, seed, pace: SPARING, mostWrites: 120 });
   await trial.begin();
@@ -21,9 +24,14 @@ beforeAll(async () => {
 afterAll(async () => {
   await trial?.end();
   await vendor?.close();
-  console.log(told.join('\n'));
 });
 
-it('one minute of chaos: clients write on, one order explains what they were told, and no write is lost', async () => {
-  await trial.run(60_000, (line) => told.push(line));
+it('clients keep writing through a minute of faults, the history is linearizable, and no write is lost', async ({
+  annotate,
+}) => {
+  try {
+    await trial.run(60_000, (line) => report.push(line));
+  } finally {
+    await annotate(report.join('\n'));
+  }
 });

@@ -8,7 +8,6 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { blocksOf, runScript } from '../e2e/harness/manual.ts';
 import { NodeHost, type Served } from '../e2e/harness/nodes.ts';
 import { run } from '../e2e/harness/vendor.ts';
-import { IS_STRICT } from '../strict.ts';
 import { startHyperSync, type TlsFiles } from './etcd/servers.ts';
 import { etcdClientHome } from './tools.ts';
 
@@ -17,7 +16,7 @@ const TOKEN = 'a-secret-of-128-bits';
 /** Debian's interpreter, which has the package python3-etcd3. */
 const PYTHON = '/usr/bin/python3';
 
-describe.runIf(IS_STRICT)('etcd clients, with mutual TLS to an installed runtime', () => {
+describe('etcd clients, with mutual TLS to an installed runtime', () => {
   let host: NodeHost;
   let address: string;
   let tls: TlsFiles;

@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { NodeHost } from '../e2e/harness/nodes.ts';
-import { IS_STRICT } from '../strict.ts';
 import { RawClient, type Message, type RawStream } from './etcd/raw-client.ts';
 import { startEtcd, startHyperSync } from './etcd/servers.ts';
 import { Workload } from './etcd/workload.ts';
@@ -21,7 +20,7 @@ function comparable(method: string, reply: Message): Message {
 
 const eventsOf = ({ replies }: RawStream): Message[] => replies.flatMap((reply) => reply['events'] ?? []);
 
-describe.runIf(IS_STRICT)('HyperSync and real etcd', () => {
+describe('HyperSync and real etcd', () => {
   let host: NodeHost;
   let etcd: Awaited<ReturnType<typeof startEtcd>>;
   /** The client of etcd, then that of HyperSync. */

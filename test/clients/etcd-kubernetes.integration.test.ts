@@ -2,7 +2,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ControlPlane, eventually } from '../../deployment/test/kubernetes/control-plane.ts';
 import { NodeHost, type Served } from '../e2e/harness/nodes.ts';
-import { IS_STRICT } from '../strict.ts';
 import { KubernetesClient } from './etcd/kubernetes-client.ts';
 import { startHyperSync } from './etcd/servers.ts';
 
@@ -11,7 +10,7 @@ const MEMBERS = ['n1', 'n2', 'n3', 'n4'];
 const OBJECTS_PER_PHASE = 4;
 const LISTS = 6;
 
-describe.runIf(IS_STRICT)('kube-apiserver on four members', () => {
+describe('kube-apiserver on four members', () => {
   let host: NodeHost;
   let plane: ControlPlane;
   let nodes: readonly Served[];

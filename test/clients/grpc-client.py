@@ -1,4 +1,4 @@
-"""Uses a node through code generated from client.proto, and prints what it saw. Run by grpc.test.ts."""
+"""Uses a node through code generated from client.proto, and prints what it saw. Run by grpc.integration.test.ts."""
 
 import json
 import os

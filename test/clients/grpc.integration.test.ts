@@ -9,7 +9,6 @@ import { startRunning, type Running } from '../../packages/runtime/api/test/runn
 import { clientHandler } from '../../packages/runtime/host/src/index.ts';
 import { issueCertificates, type ClientService } from '../../packages/runtime/network/src/index.ts';
 import { closeAll, serve } from '../../packages/runtime/network/test/clients.ts';
-import { IS_STRICT } from '../strict.ts';
 import { SHIPPED_PROTO } from './protobuf.ts';
 
 const run = promisify(execFile);
@@ -18,7 +17,7 @@ const PYTHON_CLIENT = fileURLToPath(new URL('grpc-client.py', import.meta.url));
 const PYTHON = '/usr/bin/python3';
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-describe.runIf(IS_STRICT)('gRPC clients in other languages, over TLS', () => {
+describe('gRPC clients in other languages, over TLS', () => {
   let running: Running;
   let service: ClientService;
   let folder: string;

@@ -1,5 +1,5 @@
 // Generates TypeScript from the .proto files of the packages. Run `node test/clients/protobuf.ts` after changing one;
-// protobuf.test.ts fails while the committed code is stale.
+// protobuf.integration.test.ts fails while the committed code is stale.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

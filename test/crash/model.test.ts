@@ -29,14 +29,16 @@ const words = ({ kind, lasting }: Fault): string =>
 afterAll(() => rmSync(box, { recursive: true, force: true }));
 
 describe.each(MATRIX)('%s', (name, faults) => {
-  it.each(faults.map((fault) => [words(fault), fault] as const))('%s', { timeout: 400_000 }, async (what, fault) => {
-    const scenario = scenarios.find((one) => one.name === name);
-    if (scenario === undefined) throw new Error(`no scenario ${name}`);
-    const tally = await hitEveryOperation(scenario, fault);
-    console.log(
-      `crash matrix, in memory: ${name}, ${what}: ${tally.points} points, ${tally.old} old, ${tally.new} new`,
-    );
-    expect(tally.points).toBeGreaterThan(0);
-    expect(tally.old + tally.new).toBe(tally.points);
-  });
+  it.for(faults.map((fault) => [words(fault), fault] as const))(
+    '%s',
+    { timeout: 400_000 },
+    async ([, fault], { annotate }) => {
+      const scenario = scenarios.find((one) => one.name === name);
+      if (scenario === undefined) throw new Error(`no scenario ${name}`);
+      const tally = await hitEveryOperation(scenario, fault);
+      await annotate(`${tally.points} points, ${tally.old} old, ${tally.new} new`);
+      expect(tally.points).toBeGreaterThan(0);
+      expect(tally.old + tally.new).toBe(tally.points);
+    },
+  );
 });

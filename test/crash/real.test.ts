@@ -15,12 +15,16 @@ beforeAll(async () => {
 });
 afterAll(() => rig.close());
 
-// The test runner enforces the time budget. This timeout only guards against hangs on a busy machine.
-it.each(NAMES)('%s, a process killed by SIGKILL at every change of the disk', { timeout: 400_000 }, async (name) => {
-  const scenario = scenarios.find((one) => one.name === name);
-  if (scenario === undefined) throw new Error(`no scenario ${name}`);
-  const tally = await rig.killEverywhere(scenario, availableParallelism());
-  console.log(`crash matrix, SIGKILL: ${name}: ${tally.points} kill points, ${tally.old} old, ${tally.new} new`);
-  expect(tally.points).toBeGreaterThan(10);
-  expect(tally.old + tally.new).toBe(tally.points);
-});
+// This timeout only guards against hangs on a busy machine.
+it.for(NAMES)(
+  '%s, a process killed by SIGKILL at every change of the disk',
+  { timeout: 400_000 },
+  async (name, { annotate }) => {
+    const scenario = scenarios.find((one) => one.name === name);
+    if (scenario === undefined) throw new Error(`no scenario ${name}`);
+    const tally = await rig.killEverywhere(scenario, availableParallelism());
+    await annotate(`${tally.points} kill points, ${tally.old} old, ${tally.new} new`);
+    expect(tally.points).toBeGreaterThan(10);
+    expect(tally.old + tally.new).toBe(tally.points);
+  },
+);

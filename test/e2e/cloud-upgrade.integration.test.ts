@@ -1,8 +1,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { writeDeploymentFiles } from '../../packages/delivery/publisher/src/installer/deployment-files.ts';
-import { IS_STRICT } from '../strict.ts';
-import { Sandbox } from './cloud/sandbox.ts';
+import { CAN_ISOLATE, Sandbox } from './cloud/sandbox.ts';
 import { blocksOf } from './harness/manual.ts';
 
 const MODULE = 'deployment/cloud/placeholder';
@@ -33,7 +32,7 @@ for url; do node=\${url%/readyz}; done
 [ "$node" != "\${DOWN:-}" ] && ! grep -q @13 "$node"
 `;
 
-describe.runIf(IS_STRICT)('the deployment scripts with --cloud (needs HYPERSYNC_STRICT=1)', () => {
+describe('the deployment scripts with --cloud', () => {
   let sandbox: Sandbox;
 
   /** Returns the exit code, the messages and the instances that were created, in order. */
@@ -46,7 +45,9 @@ describe.runIf(IS_STRICT)('the deployment scripts with --cloud (needs HYPERSYNC_
   }
   const deploy = '../../deploy.sh --cloud . --tier Basic';
 
+  beforeEach(({ skip }) => skip(!CAN_ISOLATE, 'network and mount namespaces need root'));
   beforeAll(async () => {
+    if (!CAN_ISOLATE) return;
     sandbox = await Sandbox.create();
     writeDeploymentFiles(new URL('../..', import.meta.url).pathname, sandbox.folder);
     mkdirSync(sandbox.path(MODULE, 'bin'), { recursive: true });
@@ -55,7 +56,7 @@ describe.runIf(IS_STRICT)('the deployment scripts with --cloud (needs HYPERSYNC_
     const { code, stderr } = await drive(deploy);
     expect(code, stderr).toBe(0);
   });
-  afterAll(() => sandbox.close());
+  afterAll(() => sandbox?.close());
 
   it('upgrade and roll back one member at a time', async () => {
     const [commands] = blocksOf('deployment/cloud/README.md', 'Upgrade and roll back');

@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../strict.ts';
-import { Sandbox, type Background } from './cloud/sandbox.ts';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { CAN_ISOLATE, Sandbox, type Background } from './cloud/sandbox.ts';
 import { copyInstallation } from './harness/installation.ts';
 import { blocksOf } from './harness/manual.ts';
 import { Vendor } from './harness/vendor.ts';
@@ -111,13 +110,15 @@ async function startServices(): Promise<void> {
   ]);
 }
 
-describe.runIf(IS_STRICT)('the government cloud modules (needs HYPERSYNC_STRICT=1)', { timeout: 600_000 }, () => {
+describe('the government cloud modules', { timeout: 600_000 }, () => {
+  beforeEach(({ skip }) => skip(!CAN_ISOLATE, 'network and mount namespaces need root'));
   beforeAll(async () => {
+    if (!CAN_ISOLATE) return;
     [sandbox, vendor] = await Promise.all([Sandbox.create(), Vendor.create()]);
     await prepare();
     await startServices();
   }, 600_000);
-  afterAll(() => Promise.all([sandbox.close(), vendor.close()]));
+  afterAll(() => Promise.all([sandbox?.close(), vendor?.close()]));
 
   it.each([
     ['registry = "https://r.s3.us-east-1.amazonaws.com"', 'outside the government partition'],

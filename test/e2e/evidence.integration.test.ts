@@ -14,7 +14,6 @@ import {
   startSigstoreServices,
 } from '../../packages/delivery/publisher/test/sigstore/sigstore-services.ts';
 import { makeToken, PIN } from '../../packages/delivery/publisher/test/signing/softhsm.ts';
-import { IS_STRICT } from '../strict.ts';
 import { removeTree } from './harness/shared.ts';
 import { run, type Run } from './harness/vendor.ts';
 
@@ -79,31 +78,26 @@ async function withVendor(folder: string, use: () => Promise<void>): Promise<voi
   await use();
 }
 
-it.runIf(IS_STRICT)(
-  'installs QM Imperium online and offline, and shows its evidence',
-  { timeout: 600_000 },
-  async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'hypersync-evidence-'));
-    using _folder = { [Symbol.dispose]: () => removeTree(folder) };
-    const installer = (root: string, ...args: readonly string[]) =>
-      succeed([join(folder, 'hyper-install/hyper-install.mjs'), ...args, '--root', join(folder, root)]);
-    const tier = ['--tier', 'QM Imperium', '--license', join(folder, 'license.jwt')];
-    await withVendor(folder, async () => void (await installer('online', ...tier)));
-    await installer('offline', ...tier, '--offline', join(folder, 'bundle.tgz'));
+it('installs QM Imperium online and offline, and shows its evidence', { timeout: 600_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'hypersync-evidence-'));
+  using _folder = { [Symbol.dispose]: () => removeTree(folder) };
+  const installer = (root: string, ...args: readonly string[]) =>
+    succeed([join(folder, 'hyper-install/hyper-install.mjs'), ...args, '--root', join(folder, root)]);
+  const tier = ['--tier', 'QM Imperium', '--license', join(folder, 'license.jwt')];
+  await withVendor(folder, async () => void (await installer('online', ...tier)));
+  await installer('offline', ...tier, '--offline', join(folder, 'bundle.tgz'));
 
-    for (const root of ['online', 'offline']) {
-      const { json } = await installer(root, 'verify', '--output', 'json');
-      checkOutput(json);
-      expect(json.tier).toBe('qm-imperium');
-      expect(json.plugins).toHaveLength(14);
-      for (const { additionalEvidence } of [json.runtime, ...json.plugins])
-        expect(additionalEvidence).toEqual(EVIDENCE);
-    }
-    const { stdout } = await installer('offline', 'verify');
-    for (const text of ['in an HSM as stated', 'ml-dsa-87', ' timestamp ', ' log entry ', `${IDENTITY}, issued by`])
-      expect(
-        stdout.split('\n').filter((line) => line.includes(text)),
-        text,
-      ).toHaveLength(15);
-  },
-);
+  for (const root of ['online', 'offline']) {
+    const { json } = await installer(root, 'verify', '--output', 'json');
+    checkOutput(json);
+    expect(json.tier).toBe('qm-imperium');
+    expect(json.plugins).toHaveLength(14);
+    for (const { additionalEvidence } of [json.runtime, ...json.plugins]) expect(additionalEvidence).toEqual(EVIDENCE);
+  }
+  const { stdout } = await installer('offline', 'verify');
+  for (const text of ['in an HSM as stated', 'ml-dsa-87', ' timestamp ', ' log entry ', `${IDENTITY}, issued by`])
+    expect(
+      stdout.split('\n').filter((line) => line.includes(text)),
+      text,
+    ).toHaveLength(15);
+});

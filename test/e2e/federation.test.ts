@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { FederationStatus } from '../../packages/services/federation/src/protocol/messages.ts';
-import { IS_STRICT } from '../strict.ts';
 import { actsOf, Agent, overlapsIn, startServer } from './federation-agents.ts';
 import { NodeHost } from './harness/nodes.ts';
 
@@ -60,11 +59,11 @@ async function agentsOfCluster(configurations: readonly string[]): Promise<Agent
   );
 }
 
-describe.runIf(IS_STRICT)('agent processes that receive deploys (needs HYPERSYNC_STRICT=1)', () => {
+describe('agent processes that receive deploys', { tags: ['slow'] }, () => {
   beforeAll(async () => void (host = await NodeHost.create()));
   afterAll(() => host?.remove());
 
-  it('never have two acting leaders with consensus-lease', async () => {
+  it('never have two acting leaders with consensus-lease', async ({ annotate }) => {
     const configurations = await host.configure('cluster');
     const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
     const agents = await agentsOfCluster(configurations);
@@ -95,8 +94,8 @@ describe.runIf(IS_STRICT)('agent processes that receive deploys (needs HYPERSYNC
     const leaderships = new Set(acts.map(({ token }) => token)).size;
     const faults = { kill: killed, 'orderly stop': stopped, pause: paused, partition: partitioned };
     const times = Object.entries(faults).map(([fault, { ms }]) => `${fault} ${ms} ms`);
-    process.stdout.write(`consensus-lease, TTL ${TTL_MS} ms: takeover after ${times.join(', ')}\n`);
-    process.stdout.write(`consensus-lease: ${acts.length} engine changes by ${leaderships} leaderships\n`);
+    await annotate(`consensus-lease, TTL ${TTL_MS} ms: takeover after ${times.join(', ')}`);
+    await annotate(`consensus-lease: ${acts.length} engine changes by ${leaderships} leaderships`);
     expect(overlapsIn(acts)).toEqual([]);
     expect(leaderships).toBeGreaterThanOrEqual(7);
     expect(killed.ms).toBeLessThan(TTL_MS + SLACK_MS);
@@ -105,7 +104,7 @@ describe.runIf(IS_STRICT)('agent processes that receive deploys (needs HYPERSYNC
     expect(stopped.result).toBe(0);
   });
 
-  it('detect and heal a split brain with highest-epoch', async () => {
+  it('detect and heal a split brain with highest-epoch', async ({ annotate }) => {
     const listen = ['--listen', '127.0.0.1:0', '--data-dir', join(host.folder, 'forge')];
     const forge = await startServer(host, ['forge', ...listen], { DOMINION_SEAL });
     const status = async () =>
@@ -138,7 +137,7 @@ describe.runIf(IS_STRICT)('agent processes that receive deploys (needs HYPERSYNC
     await killed.leader.start();
     const stopped = await takeover(agents, (agent) => agent.end('SIGTERM'));
     const times = `kill ${killed.ms} ms, orderly stop ${stopped.ms} ms`;
-    process.stdout.write(`highest-epoch, stale after ${STALE_MS} ms: takeover after ${times}\n`);
+    await annotate(`highest-epoch, stale after ${STALE_MS} ms: takeover after ${times}`);
     expect(killed.ms).toBeLessThan(STALE_MS + SLACK_MS);
   });
 });

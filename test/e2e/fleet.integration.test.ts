@@ -1,10 +1,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../strict.ts';
 import { startFleet } from './fleet.ts';
 import { run, Vendor } from './harness/vendor.ts';
 
-it.runIf(IS_STRICT)('hosts and npm install from an object store while one of two servers is killed', async () => {
+it('hosts and npm install from an object store while one of two servers is killed', async () => {
   const vendor = await Vendor.create();
   onTestFinished(() => vendor.close());
   const license = await vendor.license('Basic');

@@ -4,7 +4,6 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { GovernanceReport } from '../../packages/runtime/host/src/index.ts';
-import { IS_STRICT } from '../strict.ts';
 import { blocksOf, runScript } from './harness/manual.ts';
 import { NodeHost, type Served } from './harness/nodes.ts';
 
@@ -47,7 +46,7 @@ it('runs the example of the manual, and refuses bad input without a change', asy
   expect(await statusOf(paths[0]!)).toMatchObject({ epoch: 4, state: 'active', settings: { epochSeconds: 600 } });
 });
 
-it.runIf(IS_STRICT)('detects, slashes and expels an equivocating process, and goes on', async () => {
+it('detects, slashes and expels an equivocating process, and goes on', { tags: ['slow'] }, async () => {
   const [faulty, ...paths] = (await host.configure('attacked', { ids: IDS, mechanism: 'tendermint' })) as [
     string,
     string,

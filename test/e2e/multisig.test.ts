@@ -2,13 +2,12 @@ import { appendFileSync, existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../strict.ts';
 import { blocksOf, runScript } from './harness/manual.ts';
 import { NodeHost } from './harness/nodes.ts';
 
 const PAGE = 'packages/docs/operations/multi-signatures.md';
 
-it.runIf(IS_STRICT)('certifies epochs and checkpoints with ML-DSA-87, as the manual shows', async () => {
+it('certifies epochs and checkpoints with ML-DSA-87, as the manual shows', { tags: ['slow'] }, async () => {
   const host = await NodeHost.create();
   onTestFinished(() => host.remove());
   const configurations = await host.configure('cluster', { ids: ['n1', 'n2', 'n3', 'n4'], mechanism: 'pbft' });

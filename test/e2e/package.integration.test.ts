@@ -8,7 +8,6 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
 import { writeSequencer } from '../../packages/delivery/publisher/test/mechanism-folder.ts';
-import { IS_STRICT } from '../strict.ts';
 import { removeTree } from './harness/shared.ts';
 
 const CHECKOUT = ownCheckout();
@@ -85,7 +84,7 @@ function commandOf(unit: string): string[] {
     );
 }
 
-describe.runIf(IS_STRICT)('the npm package (needs HYPERSYNC_STRICT=1)', () => {
+describe('the npm package', () => {
   beforeAll(async () => {
     box = mkdtempSync(join(tmpdir(), 'hypersync package '));
     port = String(await freePort());

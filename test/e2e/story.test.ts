@@ -13,7 +13,7 @@ const THREE = ['a', 'b', 'c'];
 const FOUR = [...THREE, 'd'];
 const MECHANISMS = ['pbft', 'raft'];
 
-const told: string[] = [];
+const report: string[] = [];
 const clients: Client[] = [];
 let vendor: Vendor;
 let cluster: HostCluster;
@@ -27,7 +27,7 @@ beforeAll(async () => {
   [license] = await Promise.all([vendor.license('Advanced'), vendor.publish('build', 'pbft', '--version', PBFT.next)]);
   cluster = new HostCluster(vendor, openLan());
   await cluster.add(...THREE);
-  told.push(`three hosts ${cluster.lan.kind}`);
+  report.push(`three hosts ${cluster.lan.kind}`);
 });
 afterAll(async () => {
   const stopped = load?.stop();
@@ -35,7 +35,6 @@ afterAll(async () => {
   await stopped;
   await cluster?.remove();
   await vendor?.close();
-  console.log(told.join('\n'));
 });
 
 /** Does something, demands that writes go on after it, and tells how long none was acknowledged. */
@@ -43,7 +42,7 @@ async function survive(what: string, act: () => unknown): Promise<void> {
   const start = performance.now();
   await act();
   await load.progress(30, 30_000);
-  told.push(`${what}: longest time without an acknowledged write ${Math.round(load.gapSince(start))} ms`);
+  report.push(`${what}: longest time without an acknowledged write ${Math.round(load.gapSince(start))} ms`);
 }
 
 async function install(host: string): Promise<void> {
@@ -149,11 +148,12 @@ describe('three hosts', () => {
     await allRun(FOUR, { epoch: 4, mechanism: { id: 'raft' } });
   });
 
-  it('told all clients one story, and lost no write', async () => {
+  it('has a linearizable history, and has lost no acknowledged write', async ({ annotate }) => {
     await load.stop();
     clients.push(cluster.client('d'));
     await load.readAll(clients.at(-1)!);
     const unknown = load.lines.filter((line) => line.info === true).length;
-    told.push(`${load.lines.length} operations, ${unknown} of unknown outcome: ${judge(load)}`);
+    report.push(`${load.lines.length} operations, ${unknown} of unknown outcome: ${judge(load)}`);
+    await annotate(report.join('\n'));
   });
 });

@@ -1,44 +1,13 @@
-import { loadGeneration } from '@hypersync/store';
 import { openRegistry } from '@hypersync/registry-client';
-import { createFakeVendor, fakeTarball, installFake } from '@hypersync/testkit';
+import { fakeTarball, installFake } from '@hypersync/testkit';
 import { describe, expect, it } from 'vitest';
-import { IDENTITY, ISSUER } from '../../../packages/delivery/publisher/test/sigstore/sigstore-services.ts';
 import { serve } from '../../../packages/delivery/registry-client/test/servers.ts';
 import { unpackTarball } from '../../src/sources/unpack.ts';
-import { mlDsaKey, withEvidence } from './evidence-vendor.ts';
-import { Host, ROOT, writeSecret } from '../fixture.ts';
-
-async function setUp(options: { isAnchored?: boolean } = {}) {
-  const host = new Host(await createFakeVendor({ mechanisms: ['gossip', 'paxos'] }));
-  const evidence = await withEvidence(host, options);
-  const token = await host.vendor.license('pro');
-  const pro = ['--tier', 'PRO', '--license', writeSecret(token)];
-  const outcome = async (...argv: string[]): Promise<string> => (await host.json(...argv)).json.error?.code ?? 'ok';
-  const load = () => loadGeneration({ root: ROOT, anchor: host.overrides.anchor ?? host.vendor.anchor, fs: host.disk });
-  const proven = async () => (await load()).plugins.get('paxos')?.additionalEvidence;
-  return { host, evidence, token, pro, outcome, load, proven };
-}
+import { mlDsaKey } from './evidence-vendor.ts';
+import { ROOT } from '../fixture.ts';
+import { setUp } from './evidence-host.ts';
 
 describe('additional evidence', () => {
-  it.each([false, true])('travels through an offline bundle into the generation (keyless: %s)', async (isKeyless) => {
-    const { host, evidence, pro, outcome, load, proven } = await setUp();
-    await evidence.witnessPackages({ isKeyless });
-    evidence.publish();
-    expect(await outcome('bundle', ...pro, '--out', '/tmp/pro.tgz')).toBe('ok');
-    host.registry = () => expect.unreachable();
-    expect(await outcome(...pro, '--offline', '/tmp/pro.tgz')).toBe('ok');
-    const expected = {
-      algorithm: 'ecdsa-p256-sha256',
-      mlDsaKey: 'plugins-ml-dsa-1',
-      hsm: false,
-      timestamps: [{ time: expect.any(String) }],
-      logEntries: [{ index: expect.any(String) }],
-      identity: isKeyless ? { issuer: ISSUER, identity: IDENTITY } : null,
-    };
-    expect(await proven()).toMatchObject(expected);
-    expect((await load()).runtimeAdditionalEvidence).toMatchObject(expected);
-  });
-
   it('is added by an upgrade to a generation that an older installer wrote', async () => {
     const { host, token, outcome, proven } = await setUp();
     await installFake(host.vendor, 'pro', ROOT, { fs: host.disk, license: token });

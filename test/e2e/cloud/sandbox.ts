@@ -1,5 +1,5 @@
 /** @file A network namespace with only loopback, in which OpenTofu, the emulators and the instances run. */
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,6 +13,9 @@ export interface Background {
   /** Resolves when the output contains the text, and rejects if the process ends first. */
   until(text: string): Promise<void>;
 }
+
+/** Whether this process may create the namespaces of a sandbox. */
+export const CAN_ISOLATE = spawnSync('unshare', ['--net', '--mount', 'true']).status === 0;
 
 /** The folder in which conda's provider packages are installed, beside OpenTofu's `bin`. */
 function providerMirror(): string {

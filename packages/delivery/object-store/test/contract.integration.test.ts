@@ -1,6 +1,5 @@
 import { toUtf8 } from '@hypersync/base';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
 import { commitChange, findGarbage, openStore, readObject, readVersion, storeTree } from '../src/index.ts';
 import type { ObjectStore, StoreOptions } from '../src/index.ts';
 import { isHeadSwap, relay, startProxy, type Exchange } from './proxy.ts';
@@ -29,10 +28,10 @@ const STALLS: typeof FAULTS = {
   'a stalled body': ({ response }) => response.writeHead(200, { 'content-length': 4, etag: '"1"' }).write('te'),
 };
 
-describe.runIf(IS_STRICT).each([
+describe.each([
   ['SeaweedFS', startSeaweed],
   ['Azurite', startAzurite],
-])('%s (needs HYPERSYNC_STRICT=1)', (_name, start) => {
+])('%s', (_name, start) => {
   let server: StoreServer;
   beforeAll(async () => void (server = await start()));
   afterAll(() => server[Symbol.asyncDispose]());

@@ -1,51 +1,24 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { codes } from '@hypersync/base';
 import type { TierId } from '@hypersync/manifest';
-import { memoryMetadataStore, verifyArtifact, type MetadataStore, type TrustAnchor } from '@hypersync/trust';
-import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
-import { additionalBundlesOf, bundlesIn } from '../src/additional-evidence/bundle-files.ts';
+import { memoryMetadataStore } from '@hypersync/trust';
+import { afterAll, expect, test, vi } from 'vitest';
 import { changeCatalog } from '../src/publication/change-catalog.ts';
 import { currentAnchor, publish, rotateKeys, yank } from '../src/index.ts';
 import { openKeyring, readKeys } from '../src/keyring.ts';
 import { packagePath } from '../src/tree/npm-metadata.ts';
 import { makeOfflineBundle } from '../src/offline-bundle.ts';
 import { renew } from '../src/publication/publish.ts';
-import { runCli, runSigning } from './run-cli.ts';
-import { IDENTITY, ISSUER, startSigstoreServices } from './sigstore/sigstore-services.ts';
-import { NOW, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import { runSigning } from './run-cli.ts';
+import { NOW, removeTemplates, type VendorBox } from './test-vendor.ts';
+import { RAFT, admit, open } from './tier-admission.ts';
 
-const RAFT = '@hypersync/mechanism-raft';
 const DAY = 86_400_000;
 
 vi.setConfig({ testTimeout: 120_000 });
 afterAll(removeTemplates);
-
-async function open(has: Parameters<typeof vendorThat>[0] = 'published every tier'): Promise<VendorBox> {
-  const vendor = await vendorThat(has);
-  onTestFinished(() => vendor.remove());
-  return vendor;
-}
-
-/** Verifies every package of a tier as a host does, and returns the demand and what Raft's bundles prove. */
-async function admit(vendor: VendorBox, tier: TierId, host: { anchor?: TrustAnchor; store?: MetadataStore } = {}) {
-  const { tree } = vendor.workspace.paths;
-  const catalog = await vendor.client({ anchor: currentAnchor(vendor.workspace), ...host });
-  const { manifest } = await catalog.tierManifest(tier);
-  const additional = await catalog.additionalRules?.(tier);
-  const rules = { policy: catalog.policy, revocations: catalog.revocations, evidence: manifest.evidence, additional };
-  const read = bundlesIn(tree);
-  const artifacts = [manifest.runtime, ...manifest.plugins].map((entry) => {
-    const tarball = readFileSync(join(tree, packagePath(entry.name, entry.version, 'tgz')));
-    const claim = { entry, tarball, bundle: read(entry)!, additionalBundles: additionalBundlesOf(read, entry) };
-    return verifyArtifact(claim, rules);
-  });
-  const raft = artifacts.find(({ entry }) => entry.name === RAFT);
-  return { demand: additional?.demand, version: additional?.policy.version, ...raft?.additionalEvidence };
-}
 
 const mlDsaPath = ({ workspace }: VendorBox, version = '1.0.0'): string =>
   join(workspace.paths.tree, packagePath(RAFT, version, 'ml-dsa.sigstore.json'));
@@ -180,40 +153,4 @@ test('an offline bundle has the policy, and the additional bundles that its tier
   const bundle = 'package/bundles/mechanism-raft-1.0.0.ml-dsa.sigstore.json';
   expect([venture.includes(bundle), pro.includes(bundle)]).toEqual([true, false]);
   expect([venture, pro].map((tar) => tar.includes('package/tuf/targets/evidence.json'))).toEqual([true, true]);
-});
-
-test.runIf(IS_STRICT)('earlier versions get the evidence of Sigstore services that are configured later', async () => {
-  const vendor = await open();
-  const { workspace, passphrase } = vendor;
-  const services = await startSigstoreServices();
-  onTestFinished(() => services.close());
-  await runCli(vendor, services.configure);
-  await renew(workspace, passphrase);
-  expect(services.requests).toEqual([]);
-  expect((await runSigning(vendor, 'publish')).stderr).not.toContain('published without');
-  const witnessed = { timestamps: [{}], logEntries: [{ log: services.url }], identity: null };
-  expect(await admit(vendor, 'advanced')).toMatchObject(witnessed);
-  expect(await admit(vendor, 'pro')).toMatchObject({ timestamps: [] });
-  const requests = services.requests.length;
-  expect((await publish(workspace, passphrase)).written).toBe(false);
-  expect(services.requests).toHaveLength(requests);
-  await rotateKeys(workspace, passphrase, { role: 'plugins', revoke: ['plugins-1'] });
-  expect(await admit(vendor, 'qm-venture')).toMatchObject(witnessed);
-  await runCli(vendor, [...services.configure, ...services.keyless]);
-  await publish(workspace, passphrase);
-  expect(await admit(vendor, 'qm-venture')).toMatchObject({ identity: { issuer: ISSUER, identity: IDENTITY } });
-});
-
-test.runIf(IS_STRICT)('moving the package key to SoftHSM re-signs earlier versions for QM Imperium', async () => {
-  const vendor = await open();
-  const { box } = vendor;
-  onTestFinished(() => void vi.unstubAllEnvs());
-  writeFileSync(join(box, 'softhsm.conf'), `directories.tokendir = ${box}\n`);
-  vi.stubEnv('SOFTHSM2_CONF', join(box, 'softhsm.conf'));
-  writeFileSync(join(box, 'pin'), '1234\n', { mode: 0o600 });
-  execFileSync('softhsm2-util', ['--init-token', '--free', '--label', 'acme', '--pin', '1234', '--so-pin', '5678']);
-  const token = 'pkcs11:token=acme?module-path=/usr/lib/softhsm/libsofthsm2.so';
-  await runSigning(vendor, 'keys', 'rotate', '--role', 'plugins', '--token', token, '--pin-file', join(box, 'pin'));
-  expect(await admit(vendor, 'qm-imperium')).toMatchObject({ demand: { hsm: true }, hsm: true });
-  expect(await admit(vendor, 'qm-campaign')).toMatchObject({ demand: { hsm: false } });
 });

@@ -122,7 +122,9 @@ describe('the single-file installer', () => {
     });
   });
 
-  describe.skipIf(!canMount)('on noexec mounts (needs user namespaces)', () => {
+  describe('on noexec mounts', () => {
+    beforeEach(({ skip }) => skip(!canMount, 'the machine does not allow user namespaces'));
+
     const startWithNoexec = (...variables: string[]) => {
       mkdirSync(at('home'));
       const mounts = variables.map((name) => `mount -t tmpfs -o noexec none "$${name}"`);

@@ -166,7 +166,8 @@ test('a slow upload that makes progress outlasts the idle limit', async () => {
 
 const hasIpv6 = Object.values(networkInterfaces()).some((list) => list?.some(({ address }) => address === '::1'));
 
-test.runIf(hasIpv6)('a registry can have an IPv6 address', async () => {
+test('a registry can have an IPv6 address', async ({ skip }) => {
+  skip(!hasIpv6, 'the machine has no IPv6');
   const server = createServer(packument);
   await once(server.listen(0, '::1'), 'listening');
   onTestFinished(() => void server.close());

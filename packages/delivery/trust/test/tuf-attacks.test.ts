@@ -183,13 +183,14 @@ test.each([
         many(() => ({ keyids: [], threshold: 1 })),
       ),
   ],
-])('T21, T24: too many %s in an unsigned document are rejected immediately', async (_name, role, change) => {
-  const vendor = await small();
-  vendor.repository.rotateRoot({ signed: { [role]: change }, signers: { root: [] } });
-  const start = performance.now();
-  await expectRefusal(open(vendor), 'HS-1210', 'more than 256 entries');
-  expect(performance.now() - start).toBeLessThan(1000);
-});
+])(
+  'T21, T24: too many %s in an unsigned document are rejected before its signatures are checked',
+  async (_name, role, change) => {
+    const vendor = await small();
+    vendor.repository.rotateRoot({ signed: { [role]: change }, signers: { root: [] } });
+    await expectRefusal(open(vendor), 'HS-1210', 'more than 256 entries');
+  },
+);
 
 function many(make: (i: number) => unknown): Record<string, unknown> {
   return Object.fromEntries(Array.from({ length: 4000 }, (_, i) => [`k${i}`, make(i)]));

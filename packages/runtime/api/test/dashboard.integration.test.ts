@@ -7,13 +7,13 @@ import { catalog, startRunning, tokenFor, type Running } from './running.ts';
 const PAGES = ['', 'members', 'mechanism', 'migration', 'governance', 'keys', 'events', 'tiers', 'trust', 'choose'];
 
 /** Tests the dashboard in a real browser. */
-describe.skipIf(executablePath === undefined)('the dashboard (needs the Debian package chromium)', () => {
+describe('the dashboard', () => {
   let running: Running;
   let browser: Browser;
   beforeAll(async () => {
     running = await startRunning({ mechanisms: ['raft', 'paxos'] });
     await running.nodes[0]!.propose({ key: 'color', value: 'red' }, { timeoutMs: 20_000 });
-    browser = await chromium.launch({ executablePath: executablePath!, args: ['--no-sandbox'] });
+    browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
   });
   afterAll(async () => {
     await browser.close();

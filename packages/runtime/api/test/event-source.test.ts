@@ -1,8 +1,5 @@
-import { existsSync } from 'node:fs';
 import type { Node } from '@hypersync/host';
-import { chromium } from 'playwright-core';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openApi, type Api } from '../src/index.ts';
 import { ask, catalog, startRunning, type Running } from './running.ts';
 
@@ -47,38 +44,3 @@ it('event IDs have checksums on request, and resume without a gap', async () => 
   expect(block).toMatch(/^id: 1-\d+-[0-9a-f]{8}\n\n$/);
   expect(await firstBlock(`?ids=checksum&after=${block.slice('id: '.length).trim()}`)).toBe(block);
 });
-
-const executablePath = ['/usr/bin/chromium', '/usr/bin/chromium-browser'].find((path) => existsSync(path));
-
-it.runIf(IS_STRICT)(
-  'an EventSource in Chromium misses nothing while its node restarts',
-  async () => {
-    const node = running.nodes[0]!;
-    const before = await open(node);
-    await using browser = await chromium.launch({ executablePath: executablePath!, args: ['--no-sandbox'] });
-    const page = await browser.newPage();
-    await page.goto(before.address);
-    await page.evaluate(`new Promise((resolve) => {
-    globalThis.seen = [];
-    const source = new EventSource('/v1/decisions?ids=checksum');
-    source.addEventListener('decision', ({ data }) => seen.push(JSON.parse(data).value));
-    source.addEventListener('gap', () => seen.push('gap'));
-    source.onopen = () => resolve();
-  })`);
-    const sees = (...values: string[]) =>
-      vi.waitFor(async () => expect(await page.evaluate('seen')).toEqual(values), 20_000);
-    await write('1');
-    await sees('1');
-    await before.close();
-    const refused = page.waitForResponse((response) => response.url().includes('/v1/decisions'));
-    const after = await open(null, new URL(before.address).host);
-    await node.restart();
-    await write('2');
-    await refused;
-    after.attach(node);
-    await write('3');
-    await sees('1', '2', '3');
-    await after.close();
-  },
-  60_000,
-);

@@ -1,6 +1,5 @@
 import { chromium } from 'playwright-core';
 import { expect, it, vi } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
 import { accessibilityProblems, executablePath } from '../../web/test/chromium.ts';
 import { startRunning } from './running.ts';
 
@@ -13,26 +12,22 @@ const additionalEvidence = {
   identity: { issuer: 'https://ci.example', identity: '<b>release.yml</b>' },
 };
 
-it.runIf(IS_STRICT && executablePath !== undefined)(
-  'the trust page shows each plugin’s evidence',
-  { timeout: 60_000 },
-  async () => {
-    await using running = await startRunning({ nodes: 1 });
-    const raft = running.host.plugin('raft');
-    vi.spyOn(running.host, 'plugin').mockReturnValue({ ...raft, additionalEvidence });
-    await using browser = await chromium.launch({ executablePath: executablePath!, args: ['--no-sandbox'] });
-    const page = await browser.newPage();
-    await page.goto(`${running.apis[0]!.address}#/trust`);
-    const row = page.locator('tr:has-text("ml-dsa-87")');
-    await row.waitFor();
-    expect(await row.locator('div').allTextContents()).toEqual([
-      'ecdsa-p256-sha256, key key (HSM)',
-      'ml-dsa-87, key plugins-ml-dsa-1',
-      '2030-01-01T00:00:00.000Z, certificate 7df2',
-      '7 in https://log.example',
-      '<b>release.yml</b>, issued by https://ci.example',
-    ]);
-    expect(await page.textContent('main')).toContain('vendor’s signed statement');
-    expect(await accessibilityProblems(page)).toEqual([]);
-  },
-);
+it('the trust page shows each plugin’s evidence', { timeout: 60_000 }, async () => {
+  await using running = await startRunning({ nodes: 1 });
+  const raft = running.host.plugin('raft');
+  vi.spyOn(running.host, 'plugin').mockReturnValue({ ...raft, additionalEvidence });
+  await using browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
+  const page = await browser.newPage();
+  await page.goto(`${running.apis[0]!.address}#/trust`);
+  const row = page.locator('tr:has-text("ml-dsa-87")');
+  await row.waitFor();
+  expect(await row.locator('div').allTextContents()).toEqual([
+    'ecdsa-p256-sha256, key key (HSM)',
+    'ml-dsa-87, key plugins-ml-dsa-1',
+    '2030-01-01T00:00:00.000Z, certificate 7df2',
+    '7 in https://log.example',
+    '<b>release.yml</b>, issued by https://ci.example',
+  ]);
+  expect(await page.textContent('main')).toContain('vendor’s signed statement');
+  expect(await accessibilityProblems(page)).toEqual([]);
+});

@@ -1,6 +1,5 @@
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
 import { hostWith } from '../../api/test/running.ts';
 import { Workspace, type Variables } from './served-nodes.ts';
 
@@ -60,13 +59,9 @@ it.each([
   });
 });
 
-it.runIf(IS_STRICT)(
-  'raises a Byzantine cluster from one host',
-  async () => {
-    const { json } = await clusterOf(['a', 'b', 'c', 'd'], 'simple-bft', VERSION_1);
-    await json('propose color blue');
-    expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 2, changed: true });
-    expect(await json('quota 1GiB')).toMatchObject({ bytes: 25, quotaBytes: 2 ** 30 });
-  },
-  90_000,
-);
+it('raises a Byzantine cluster from one host', { tags: ['slow'], timeout: 90_000 }, async () => {
+  const { json } = await clusterOf(['a', 'b', 'c', 'd'], 'simple-bft', VERSION_1);
+  await json('propose color blue');
+  expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 2, changed: true });
+  expect(await json('quota 1GiB')).toMatchObject({ bytes: 25, quotaBytes: 2 ** 30 });
+});

@@ -37,7 +37,7 @@ it.each(CRASH_TOLERANT)(
   90_000,
 );
 
-it.runIf(IS_STRICT)('one gossip node takes a broadcast, which has an empty key', async () => {
+it('one gossip node takes a broadcast, which has an empty key', { tags: ['slow'] }, async () => {
   const { space } = await startedCluster(['a'], 'gossip');
   expect(await space.run(space.on('a'), ['propose', '', 'hello'].join(' '))).toMatchObject({ code: 0 });
 });
@@ -53,7 +53,7 @@ it('rejects a malformed weight or key, and logs a migration that fails', async (
   expect(nodes[0]!.log()).toMatch(/migration\.failed.*HS-2053/);
 }, 30_000);
 
-describe.runIf(IS_STRICT)('in a Byzantine cluster', () => {
+describe('in a Byzantine cluster', { tags: ['slow'] }, () => {
   const IDS = ['a', 'b', 'c', 'd'];
 
   it('the printed commands reach the members on this host', async () => {

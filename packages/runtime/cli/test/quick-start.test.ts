@@ -1,45 +1,15 @@
-import { once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { freePort } from '@hypersync/network';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
 import { hostWith } from '../../api/test/running.ts';
-import { authority, leaf } from '../../network/test/openssl.ts';
 import { program } from './program.ts';
-import { Workspace, type Variables } from './served-nodes.ts';
+import { Workspace } from './served-nodes.ts';
+import { IDS, peerPort, sixVariables } from './quick-start-settings.ts';
 
 const host = hostWith('raft');
-const IDS = ['node-1', 'node-2', 'node-3'];
-
-/** Returns a peer port whose default client and API ports are free too. */
-async function peerPort(): Promise<number> {
-  for (;;) {
-    const port = await freePort();
-    if (port < 64_000 && (await isFree(port + 100)) && (await isFree(port + 1000))) return port;
-  }
-}
-
-async function isFree(port: number): Promise<boolean> {
-  const server = createServer().listen(port, '127.0.0.1');
-  const free = await once(server, 'listening').then(
-    () => true,
-    () => false,
-  );
-  if (free) await server[Symbol.asyncDispose]();
-  return free;
-}
-
-const sixVariables = (id: string, port: number, peers: readonly string[]): Variables => ({
-  CONSENSUS_NODE_ID: id,
-  CONSENSUS_BIND_ADDRESS: `127.0.0.1:${port}`,
-  CONSENSUS_PEERS: peers.join(','),
-  CONSENSUS_TLS_CERT: `cluster/${id}/node.crt`,
-  CONSENSUS_TLS_KEY: `cluster/${id}/node.key`,
-  CONSENSUS_TLS_CA: `cluster/${id}/ca.crt`,
-});
 
 describe('a tier as an argument', () => {
   it('lists the mechanisms of that tier', async () => {
@@ -86,43 +56,6 @@ it('forms a cluster from six variables, and restarts a node without its peers', 
   expect((await space.run(stranger, 'recover --force-new-cluster')).err).toContain('127.0.0.1:1 is not known');
   expect(await space.serve(variables[2]!).started).toContain('is running raft');
 }, 60_000);
-
-it.runIf(IS_STRICT).each(['a file', 'variables'])(
-  'forms a cluster from %s without service ports, with certificates from openssl',
-  async (source) => {
-    const space = new Workspace(hostWith('raft', 'paxos'));
-    const ca = authority(null);
-    const ports = [await peerPort(), await peerPort(), await peerPort()];
-    const environments = IDS.map((id, i) => {
-      const folder = join(space.folder, 'cluster', id);
-      const { certificate, key } = leaf(ca, `DNS:${id}.cluster.local`);
-      const peers = ports.filter((_, k) => k !== i).map((port) => `localhost:${port}`);
-      const consensus = {
-        node_id: id,
-        bind_address: `127.0.0.1:${ports[i]}`,
-        peers: peers.map((address) => ({ address, weight: 1 })),
-        protocol: { type: 'paxos', timeout: '5s', retries: 3 },
-        security: { tls_enabled: true, cert_file: 'node.crt', key_file: 'node.key', ca_file: 'ca.crt' },
-      };
-      const files = {
-        'ca.crt': ca.certificate,
-        'node.crt': certificate,
-        'node.key': key,
-        'node.yaml': JSON.stringify({ consensus }),
-      };
-      mkdirSync(folder, { recursive: true });
-      for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-      return source === 'a file' ? space.on(id) : sixVariables(id, ports[i]!, peers);
-    });
-    await space.succeed(environments[0]!, 'validate');
-    for (const { started } of environments.map((env) => space.serve(env)))
-      expect(await started).toContain('is running');
-    await space.succeed(environments[0]!, 'status --wait 30');
-    await space.succeed(environments[0]!, 'propose color blue');
-    expect((await space.succeed(environments[1]!, 'read color')).out).toMatch(/^blue/);
-  },
-  60_000,
-);
 
 it('does not take another node with the same certificate for itself', async () => {
   const space = new Workspace(host);

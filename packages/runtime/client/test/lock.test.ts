@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { clientHandler } from '@hypersync/host';
 import type { ClientHandler } from '@hypersync/network';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
 import { op, type Client } from '../src/index.ts';
 import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
 
@@ -37,7 +36,7 @@ it('a lock has one holder at a time, also within one client, and its tokens grow
   await contend([...clients, clients[0]!]);
 });
 
-it.runIf(IS_STRICT)('a lock works for clients that tolerate a Byzantine node', async () => {
+it('a lock works for clients that tolerate a Byzantine node', { tags: ['slow'] }, async () => {
   await using byzantine = await serveCluster('pbft', 4);
   await contend([1, 2, 3].map(() => byzantine.client({ faulty: 1 })));
 });

@@ -2,7 +2,6 @@ import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { clientHandler } from '@hypersync/host';
 import type { ClientHandler, ExecuteOptions, KeyWatchBatch, StoreResponse, TxnRequest } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
 import { tokenFor } from '../../api/test/running.ts';
 import { compare, op, type Changes, type Entry } from '../src/index.ts';
 import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
@@ -206,7 +205,7 @@ describe('a key watch', () => {
     expect(await take(watch, 8)).toEqual([0, 1, 2, 3, 4, 5, 6, 7].map((n) => `w/${n}=${n}`));
   });
 
-  it.runIf(IS_STRICT)('leaves a node that has lost its quorum', async () => {
+  it('leaves a node that has lost its quorum', { tags: ['slow'] }, async () => {
     await using isolated = await serveCluster('raft', 2);
     const watch = clientOf([isolated.addresses[0]!, cluster.addresses[0]!]).kv.watch('moved', { revision: 1 });
     await watch.next();

@@ -178,3 +178,12 @@ describe('the access controller', () => {
     ]);
   });
 });
+
+it('evaluates the rules once for each requester, and answers later requests from its cache', async () => {
+  const policy = await parse([{ effect: 'allow', prefixes: ['t/${tenant}/'] }]);
+  const evaluate = vi.spyOn(policy, 'verdictsFor');
+  const controller = new AccessController(policy, { audit: null });
+  for (let i = 0; i < 100; i++) expect(controller.allows({ ...shop }, read(`t/acme/${i}`))).toBe(true);
+  controller.close();
+  expect(evaluate).toHaveBeenCalledTimes(1);
+});

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
 import { handMadeHost } from './hand-made.ts';
 import { realMechanism } from './real.ts';
 import { startNodes } from './running-nodes.ts';
 
-it.runIf(IS_STRICT)(
+it(
   'a migration that times out says that it may still finish, and then does',
+  { tags: ['slow'], timeout: 60_000 },
   async () => {
     const host = await handMadeHost([await realMechanism('simple-bft')]);
     await using cluster = await startNodes({ host, mechanism: 'simple-bft', nodes: 4 });
@@ -22,5 +22,4 @@ it.runIf(IS_STRICT)(
     await second!.migration.start(target);
     await expect.poll(() => first!.epoch.config['maxPending']).toBe(99);
   },
-  60_000,
 );

@@ -68,7 +68,8 @@ describe('SRV targets', () => {
 });
 
 describe('IPv6', () => {
-  it.runIf(HAS_IPV6)('connects members that have only IPv6 addresses', async () => {
+  it('connects members that have only IPv6 addresses', async ({ skip }) => {
+    skip(!HAS_IPV6, 'the machine has no IPv6');
     const members = await throughSrv('::1', '[::1]');
     await eventually(() => expect(members.map(allConnected)).toEqual([true, true, true]));
   });

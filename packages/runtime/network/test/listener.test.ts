@@ -43,24 +43,21 @@ it('does not count a handshake without a certificate as authentication', async (
   expect(refusals).toEqual(['too many connections']);
 });
 
-// On other systems 127.0.0.2 is not a local address.
-it.runIf(process.platform === 'linux')(
-  'takes no second connection from one address and port, whose calls it could not tell apart (needs Linux)',
-  async () => {
-    const { port, refusals } = await listening(60_000);
-    const from = { localAddress: '127.0.0.1', localPort: await freePort() };
-    const as = (id: string, host: string): Socket => {
-      const options = { ...tlsOptions(credentialsOf(id)), ALPNProtocols: ['h2'], checkServerIdentity: () => undefined };
-      return connectTls({ socket: connect({ host, port, ...from }), ...options })
-        .on('error', () => {})
-        .resume();
-    };
-    await once(as('n1', '127.0.0.1'), 'data');
-    const second = as('n2', '127.0.0.2');
-    await expect.poll(() => second.destroyed).toBe(true);
-    expect(refusals).toEqual([expect.stringContaining('same address and port')]);
-  },
-);
+it('takes no second connection from one address and port, whose calls it could not tell apart', async ({ skip }) => {
+  skip(process.platform !== 'linux', '127.0.0.2 is a local address only on Linux');
+  const { port, refusals } = await listening(60_000);
+  const from = { localAddress: '127.0.0.1', localPort: await freePort() };
+  const as = (id: string, host: string): Socket => {
+    const options = { ...tlsOptions(credentialsOf(id)), ALPNProtocols: ['h2'], checkServerIdentity: () => undefined };
+    return connectTls({ socket: connect({ host, port, ...from }), ...options })
+      .on('error', () => {})
+      .resume();
+  };
+  await once(as('n1', '127.0.0.1'), 'data');
+  const second = as('n2', '127.0.0.2');
+  await expect.poll(() => second.destroyed).toBe(true);
+  expect(refusals).toEqual([expect.stringContaining('same address and port')]);
+});
 
 it('rejects an empty or truncated CA file, as seen while it is being written', () => {
   const { ca } = credentialsOf('n1');

@@ -1,6 +1,5 @@
 import { X509Certificate } from 'node:crypto';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
 import { checkCredentials, issueCertificates, tryHandshake, type Credentials, type KeyPair } from '../src/index.ts';
 import { allConnected, eventually, introduce, openMember, type Member } from './members.ts';
 import { authority, issue, KEYS, leaf, openssl } from './openssl.ts';
@@ -35,7 +34,7 @@ const fromRoot = (...args: [string, Parameters<typeof leaf>[2]?]): Credentials =
 });
 const problemOf = ({ transport }: Member, id: string) => transport.peers().find((peer) => peer.id === id)?.problem;
 
-describe.runIf(IS_STRICT)('certificates from openssl', () => {
+describe('certificates from openssl', () => {
   beforeAll(() => {
     root = authority(null);
     issuing = authority(root);

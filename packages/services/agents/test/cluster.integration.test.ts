@@ -4,7 +4,6 @@ import { codes, fromUtf8, type HyperSyncError } from '@hypersync/base';
 import { jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
 import { freePort } from '../../../runtime/network/src/primitives/free-port.ts';
 import { openGateway, type AgentGateway } from '../src/index.ts';
 import { NatsServer } from './nats-server.ts';
@@ -41,7 +40,7 @@ async function registryLeader(): Promise<NatsServer> {
   return servers[Number(cluster!.leader!.slice(1))]!;
 }
 
-describe.runIf(IS_STRICT)('three NATS servers (needs HYPERSYNC_STRICT=1)', { timeout: 180_000 }, () => {
+describe('three NATS servers', { timeout: 180_000 }, () => {
   beforeAll(async () => {
     const ports = [await freePort(), await freePort(), await freePort()];
     const routes = JSON.stringify(ports.map((port) => `nats://127.0.0.1:${port}`));
@@ -99,12 +98,10 @@ describe.runIf(IS_STRICT)('three NATS servers (needs HYPERSYNC_STRICT=1)', { tim
     );
     await expect.poll(() => received.length, PATIENT).toBeGreaterThan(100);
     await victim.kill();
-    const killedAt = performance.now();
     await eventually(() => sender.register({ id: 'late' }, () => {}));
     await expect.poll(presenceOf(sender, 'sink'), PATIENT).toBe('online');
     const before = received.length;
     await expect.poll(() => received.length, PATIENT).toBeGreaterThan(before + 100);
-    const recoveryMs = Math.round(performance.now() - killedAt);
     stop.abort();
     await load;
     await ask(sender, 'sink');
@@ -116,6 +113,5 @@ describe.runIf(IS_STRICT)('three NATS servers (needs HYPERSYNC_STRICT=1)', { tim
       (code, i) => code !== codes.agentOutcomeUnknown && wasHandled.has(i) !== (code === 'ok'),
     );
     expect(broken).toEqual([]);
-    console.log(`${handled.length} of ${outcomes.length} messages were delivered. Recovery took ${recoveryMs} ms.`);
   });
 });

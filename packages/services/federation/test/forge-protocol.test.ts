@@ -1,14 +1,11 @@
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { promisify } from 'node:util';
 import { codes, fixedClock, LIMITS } from '@hypersync/base';
 import { issueCertificates } from '@hypersync/network';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
 import { conform, type Schema } from '../src/forge/schema.ts';
 import { forgeUrl } from '../src/protocol/forge-address.ts';
 import { ROUTES } from '../src/protocol/messages.ts';
@@ -188,16 +185,4 @@ describe('the manual', () => {
     const signature = new Seals(['example']).sign(requestContent({ ...request, body: Buffer.from('{}') }));
     expect(MANUAL).toContain(`\`${signature}\``);
   });
-
-  if (IS_STRICT) {
-    it('has a curl and openssl example that elects a leader', async () => {
-      const { url, client, clock } = await testForge();
-      clock.set(Date.now());
-      const script = /```sh\n(body=[^`]+)```/.exec(MANUAL)![1]!;
-      const env = { PATH: process.env['PATH'], FORGE: url, DOMINION_SEAL: SEAL };
-      const { stdout } = await promisify(execFile)('sh', ['-ec', script], { env });
-      expect(JSON.parse(stdout)).toMatchObject({ accepted: true });
-      expect((await client.leader()).leader).toBe('shell-1');
-    });
-  }
 });

@@ -1,6 +1,6 @@
 /**
  * @file An in-memory Docker engine on a Unix socket, written from the Engine API reference (version 1.41). It runs no
- * processes. `containers-contract.test.ts` checks that it answers like a real engine.
+ * processes. The cases of `engine-contract.ts` check that it answers like a real engine.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';

@@ -24,9 +24,9 @@ const beat = (nodeId: string, more: Partial<Heartbeat> = {}): Heartbeat => ({
   ...more,
 });
 
-describe.skipIf(executablePath === undefined)('the federation view (needs the Debian package chromium)', () => {
+describe('the federation view', () => {
   let browser: Browser;
-  beforeAll(async () => void (browser = await chromium.launch({ executablePath: executablePath! })));
+  beforeAll(async () => void (browser = await chromium.launch({ executablePath })));
   afterAll(() => browser.close());
 
   /** Starts a forge on a clock that the test advances, and opens its view. */

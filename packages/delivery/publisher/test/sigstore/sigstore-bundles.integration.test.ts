@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { fromUtf8, toUtf8, type HyperSyncError } from '@hypersync/base';
 import { parseSigstoreRoot, PREDICATE_TYPE } from '@hypersync/trust';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { isInstalled } from '../../../../../deployment/test/programs.ts';
 import { IDENTITY, ISSUER, startSigstoreServices, type SigstoreServices } from './sigstore-services.ts';
 import {
   artifact,
@@ -93,7 +92,7 @@ function file(name: string, content: string | Uint8Array): string {
   return name;
 }
 
-describe.skipIf(!isInstalled('cosign'))('cosign (needs the conda-forge package cosign)', () => {
+describe('cosign', () => {
   it.each(MODES)('reaches the same verdicts on %s bundles', { timeout: 120_000 }, (mode) => {
     const signer =
       mode === 'keyless'

@@ -3,12 +3,11 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
 import { serveCluster, type ServedCluster } from '../../../client/test/served-cluster.ts';
 
 const MAIN = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
 
-describe.runIf(IS_STRICT)('hypersync lock as a process', () => {
+describe('hypersync lock as a process', { tags: ['slow'] }, () => {
   let cluster: ServedCluster;
   beforeAll(async () => void (cluster = await serveCluster('raft', 3)));
   afterAll(() => cluster[Symbol.asyncDispose]());

@@ -7,7 +7,6 @@ import { snapshotLines, startBackup, type CreateNodeOptions, type Node } from '@
 import { encodeSavedEntry, type RestoreChunkRequest } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startRunning, tokenFor } from '../../../api/test/running.ts';
-import { IS_STRICT } from '../../../../../test/strict.ts';
 import { serveNode } from '../../src/library/host.ts';
 import { Upload } from '../../src/snapshot/upload.ts';
 import { program } from '../program.ts';
@@ -182,7 +181,7 @@ it('without the store, checks the file first, says that it is not atomic, and re
   expect((await snapshot('save', newPath())).out).toContain('1 key as of');
 });
 
-it.runIf(IS_STRICT)('stays below the value limit of the mechanism', async () => {
+it('stays below the value limit of the mechanism', { tags: ['slow'] }, async () => {
   await using served = await startServed({ config: { maxValueBytes: 4096 } }, 'pbft', 4);
   expect(await served.snapshot('restore', unversionedFile(many(50, 1000)))).toMatchObject({ code: 0, err: '' });
   expect(await served.entries()).toHaveLength(50);

@@ -8,7 +8,6 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
 import { writeFiles } from '../../../../delivery/publisher/src/build/write-files.ts';
 import { PATIENT } from './federation-workspace.ts';
 import { runtimeBundle } from '../runtime-bundle.ts';
@@ -33,7 +32,7 @@ console.log(stdout.trim(), refusal instanceof NotLeaderError);
 agent.role.missing?.();
 `;
 
-describe.runIf(IS_STRICT)('the federation in the runtime that the publisher builds', () => {
+describe('the federation in the runtime that the publisher builds', { tags: ['slow'] }, () => {
   let folder: string;
   let runtime: string;
   beforeAll(async () => {

@@ -2,12 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sha256Hex, toUtf8 } from '@hypersync/base';
-import { AccessController, Policy } from '@hypersync/compliance/access';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { connectClient, encodeWrite, prefixRange, type KeyRequest, type StoreRequest } from '@hypersync/network';
-import { AccessGuard, ACTIONS, permissionsForProposal } from '@hypersync/network/access';
+import { ACTIONS } from '@hypersync/network/access';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
 import type { Operation } from '../../../api/src/contract/operation.ts';
 import { OPERATIONS } from '../../../api/src/contract/operations/index.ts';
 import { startRunning, type Running } from '../../../api/test/running.ts';
@@ -204,30 +202,3 @@ describe('hypersync access explain', () => {
     ['keys:read', '--address', 'x'],
   ])('refuses %s %s', async (...args) => expect((await explain(...args)).code).toBe(64));
 });
-
-if (IS_STRICT)
-  it('adds under 5 % to the processor time of a write', async () => {
-    const rules = Array.from({ length: 200 }, (_, i) => {
-      const conditions = `prefixes: ["\${tenant}/${i}/"], networks: [10.0.0.0/8], time: { not_before: "2020-01-01T00:00:00Z" }`;
-      return `  - { name: r${i}, effect: allow, actions: ["keys:*"], ${conditions} }\n`;
-    });
-    const controller = new AccessController(await Policy.parse(POLICY + rules.join(''), 'policy'), { audit: null });
-    onTestFinished(() => controller.close());
-    const requester = { name: 'shop', role: 'write', address: '10.0.0.1' } as const;
-    const guard = new AccessGuard(controller, requester, { code: 'HS-2211', refused: () => {} });
-    const keys = Array.from({ length: 1000 }, (_, i) => `acme/${i % 200}/key-${i}`);
-    const microsPerKey = async (rounds: number, round: () => unknown): Promise<number> => {
-      const before = process.cpuUsage();
-      for (let i = 0; i < rounds; i++) await round();
-      const { user, system } = process.cpuUsage(before);
-      return (user + system) / rounds / keys.length;
-    };
-    const { grpc } = await served();
-    const decide = () => keys.forEach((key) => guard.require(permissionsForProposal(key, false, false)));
-    const write = () => Promise.all(keys.map((key) => grpc.propose({ key, value })));
-    await microsPerKey(100, decide);
-    await microsPerKey(10, write);
-    const [decision, whole] = [await microsPerKey(1000, decide), await microsPerKey(20, write)];
-    console.info(`A decision takes ${decision.toFixed(2)} µs, and a write ${whole.toFixed(1)} µs.`);
-    expect(decision / whole).toBeLessThan(0.05);
-  });

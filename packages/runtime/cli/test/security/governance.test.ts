@@ -2,7 +2,6 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
 import { hostWith } from '../../../api/test/running.ts';
 import { Workspace } from '../served-nodes.ts';
 
@@ -35,8 +34,9 @@ it('validate warns of a member that is a quorum alone, and refuses governance wh
   expect((await validate(1, { ...enabled, CONSENSUS_GOVERNANCE_SLASH_PERCENT: '100' })).code).toBe(78);
 });
 
-it.runIf(IS_STRICT)(
+it(
   'changes and audits stakes, and discards them only when confirmed',
+  { tags: ['slow'], timeout: 90_000 },
   async () => {
     const space = new Workspace(hostWith('simple-bft'));
     await space.certify(IDS, 'simple-bft');
@@ -64,5 +64,4 @@ it.runIf(IS_STRICT)(
       .map((name) => readFileSync(join(audit, name), 'utf8'));
     expect(entries.join('')).toMatch(/stakes.{1,8}e.{1,4}70/);
   },
-  90_000,
 );

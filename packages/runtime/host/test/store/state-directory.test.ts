@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
 import type { CreateNodeOptions } from '../../src/create-node.ts';
 import { durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { Node } from '../../src/node/node.ts';
@@ -97,8 +96,9 @@ it('a node does not start without a file of its checkpoint, and rebuilds a damag
   await expect(withNode(dataDir, intactKeys)).rejects.toMatchObject({ code: 'HS-2024' });
 });
 
-it.runIf(IS_STRICT)(
+it(
   'a member whose state directory was deleted fetches it from the others',
+  { tags: ['slow'], timeout: 60_000 },
   async () => {
     const dataDir = join(folder, 'refetched');
     await using running = await startNodes({
@@ -114,11 +114,11 @@ it.runIf(IS_STRICT)(
     rmSync(stateIn(dataDir), { recursive: true });
     expect(await intactKeys(await running.startAgain('n3'))).toBe(KEYS);
   },
-  60_000,
 );
 
-it.runIf(IS_STRICT)(
+it(
   'a process that is killed at any step of the conversion loses nothing',
+  { tags: ['slow'], timeout: 300_000 },
   async () => {
     const [original, plugin] = [await filledDirectory('original', 1), join(folder, 'raft.json')];
     writeFileSync(plugin, JSON.stringify(raft));
@@ -141,5 +141,4 @@ it.runIf(IS_STRICT)(
     }
     expect(step).toBeGreaterThan(7);
   },
-  300_000,
 );

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import { issueCertificates } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Host } from '../../src/plugins/host.ts';
@@ -18,8 +17,6 @@ const GOVERNANCE = `
   fork_detector_resolution_duration_seconds`
   .trim()
   .split(/\s+/);
-
-const promtool = spawnSync('promtool', ['--version']).status === 0;
 
 /** Parses the text format into a map from name and labels to value. */
 const samplesOf = (text: string): Map<string, number> =>
@@ -73,13 +70,6 @@ describe('metrics of a node', () => {
     const own = types.filter(({ name }) => !GOVERNANCE.includes(name));
     expect(own.filter(({ name }) => !name.startsWith('hypersync_'))).toEqual([]);
     expect(types.filter(({ name, type }) => (type === 'counter') !== name.endsWith('_total'))).toEqual([]);
-  });
-
-  it.skipIf(!promtool)('pass promtool (needs the Debian package prometheus)', async () => {
-    const input = await metrics.text(running.nodes[0]!);
-    const checked = spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' });
-    expect(checked.stderr).toBe('');
-    expect(checked.status).toBe(0);
   });
 
   it('are all in the reference', async () => {

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { sha256Hex, sha512Hex } from '@hypersync/base';
 import { PREDICATE_TYPE } from '@hypersync/trust';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { isInstalled } from '../../../../../deployment/test/programs.ts';
 import { rotateKeys } from '../../src/index.ts';
 import { packagePath } from '../../src/tree/npm-metadata.ts';
 import { runCli } from '../run-cli.ts';
@@ -49,7 +48,7 @@ function cosign(key: string, ...subject: readonly string[]) {
 
 const VERIFIED = { status: 0, stderr: expect.stringContaining('Verified OK') };
 
-describe.skipIf(!isInstalled('cosign'))('cosign (needs the conda-forge package cosign)', () => {
+describe('cosign', () => {
   it('verifies a bundle given the tarball or either digest', async () => {
     const [key, tarball] = [await exportKey(), published('gossip', 'tgz')];
     const bytes = readFileSync(tarball);
@@ -67,21 +66,5 @@ describe.skipIf(!isInstalled('cosign'))('cosign (needs the conda-forge package c
     await rotateKeys(vendor.workspace, vendor.passphrase, { role: 'plugins', revoke: ['plugins-1'] });
     expect(cosign(await exportKey(), published('gossip', 'tgz'))).toEqual(VERIFIED);
     expect(cosign(await exportKey('plugins-1'), published('gossip', 'tgz')).status).toBe(1);
-  });
-});
-
-describe('keys export', () => {
-  it('prints the newest package key, and warns about a revoked one', async () => {
-    await rotateKeys(vendor.workspace, vendor.passphrase, { role: 'plugins', revoke: ['plugins-1'] });
-    expect((await runCli(vendor, ['keys', 'export', '--output', 'json'])).json()).toMatchObject({
-      id: 'plugins-2',
-      pem: expect.stringMatching(/^-----BEGIN PUBLIC KEY-----\n/),
-    });
-    expect((await runCli(vendor, ['keys', 'export', 'plugins-1'])).stderr).toContain('plugins-1 is revoked');
-  });
-
-  it('reports an unknown key', async () => {
-    const { code, stderr } = await runCli(vendor, ['keys', 'export', 'plugins-9']);
-    expect([code, stderr]).toEqual([65, expect.stringContaining('HS-1731')]);
   });
 });

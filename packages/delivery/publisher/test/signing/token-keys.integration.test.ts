@@ -1,22 +1,15 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
 import { readKeys } from '../../src/index.ts';
 import { isInToken } from '../../src/keyring.ts';
 import { withToken } from '../../src/keys/token-session.ts';
-import { parseTokenUri } from '../../src/keys/token-uri.ts';
 import { DAY } from '../../src/tree/tuf-author.ts';
 import { runCli, runSigning } from '../run-cli.ts';
 import { makeToken, PIN } from './softhsm.ts';
 import { readTree, removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
 
-test.each(['pkcs11:token=a', 'pkcs11:token=%?module-path=/m', 'pkcs11:token=a?module-path=/m&pin-value=1234'])(
-  'the URI %s is refused',
-  (uri) => expect(() => parseTokenUri(uri)).toThrow('must have the form'),
-);
-
-describe.runIf(IS_STRICT)('with SoftHSM', { timeout: 120_000 }, () => {
+describe('with SoftHSM', { timeout: 120_000 }, () => {
   let vendor: VendorBox;
   let uri: string;
   const path = (name: string): string => join(vendor.box, name);

@@ -2,14 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codes } from '@hypersync/base';
-import { checkOutput } from '@hypersync/manifest/output-schemas';
-import { freePort, issueCertificates } from '@hypersync/network';
+import { issueCertificates } from '@hypersync/network';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
-import { NatsServer, nkeys } from '../../../services/agents/test/nats-server.ts';
-import { programWith } from './program.ts';
+import { NatsServer, nkeys } from '../../../../services/agents/test/nats-server.ts';
+import { programWith } from '../program.ts';
+import { SECRET, agents, failure, parsed } from './agents-command.ts';
 
-const SECRET = 'a-secret-0123456789';
 const folder = mkdtempSync(join(tmpdir(), 'hypersync-agents-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
@@ -18,61 +16,14 @@ function file(name: string, content: string): string {
   return join(folder, name);
 }
 
-function parsed(text: string): unknown {
-  const value: unknown = JSON.parse(text);
-  checkOutput(value);
-  return value;
-}
-
-/** Runs an `agents` command and returns its result, which must match its schema and show no secret. */
-async function agents(env: Record<string, string>, ...argv: string[]): Promise<unknown> {
-  const { out, err } = await programWith({ env }, null, 'agents', ...argv, '--output', 'json', '--verbose');
-  expect(out + err).not.toContain(SECRET);
-  return parsed(out);
-}
-
 async function serverWith(settings: string): Promise<{ NATS_URL: string }> {
   const server = await NatsServer.start(settings);
   onTestFinished(() => server.kill());
   return { NATS_URL: server.url };
 }
-
-const failure = (code: string) => ({ error: { code } });
 const EMPTY = { kind: 'agent-list', agents: [] };
 
-it('runs the demo without a server', async () => {
-  const { out } = await programWith({}, null, 'agents', 'demo', '--output', 'json');
-  expect(out.trim().split('\n').map(parsed)).toHaveLength(6);
-  for (const text of [codes.agentIdTaken, '100 agents can', 'reached 2500', 'accepted 1024'])
-    expect(out).toContain(text);
-});
-
-it('has no default server, and checks its input before it connects', async () => {
-  const address = `127.0.0.1:${await freePort()}`;
-  const env = { NATS_URL: `nats://${address}` };
-  expect(await agents({}, 'list')).toMatchObject(failure(codes.invalidUsage));
-  expect(await agents(env, 'list')).toMatchObject(failure(codes.natsUnavailable));
-  for (const argv of [
-    ['lookup', '>'],
-    ['send', 'a.*', 'x'],
-    ['listen', 'a', '--group', 'a b'],
-  ])
-    expect(await agents(env, ...argv)).toMatchObject(failure(codes.agentNameInvalid));
-  const secret = file('secret', SECRET);
-  for (const flags of [
-    ['--server', `nats://user:${SECRET}@${address}`],
-    ['--server', ''],
-    ['--namespace', 'a.>'],
-    ['--creds', secret],
-    ['--ca', secret],
-    ['--cert', secret, '--key', secret],
-    ['--user', 'app'],
-    ['--token-file', secret, '--creds', secret],
-  ])
-    expect(await agents(env, 'list', ...flags)).toMatchObject(failure(codes.gatewayOptionsInvalid));
-});
-
-describe.runIf(IS_STRICT)('with a NATS server (needs HYPERSYNC_STRICT=1)', { timeout: 60_000 }, () => {
+describe('with a NATS server', { timeout: 60_000 }, () => {
   it('hosts, finds, addresses and removes agents', async () => {
     const env = { ...(await serverWith(`authorization { token: "${SECRET}" }`)), NATS_TOKEN: SECRET };
     const stop = new AbortController();

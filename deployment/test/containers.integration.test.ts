@@ -1,0 +1,198 @@
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { CHART, composeCommand, outputOf, PACKAGE_DIR } from './programs.ts';
+import { read, unknownVariables } from './node-variables.ts';
+
+interface Probe {
+  readonly httpGet: { readonly path: string; readonly port: string };
+}
+
+interface Container {
+  readonly name: string;
+  readonly command: readonly string[];
+  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string; readonly readOnly?: true }[];
+  readonly securityContext: unknown;
+  readonly startupProbe?: Probe;
+  readonly livenessProbe?: Probe;
+  readonly readinessProbe?: Probe;
+  readonly ports?: readonly { readonly name: string; readonly containerPort: number }[];
+}
+
+describe('the Helm chart', () => {
+  const template = (changed: object): string =>
+    outputOf(['helm', 'template', 'hs', CHART, '--namespace=ours', '--values=-'], JSON.stringify(changed));
+  let unchanged: string | undefined;
+  /** By kind, of which there is one each. Kubernetes reads YAML 1.1. */
+  const render = (changed?: object) => {
+    const text = changed === undefined ? (unchanged ??= template({})) : template(changed);
+    // oxlint-disable-next-line typescript/no-explicit-any
+    const objects = parseAllDocuments(text, { version: '1.1' }).map((one): any => one.toJS());
+    return new Map(objects.map((one) => [one.kind, one]));
+  };
+  const podOf = (rendered: ReturnType<typeof render>) => {
+    const { spec } = rendered.get('StatefulSet').spec.template;
+    return spec as {
+      readonly initContainers: readonly Container[];
+      readonly containers: readonly Container[];
+      readonly volumes: readonly { readonly name: string }[];
+    };
+  };
+
+  it('passes the strict lint, with every part switched on', () => {
+    const all = 'endpointSlices=true,licenseSecret=a,image.pullSecret=b,certManager.issuer.name=d,storage.className=c';
+    expect(outputOf(['helm', 'lint', '--strict', CHART, '--set', all])).toContain('0 chart(s) failed');
+  });
+
+  it('refuses wrong values, and names each', () => {
+    const wrong = { replicas: 0, replica: 3, identitiesSecret: 'Not A Name', tier: '' };
+    const named = Object.keys(wrong).map((name) => String.raw`(?=.*\b${name}\b)`);
+    expect(() => template(wrong)).toThrow(new RegExp(`specifications of the schema${named.join('')}`, 's'));
+  });
+
+  it('pulls its image with the Secret of a private registry where there is one', () => {
+    expect(podOf(render({ image: { pullSecret: 'ours' } }))).toHaveProperty('imagePullSecrets', [{ name: 'ours' }]);
+    expect(podOf(render())).not.toHaveProperty('imagePullSecrets');
+  });
+
+  it('keeps names as texts that YAML would take for something else', () => {
+    const names = {
+      licenseSecret: 'no',
+      identitiesSecret: 'no',
+      image: { pullSecret: 'no' },
+      storage: { className: 'no' },
+      certManager: { issuer: { name: 'no' } },
+    };
+    const text = outputOf(
+      ['helm', 'template', 'no', CHART, '--namespace=no', '--values=-'],
+      JSON.stringify({ ...names, endpointSlices: true }),
+    );
+    expect(text.match(/\S+: no[\s,]/g)).toBeNull();
+  });
+
+  // Helm reads numbers of files and of earlier releases as floats, those of --set as integers.
+  it('writes a large revision in digits', () => {
+    expect(template({ revision: 20_270_101 })).toContain('HYPERSYNC_REVISION, value: "20270101"');
+  });
+
+  it('says what every container needs, or a namespace with a quota admits no pod', () => {
+    const { initContainers, containers } = podOf(render());
+    for (const one of [...initContainers, ...containers])
+      expect(one, one.name).toHaveProperty('resources.limits.memory');
+  });
+
+  it('selects the pods that it makes', () => {
+    const rendered = render();
+    const { spec } = rendered.get('StatefulSet');
+    const { labels } = spec.template.metadata;
+    expect(spec.selector.matchLabels).toEqual(labels);
+    expect(rendered.get('Service').spec.selector).toEqual(labels);
+    expect(rendered.get('PodDisruptionBudget').spec.selector.matchLabels).toEqual(labels);
+    expect(spec.serviceName).toBe(rendered.get('Service').metadata.name);
+  });
+
+  it.each([
+    {},
+    { certManager: { issuer: { name: 'ca' } } },
+    { licenseSecret: 'license', storage: { className: 'fast', installation: '1Gi', data: '1Gi' } },
+  ])('mounts only volumes that are there, and uses all: %j', (changed) => {
+    const rendered = render(changed);
+    const pod = podOf(rendered);
+    const claims = rendered.get('StatefulSet').spec.volumeClaimTemplates as { metadata: { name: string } }[];
+    const there = [...pod.volumes.map(({ name }) => name), ...claims.map(({ metadata }) => metadata.name)];
+    const mounted = [...pod.initContainers, ...pod.containers].flatMap((one) =>
+      one.volumeMounts.map(({ name }) => name),
+    );
+    expect([...new Set(mounted)].sort()).toEqual(there.sort());
+    expect(there.includes('license')).toBe('licenseSecret' in changed);
+  });
+
+  it('asks for probes that the API answers, at a port that is there', () => {
+    const [node] = podOf(render()).containers as [Container];
+    const { paths } = JSON.parse(read('../packages/runtime/api/openapi.json')) as { paths: Record<string, unknown> };
+    const probes = [node.startupProbe, node.livenessProbe, node.readinessProbe].map((probe) => probe!.httpGet);
+    expect(probes.map(({ path }) => path)).toEqual(['/startupz', '/livez', '/readyz']);
+    expect(
+      probes.filter(({ path, port }) => !(path in paths) || !node.ports?.some(({ name }) => name === port)),
+    ).toEqual([]);
+  });
+
+  it('gives a node its own keys only, and nothing to write but its data', () => {
+    const { initContainers, containers } = podOf(render());
+    const [node] = containers as [Container];
+    const writable = node.volumeMounts.filter(({ readOnly }) => readOnly !== true).map(({ name }) => name);
+    expect(writable).toEqual(['data', 'tmp']);
+    expect(node.volumeMounts.map(({ name }) => name)).not.toContain('identities');
+    const confined = { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } };
+    for (const one of [...initContainers, ...containers]) expect(one.securityContext, one.name).toEqual(confined);
+  });
+
+  it('lets pods follow the EndpointSlices of their service where that is wanted, and ask the API for nothing else', () => {
+    const rendered = render({ endpointSlices: true, rollout: { job: false } });
+    const { spec } = rendered.get('StatefulSet').spec.template;
+    const [account, role] = ['ServiceAccount', 'Role'].map((kind) => rendered.get(kind));
+    expect(role.rules).toEqual([
+      { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs: ['list', 'watch'] },
+    ]);
+    expect(rendered.get('RoleBinding')).toMatchObject({
+      roleRef: { kind: 'Role', name: role.metadata.name },
+      subjects: [{ kind: 'ServiceAccount', name: account.metadata.name, namespace: 'ours' }],
+    });
+    expect([spec.serviceAccountName, spec.automountServiceAccountToken]).toEqual([account.metadata.name, true]);
+    const value = `kubernetes:${rendered.get('Service').metadata.name}`;
+    expect(spec.containers[0].env).toContainEqual({ name: 'CONSENSUS_DISCOVERY', value });
+
+    const usual = render({ rollout: { job: false } });
+    expect(usual.get('StatefulSet').spec.template.spec.automountServiceAccountToken).toBe(false);
+    expect(new Set(usual.keys())).toEqual(new Set(['PodDisruptionBudget', 'Service', 'StatefulSet']));
+  });
+
+  it('runs the identity script unchanged after Kubernetes has expanded the command', () => {
+    const { initContainers, containers } = podOf(render());
+    for (const { command } of [initContainers[0]!, containers[1]!])
+      expect(command[2]!.split('$$').join('$')).toBe(read('helm/files/copy-identity.sh'));
+  });
+
+  it('requests a certificate for each pod, and mounts the Secret that cert-manager writes', () => {
+    const rendered = render({ replicas: 1, certManager: { issuer: { name: 'ca', kind: 'ClusterIssuer' } } });
+    const { spec } = rendered.get('Certificate');
+    expect(spec).toMatchObject({
+      issuerRef: { name: 'ca', kind: 'ClusterIssuer' },
+      dnsNames: expect.arrayContaining(['hs-0.hs-peers', 'hs-0.hs-peers.ours.svc']),
+      usages: expect.arrayContaining(['server auth', 'client auth']),
+    });
+    const volume = podOf(rendered).volumes.find(({ name }) => name === 'certificates');
+    expect(volume).toHaveProperty('projected.sources.0.secret.name', spec.secretName);
+  });
+
+  it('starts a new rollout Job for every change', () => {
+    const nameOf = (changed?: object): string => render(changed).get('Job').metadata.name;
+    expect(nameOf({})).toBe(nameOf());
+    expect(nameOf({ revision: 2 })).not.toBe(nameOf());
+  });
+
+  it('sets variables that exist', () => expect(unknownVariables(read('helm/templates/statefulset.yaml'))).toEqual([]));
+});
+
+interface Service {
+  readonly volumes: readonly unknown[];
+  readonly read_only: boolean;
+  readonly cap_drop: readonly string[];
+}
+
+it('the containers have no capabilities, and write only to volumes', () => {
+  const text = outputOf([
+    ...composeCommand(),
+    '--file',
+    join(PACKAGE_DIR, 'container/compose.yaml'),
+    'config',
+    '--format=json',
+  ]);
+  const { services } = JSON.parse(text) as { readonly services: Readonly<Record<string, Service>> };
+  expect(Object.keys(services)).toEqual(['install', 'n1', 'n2', 'n3', 'n4']);
+  const installation = { source: 'installation', target: '/var/lib/hypersync', read_only: true };
+  for (const [name, { read_only: readOnly, cap_drop: dropped, volumes }] of Object.entries(services)) {
+    expect([readOnly, dropped], name).toEqual([true, ['ALL']]);
+    if (name !== 'install') expect(volumes).toContainEqual(expect.objectContaining(installation));
+  }
+});
