@@ -78,9 +78,9 @@ export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): A
 export async function checkModule(plugin: AdmittedPlugin, realm: Realm): Promise<void> {
   const source = `${plugin.entry.name} ${plugin.entry.version}`;
   const reply = await realm.call('descriptor', new Uint8Array());
-  let said: string;
+  let declared: string;
   try {
-    said = canonicalJson(decodeValue(reply));
+    declared = canonicalJson(decodeValue(reply));
   } catch (cause) {
     throw new HyperSyncError(
       codes.pluginDescriptorMismatch,
@@ -90,7 +90,7 @@ export async function checkModule(plugin: AdmittedPlugin, realm: Realm): Promise
       },
     );
   }
-  if (said !== plugin.signedDescriptor) {
+  if (declared !== plugin.signedDescriptor) {
     throw new HyperSyncError(
       codes.pluginDescriptorMismatch,
       `Plugin ${source} exports a descriptor that differs from its ${DESCRIPTOR}.`,
@@ -127,12 +127,12 @@ function checkAgainstManifest(descriptor: Descriptor, entry: PluginEntry): void 
     ['guarantee', descriptor.guarantee, entry.mechanism.guarantee],
     ['interfaceVersion', descriptor.interfaceVersion, entry.interfaceVersion],
   ] as const;
-  for (const [field, said, signed] of pairs) {
-    if (said !== signed) {
+  for (const [field, declared, signed] of pairs) {
+    if (declared !== signed) {
       throw new HyperSyncError(
         codes.descriptorManifestMismatch,
-        `Plugin ${entry.name} ${entry.version} has ${field} "${said}" in ${DESCRIPTOR}, but "${signed}" in the signed manifest.`,
-        { details: { plugin: entry.name, field, said, signed } },
+        `Plugin ${entry.name} ${entry.version} has ${field} "${declared}" in ${DESCRIPTOR}, but "${signed}" in the signed manifest.`,
+        { details: { plugin: entry.name, field, said: declared, signed } },
       );
     }
   }

@@ -88,7 +88,7 @@ export class PluginWorker {
     const setup: WorkerSetup = {
       prelude: parts.prelude,
       externalBytes: limits.buffersMb * 1024 * 1024,
-      hatch: this.#channel.memory,
+      callChannel: this.#channel.memory,
     };
     this.#worker = new Worker(entryOf(parts.worker), {
       execArgv: ['--experimental-vm-modules', '--disable-warning=ExperimentalWarning'],
@@ -114,10 +114,10 @@ export class PluginWorker {
     this.#post({ t: 'open', id, slot, plugin: bytes }, bytes);
     const reply = await this.#replyTo(id, `Loading plugin "${name}"`, this.#limits.loadTimeoutMs);
     if (reply.t === 'refused') {
-      const said = reply.said === '' ? '' : `: ${JSON.stringify(reply.said)}`;
+      const output = reply.output === '' ? '' : `: ${JSON.stringify(reply.output)}`;
       throw new HyperSyncError(
         codes.pluginLoadFailed,
-        `Plugin "${name}" cannot be loaded: ${PROBLEMS[reply.problem]}${said}.`,
+        `Plugin "${name}" cannot be loaded: ${PROBLEMS[reply.problem]}${output}.`,
         {
           details: { plugin: name, problem: reply.problem },
         },
@@ -247,9 +247,9 @@ export interface Realm {
 function contentOf(reply: Uint8Array, name: string, operation: Operation): Uint8Array {
   const kind = reply[0];
   if (kind === REPLY.ok) return reply.subarray(1);
-  const said = new AbiReader(reply.subarray(1), false).text();
+  const output = new AbiReader(reply.subarray(1), false).text();
   const how = kind === REPLY.threw ? 'it threw an exception' : 'its reply violates the interface';
-  throw callFailed(name, operation, `${how}: ${JSON.stringify(said)}`);
+  throw callFailed(name, operation, `${how}: ${JSON.stringify(output)}`);
 }
 
 function entryOf(worker: URL | string): URL {

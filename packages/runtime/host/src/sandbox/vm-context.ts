@@ -19,7 +19,7 @@ export type LoadProblem =
 
 export type Opened =
   | { readonly problem: null; readonly sandbox: Sandbox }
-  | { readonly problem: LoadProblem; readonly said: string };
+  | { readonly problem: LoadProblem; readonly output: string };
 
 /**
  * Matches the keyword `import` followed by `(` or `.`, with any whitespace or comments in between. Keywords cannot be
@@ -46,14 +46,14 @@ export class Sandbox {
       microtaskMode: 'afterEvaluate',
     });
     const trusted = evaluate(prelude, context);
-    if (trusted.problem !== null) return { problem: 'prelude-failed', said: '' };
+    if (trusted.problem !== null) return { problem: 'prelude-failed', output: '' };
     const sandbox = new Sandbox(trusted.namespace as PreludeExports);
-    if (DYNAMIC_IMPORT.test(plugin)) return { problem: 'dynamic-import', said: '' };
+    if (DYNAMIC_IMPORT.test(plugin)) return { problem: 'dynamic-import', output: '' };
     const loaded = evaluate(plugin, context);
     if (loaded.problem !== null) {
-      return { problem: loaded.problem, said: loaded.thrown === null ? '' : sandbox.#explain(loaded.thrown.value) };
+      return { problem: loaded.problem, output: loaded.thrown === null ? '' : sandbox.#explain(loaded.thrown.value) };
     }
-    if (sandbox.#prelude.adopt(loaded.namespace) !== 0) return { problem: 'no-default-export', said: '' };
+    if (sandbox.#prelude.adopt(loaded.namespace) !== 0) return { problem: 'no-default-export', output: '' };
     return { problem: null, sandbox };
   }
 

@@ -12,7 +12,7 @@ export interface WorkerSetup {
   /** Limit on off-heap (ArrayBuffer) memory that the worker may hold after a call, in bytes. */
   readonly externalBytes: number;
   /** The memory of the worker's `SharedMemoryChannel`. */
-  readonly hatch: SharedArrayBuffer;
+  readonly callChannel: SharedArrayBuffer;
 }
 
 /** A message from the main thread to the worker. `slot` identifies a realm. Byte arrays are transferred. */
@@ -26,7 +26,7 @@ export type WorkerReply =
   | { readonly t: 'bytes'; readonly id: number; readonly bytes: Uint8Array }
   /** The realm failed without producing an error reply. */
   | { readonly t: 'mute'; readonly id: number }
-  | { readonly t: 'refused'; readonly id: number; readonly problem: LoadProblem; readonly said: string };
+  | { readonly t: 'refused'; readonly id: number; readonly problem: LoadProblem; readonly output: string };
 
 /** The exit codes with which a worker terminates itself. */
 export const WORKER_EXIT = {

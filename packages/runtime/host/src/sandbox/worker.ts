@@ -19,7 +19,7 @@ const realms = new Map<number, Sandbox>();
 let maxExternalBytes = setup.externalBytes;
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-serveCalls(parentPort!, setup.hatch, {
+serveCalls(parentPort!, setup.callChannel, {
   call({ slot, operation, bytes }) {
     maxExternalBytes = limitFor(maxExternalBytes, bytes.length);
     return withinMemory(realms.get(slot)?.call(operation, bytes) ?? null);
@@ -49,7 +49,7 @@ function manage(request: Parameters<WorkerHandlers['manage']>[0]): WorkerReply {
   switch (request.t) {
     case 'open': {
       const opened = open(request.plugin);
-      if (opened.problem !== null) return { t: 'refused', id, problem: opened.problem, said: opened.said };
+      if (opened.problem !== null) return { t: 'refused', id, problem: opened.problem, output: opened.output };
       realms.set(slot, opened.sandbox);
       return { t: 'done', id };
     }
@@ -64,7 +64,7 @@ function open(plugin: Uint8Array): ReturnType<typeof Sandbox.open> {
   try {
     text = utf8.decode(plugin);
   } catch {
-    return { problem: 'not-a-module', said: '' };
+    return { problem: 'not-a-module', output: '' };
   }
   return Sandbox.open(setup.prelude, text);
 }

@@ -10,7 +10,7 @@ import type { WorkerSetup } from '../../src/sandbox/worker-protocol.ts';
 const dispatchers = new Map<number, Dispatcher>();
 const writer = new AbiWriter(MAX_REPLY_BYTES, 64 * 1024);
 
-serveCalls(parentPort!, (workerData as WorkerSetup).hatch, {
+serveCalls(parentPort!, (workerData as WorkerSetup).callChannel, {
   call({ slot, operation, bytes }) {
     writer.reset();
     writer.byte(REPLY.ok);

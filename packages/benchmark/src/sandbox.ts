@@ -7,26 +7,26 @@ const CLUSTERS = [
 ] as const;
 const IN_FLIGHT = 64;
 const ROUNDS = 12;
-const COSTS = new URL('../../runtime/host/test/sandbox/confinement-cost.ts', import.meta.url);
+const COSTS = new URL('../../runtime/host/test/sandbox/sandbox-cost.ts', import.meta.url);
 
-/** The signature of the measurement in `packages/runtime/host/test/sandbox/confinement-cost.ts`, which needs host internals. */
-type ConfinementCost = (
+/** The signature of the measurement in `packages/runtime/host/test/sandbox/sandbox-cost.ts`, which needs host internals. */
+type SandboxCost = (
   mechanism: string,
   options: { readonly nodes: number; readonly inFlight: number; readonly rounds: number },
-) => Promise<{ readonly confined: readonly number[]; readonly free: readonly number[] }>;
+) => Promise<{ readonly sandboxed: readonly number[]; readonly free: readonly number[] }>;
 
 /** Measures the end-to-end CPU overhead of the plugin sandbox. */
-export async function confinementRows(): Promise<readonly BenchmarkRow[]> {
-  const { confinementCost } = (await import(COSTS.href)) as { confinementCost: ConfinementCost };
+export async function sandboxRows(): Promise<readonly BenchmarkRow[]> {
+  const { sandboxCost } = (await import(COSTS.href)) as { sandboxCost: SandboxCost };
   const rows: BenchmarkRow[] = [];
   for (const [mechanism, nodes] of CLUSTERS) {
-    const { confined, free } = await confinementCost(mechanism, { nodes, inFlight: IN_FLIGHT, rounds: ROUNDS });
-    const ratio = pairedRatio(confined, free);
+    const { sandboxed, free } = await sandboxCost(mechanism, { nodes, inFlight: IN_FLIGHT, rounds: ROUNDS });
+    const ratio = pairedRatio(sandboxed, free);
     rows.push({
-      group: 'confinement',
+      group: 'sandbox-overhead',
       what: `CPU time per write, ${mechanism}, ${nodes} nodes with mutual TLS and fsync`,
       unit: 'µs',
-      ours: median(confined),
+      ours: median(sandboxed),
       peer: { name: 'without the sandbox', value: median(free), ratio },
       budget: { words: 'at most 10 % more', met: ratio <= 1.1 },
     });
@@ -34,7 +34,7 @@ export async function confinementRows(): Promise<readonly BenchmarkRow[]> {
   return rows;
 }
 
-type RecordingCost = (...load: Parameters<ConfinementCost>) => Promise<readonly [readonly number[], readonly number[]]>;
+type RecordingCost = (...load: Parameters<SandboxCost>) => Promise<readonly [readonly number[], readonly number[]]>;
 
 /** Measures the end-to-end CPU overhead of recording for `hypersync replay`. */
 export async function recordRows(): Promise<readonly BenchmarkRow[]> {

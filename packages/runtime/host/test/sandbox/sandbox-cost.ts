@@ -9,8 +9,8 @@ import { startNodes, type RunningNodes } from '../running-nodes.ts';
  * CPU time per write for the whole cluster, in microseconds, with and without the sandbox. There is one pair of samples
  * per round.
  */
-export interface ConfinementCost {
-  readonly confined: readonly number[];
+export interface SandboxCost {
+  readonly sandboxed: readonly number[];
   readonly free: readonly number[];
 }
 
@@ -27,12 +27,12 @@ const WARM_UP_MS = 12_000;
 const ROUND_MS = 2500;
 
 /** Measures the cost of the sandbox with two clusters in this process, both with mutual TLS and real disks. */
-export async function confinementCost(mechanism: string, load: Load): Promise<ConfinementCost> {
+export async function sandboxCost(mechanism: string, load: Load): Promise<SandboxCost> {
   const host = await handMadeHost([await realMechanism(mechanism)]);
   const worker = new URL('free-worker.ts', import.meta.url);
   const free = { ...host, plugin: (id: string) => host.plugin(id), parts: { ...host.parts, worker } };
-  const [confined, unconfined] = await costsInTurn({ host }, { host: free }, mechanism, load);
-  return { confined, free: unconfined };
+  const [sandboxed, unsandboxed] = await costsInTurn({ host }, { host: free }, mechanism, load);
+  return { sandboxed, free: unsandboxed };
 }
 
 /** Measures the cost of recording inputs for replay in the same way. */
