@@ -9,6 +9,7 @@ import { Alarm, type Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
 import { Store } from '../store/store.ts';
 import type { StoreHost } from './store-host.ts';
+import { backgroundErrorHandler } from '../primitives/background-errors.ts';
 
 const TICK_MS = 1000;
 const REPORTS_PER_EPOCH = 10;
@@ -46,6 +47,7 @@ export class Governor {
   readonly #node: GovernedNode;
   readonly #time: Time;
   readonly #alarm: Alarm;
+  readonly #onStepFailed = backgroundErrorHandler('A governance step');
   #round: Round | null = null;
 
   constructor(node: GovernedNode, time: Time) {
@@ -94,9 +96,9 @@ export class Governor {
     this.#sample(round);
     if (round.isBusy || round.member.sealed) return;
     round.isBusy = true;
-    // A failure means that the cluster is not committing. A later tick tries again.
+    // After a failure, a later tick tries again.
     void this.#endEpochIfDue(round)
-      .catch(() => {})
+      .catch(this.#onStepFailed)
       .finally(() => (round.isBusy = false));
   }
 

@@ -5,6 +5,7 @@ import type { Lease } from '../store/leases.ts';
 import { Store } from '../store/store.ts';
 import type { StoreState } from '../store/store-state.ts';
 import type { StoreHost } from './store-host.ts';
+import { backgroundErrorHandler } from '../primitives/background-errors.ts';
 
 const TICK_MS = 100;
 /** How long the other members leave a task to the leader, where one proposal is enough. */
@@ -24,6 +25,8 @@ const LEASES_PER_VOTE = 1000;
  *   again for delayed renewals.
  */
 export class StoreHousekeeping {
+  readonly #onExpiryFailed = backgroundErrorHandler('Expiring leases');
+  readonly #onMaintenanceFailed = backgroundErrorHandler('Maintaining the key-value store');
   readonly #node: StoreHost;
   readonly #time: Time;
   readonly #alarm: Alarm;
@@ -111,7 +114,8 @@ export class StoreHousekeeping {
       const leases =
         state === null ? [] : this.#overdue(state, startedAt).map(({ id, renewals }) => ({ id, renewals }));
       if (leases.length > 0) await this.#propose({ type: 'expire', leases });
-    } catch {
+    } catch (thrown) {
+      this.#onExpiryFailed(thrown);
       // The cluster is not committing, so clients cannot renew either.
       this.#unreadyAt = this.#now;
     }
@@ -121,7 +125,7 @@ export class StoreHousekeeping {
   async #maintain(): Promise<void> {
     this.#isMaintaining = true;
     // A later tick tries again.
-    await this.#propose({ type: 'maintain' }).catch(() => {});
+    await this.#propose({ type: 'maintain' }).catch(this.#onMaintenanceFailed);
     this.#maintainedAt = this.#now;
     this.#isMaintaining = false;
   }
