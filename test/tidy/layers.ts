@@ -88,7 +88,7 @@ export const PACKAGES: readonly PackageRules[] = [
     'pino @prometheus-io/client',
   ),
   rules(5, 'packages/runtime/client', 'base interface network kv-model'),
-  rules(6, 'packages/services/federation', 'base web client', 'fastify jose @prometheus-io/client'),
+  rules(6, 'packages/services/federation', 'base web client', 'ajv fastify jose @prometheus-io/client'),
   rules(5, 'packages/runtime/compliance', 'base network access kv-model settings', 'casbin'),
   rules(4, 'packages/services/agents', 'base', '@nats-io/transport-node @nats-io/jetstream'),
   rules(7, 'packages/runtime/etcd-api', 'base network host access kv-model', '@grpc/grpc-js @bufbuild/protobuf'),

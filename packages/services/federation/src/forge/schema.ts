@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { Ajv, type DefinedError } from 'ajv';
 
 type JsonType = 'object' | 'array' | 'string' | 'number' | 'integer' | 'boolean' | 'null';
 
@@ -31,39 +32,43 @@ export function nullable(schema: Schema): Schema {
 
 export const list = (items: Schema): Schema => ({ type: 'array', items });
 
+let ajv: Ajv | undefined;
+
 /**
  * Checks a value against its schema and returns a copy without unknown members, which newer agents may send.
+ * @param schema Is compiled once and kept, so it must not be created for each call.
  * @param path The value's name in error messages.
  * @throws HS-2306 for the first violation.
  */
 export function conform(value: unknown, schema: Schema, path: string): unknown {
-  const violation = violationOf(value, schema);
-  if (violation !== null) throw new HyperSyncError(codes.invalidRequest, `Invalid request: ${path} ${violation}.`);
-  if (value === null) return null;
-  const { items, properties, required = [] } = schema;
-  if (items !== undefined) return (value as unknown[]).map((item, i) => conform(item, items, `${path}[${i}]`));
-  if (properties === undefined) return value;
-  const members = value as Record<string, unknown>;
-  return Object.fromEntries(
-    Object.entries(properties)
-      .filter(([name]) => members[name] !== undefined || required.includes(name))
-      .map(([name, member]) => [name, conform(members[name], member, `${path}.${name}`)]),
-  );
+  // Ajv caches the compiled validator by the identity of the schema.
+  ajv ??= new Ajv({
+    allowUnionTypes: true,
+    removeAdditional: 'all',
+    unicodeRegExp: false,
+    meta: false,
+    validateSchema: false,
+  });
+  const validate = ajv.compile(schema);
+  const copy = structuredClone(value);
+  if (validate(copy)) return copy;
+  const [error] = validate.errors as [DefinedError];
+  throw new HyperSyncError(codes.invalidRequest, `Invalid request: ${path}${describeViolation(error)}.`);
 }
 
-function violationOf(value: unknown, schema: Schema): string | null {
-  const { pattern, minimum = -Infinity, maximum = Infinity } = schema;
-  const types = [schema.type].flat();
-  if (value === undefined) return 'is missing';
-  if (!types.some((type) => hasType(value, type))) return `must be of type ${types.join(' or ')}`;
-  if (typeof value === 'number' && (value < minimum || value > maximum)) return `must be from ${minimum} to ${maximum}`;
-  if (typeof value !== 'string') return null;
-  if (schema.enum?.includes(value) === false) return `must be one of ${schema.enum.join(', ')}`;
-  return pattern === undefined || new RegExp(pattern).test(value) ? null : `must match ${pattern}`;
-}
-
-function hasType(value: unknown, type: JsonType): boolean {
-  if (value === null) return type === 'null';
-  if (Array.isArray(value)) return type === 'array';
-  return type === 'integer' ? Number.isInteger(value) : typeof value === type;
+/** Returns the path of the violation below the root, and what is wrong. */
+function describeViolation(error: DefinedError): string {
+  const path = error.instancePath.replaceAll(/\/(\d+)(?=\/|$)/g, '[$1]').replaceAll('/', '.');
+  switch (error.keyword) {
+    case 'required':
+      return `${path}.${error.params.missingProperty} is missing`;
+    case 'type':
+      return `${path} must be of type ${[error.params.type].flat().join(' or ')}`;
+    case 'enum':
+      return `${path} must be one of ${error.params.allowedValues.join(', ')}`;
+    case 'pattern':
+      return `${path} must match ${error.params.pattern}`;
+    default:
+      return `${path} ${error.message}`;
+  }
 }

@@ -19,7 +19,7 @@ import type { LedgerForwarder } from './ledger.ts';
 import type { ForgeMetrics } from './metrics.ts';
 import { openApiDocument } from './open-api.ts';
 import type { Resolver } from './resolver.ts';
-import { conform } from './schema.ts';
+import { conform, type Schema } from './schema.ts';
 import type { ForgeStore } from './store.ts';
 
 export interface ServerDeps {
@@ -114,13 +114,21 @@ function handlers({ resolver, store, issuer, ledger, clock }: ServerDeps): Recor
   };
 }
 
-function inputOf({ body: schema, query: properties = {} }: Operation, request: FastifyRequest, body: Buffer): unknown {
+const QUERY_SCHEMAS = new Map(
+  Object.values<Operation>(OPERATIONS).map((operation): [Operation, Schema] => [
+    operation,
+    { type: 'object', properties: operation.query ?? {} },
+  ]),
+);
+
+function inputOf(operation: Operation, request: FastifyRequest, body: Buffer): unknown {
+  const { body: schema, query: properties = {} } = operation;
   if (schema !== undefined) return conform(parseJson(body, BODY_LIMITS), schema, 'body');
   const parameters = Object.entries(request.query as Record<string, string | string[]>).map(([name, value]) => {
     const isNumber = properties[name]?.type === 'integer' && /^\d+$/.test(String(value));
     return [name, isNumber ? Number(value) : value];
   });
-  return conform(Object.fromEntries(parameters), { type: 'object', properties }, 'query');
+  return conform(Object.fromEntries(parameters), QUERY_SCHEMAS.get(operation)!, 'query');
 }
 
 /** Sends JSON, and signs it if the request was signed. */
