@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError, systemClock, type Clock } from '@hypersync/base';
 import type { StoreOptions } from '@hypersync/object-store';
-import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import { createHttpServer } from '@hypersync/http-server';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { AddressInfo } from 'node:net';
 import { sizeOf } from './content.ts';
 import { RateLimits, type RateLimitOptions } from './http/rate-limits.ts';
@@ -55,7 +56,7 @@ export interface RegistryServer {
 }
 
 /** Twice the maximum size of a license, which is the only large thing that clients send. */
-const LIMITED = { maxHeaderSize: 16 * 1024 };
+const MAX_HEADER_BYTES = 16 * 1024;
 
 const IDLE_CHECK_MS = 60_000;
 
@@ -80,20 +81,17 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
   opening.defer(() => source.close());
   const { origin = null, recheckMs = 1000 } = options;
   const live = await createLiveTree({ source, clock, logger, origin, recheckMs });
-  const app: FastifyInstance = fastify({
-    ...(tls === undefined
-      ? { http: LIMITED }
-      : { https: { ...LIMITED, cert: tls.cert, key: tls.key, minVersion: 'TLSv1.2' } }),
-    logger: false,
+  const app = createHttpServer({
+    tls: tls && { cert: tls.cert, key: tls.key, minVersion: 'TLSv1.2' },
+    maxHeaderSize: MAX_HEADER_BYTES,
     // Bypass routing, which would decode the URL. `parseAddress` reads the original.
     rewriteUrl: () => '/',
     exposeHeadRoutes: false,
     bodyLimit: 1024,
     connectionTimeout: 60_000,
-    requestTimeout: 30_000,
     keepAliveTimeout: 30_000,
     forceCloseConnections: 'idle',
-  } as object);
+  });
   app.server.maxConnections = 2048;
   const monitoring = createMonitoring(live, clock);
   const [limits, usage] = [new RateLimits(options.rateLimits ?? { perCustomer: 0 }), new UsageMetrics()];

@@ -57,6 +57,7 @@ export const PACKAGES: readonly PackageRules[] = [
     'base schemas manifest',
     '@sigstore/verify @sigstore/bundle @sigstore/protobuf-specs tuf-js @tufjs/models',
   ),
+  rules(1, 'packages/runtime/http-server', '', 'fastify'),
   rules(1, 'packages/runtime/web', 'base', 'fastify'),
   rules(1, 'packages/delivery/object-store', 'base', 'aws4fetch @azure/storage-blob'),
   rules(1, 'packages/delivery/entitlement', 'base', 'jose'),
@@ -71,7 +72,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     5,
     'registry',
-    'base schemas manifest trust entitlement object-store',
+    'base schemas manifest trust entitlement object-store http-server',
     'fastify commander lru-cache pino tar @prometheus-io/client',
   ),
   rules(6, 'installer', 'base manifest trust entitlement registry-client store', 'commander tar'),
@@ -88,14 +89,14 @@ export const PACKAGES: readonly PackageRules[] = [
     'pino @prometheus-io/client',
   ),
   rules(5, 'packages/runtime/client', 'base interface network kv-model'),
-  rules(6, 'packages/services/federation', 'base web client', 'ajv fastify jose @prometheus-io/client'),
+  rules(6, 'packages/services/federation', 'base web client http-server', 'ajv fastify jose @prometheus-io/client'),
   rules(5, 'packages/runtime/compliance', 'base network access kv-model settings', 'casbin'),
   rules(4, 'packages/services/agents', 'base', '@nats-io/transport-node @nats-io/jetstream'),
   rules(7, 'packages/runtime/etcd-api', 'base network host access kv-model', '@grpc/grpc-js @bufbuild/protobuf'),
   rules(
     7,
     'packages/runtime/api',
-    'base interface schemas manifest web compliance network host access kv-model settings',
+    'base interface schemas manifest web compliance network host access kv-model settings http-server',
     'fastify ajv',
   ),
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.

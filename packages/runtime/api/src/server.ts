@@ -3,7 +3,8 @@ import type { SecureContextOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
 import { addPages } from '@hypersync/web';
-import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import { createHttpServer } from '@hypersync/http-server';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Call, Handler, ApiContext } from './call.ts';
 import { RawResponse } from './raw-response.ts';
 import { RequestValidator } from './contract/request-validator.ts';
@@ -41,7 +42,7 @@ export interface ServerDeps {
 }
 
 /** The request line must have room for both bounds of a range, at three characters for each byte of a key. */
-const HTTP = { maxHeaderSize: 16 * 1024 + 6 * LIMITS.storeKeyBytes, handshakeTimeout: LIMITS.handshakeMs };
+const MAX_HEADER_BYTES = 16 * 1024 + 6 * LIMITS.storeKeyBytes;
 
 /** Security headers. Responses are data, which a browser must not render, frame, sniff or execute. */
 const HEADERS = {
@@ -59,21 +60,23 @@ export function secureContext({ ca, certificate: cert, key }: TlsPem): SecureCon
 /** Creates the HTTP server, with a route for each operation of the contract and a problem document for each error. */
 export function createServer(deps: ServerDeps): FastifyInstance {
   const { tls, logger, context, authenticator } = deps;
-  const app: FastifyInstance = fastify({
-    ...(tls === undefined
-      ? { http: HTTP }
-      : { https: { ...HTTP, ...secureContext(tls), requestCert: tls.ca !== undefined, rejectUnauthorized: false } }),
-    logger: false,
+  const app = createHttpServer({
+    tls: tls && {
+      ...secureContext(tls),
+      handshakeTimeout: LIMITS.handshakeMs,
+      requestCert: tls.ca !== undefined,
+      rejectUnauthorized: false,
+    },
+    maxHeaderSize: MAX_HEADER_BYTES,
     exposeHeadRoutes: false,
     bodyLimit: LIMITS.requestBytes,
-    requestTimeout: 30_000,
     keepAliveTimeout: 30_000,
     forceCloseConnections: 'idle',
     // Fastify's own 503 would make an EventSource give up on a node that is only restarting.
     return503OnClosing: false,
     routerOptions: { maxParamLength: 3 * LIMITS.storeKeyBytes },
     frameworkErrors: (error: unknown, _request: unknown, reply: FastifyReply) => refuse(reply, error, logger),
-  } as object);
+  });
   const limiter = new ConnectionLimiter(app.server, LIMITS.connections, (why, from) =>
     authenticator.refusals.add(codes.handshakeFailed, why, from),
   );

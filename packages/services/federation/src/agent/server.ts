@@ -1,14 +1,12 @@
 import { isIPv6, type AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
 import { codes, HyperSyncError } from '@hypersync/base';
-import fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
+import { createHttpServer } from '@hypersync/http-server';
+import type { FastifyInstance, FastifyReply } from 'fastify';
 import { PROBLEM_TYPE, problemOf } from '../protocol/problem.ts';
 import type { AgentMetrics } from './metrics.ts';
 import { DEFAULT_AGENT_LISTEN, type AgentOptions } from './options.ts';
 import type { AgentStatus } from './status.ts';
-
-/** The limit for receiving a request. It does not limit the answer, which may wait for an image to be pulled. */
-const REQUEST_TIMEOUT_MS = 30_000;
 
 /**
  * Creates the HTTP server with its routes for status, health and metrics.
@@ -46,11 +44,9 @@ export function createServer(
 }
 
 function createApp(tls: AgentOptions['tls']): FastifyInstance {
-  // A client that keeps a request open must not hold up a stop.
-  const common = { forceCloseConnections: true, requestTimeout: REQUEST_TIMEOUT_MS };
-  if (tls === undefined) return fastify(common);
   try {
-    return fastify({ ...common, https: tls });
+    // A client that keeps a request open must not hold up a stop.
+    return createHttpServer({ tls, forceCloseConnections: true });
   } catch (cause) {
     const message = `The agent's TLS certificate or key is unusable: ${(cause as Error).message}.`;
     throw new HyperSyncError(codes.agentListenFailed, message, { cause });

@@ -1,6 +1,7 @@
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, LIMITS, parseJson, type Clock } from '@hypersync/base';
 import { addPages } from '@hypersync/web';
-import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import { createHttpServer } from '@hypersync/http-server';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { PAGE_FILES } from '../generated/view-files.ts';
 import type { Log } from '../protocol/log.ts';
 import type {
@@ -52,8 +53,8 @@ export function createServer(deps: ServerDeps): FastifyInstance {
     noteRefusal(error, request.ip);
     send(reply, error.httpStatus, problemOf(error), senders.get(request));
   };
-  const app = Fastify({
-    ...(tls && { https: tls }),
+  const app = createHttpServer({
+    tls,
     bodyLimit: LIMITS.federationMessageBytes,
     requestTimeout: REQUEST_TIMEOUT_MS,
     forceCloseConnections: true,
