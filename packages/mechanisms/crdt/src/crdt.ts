@@ -25,18 +25,18 @@ import type {
 import { admit } from './admission.ts';
 import { readConfig, type CrdtConfig } from './config.ts';
 import { authorOf, batchesOf, decodeDelta, encodeDelta, writeDelta, type Delta } from './delta.ts';
-import { DeltaLog } from './delta-log.ts';
+import { DeltaLog } from './replication/delta-log.ts';
 import { DESCRIPTOR } from './descriptor.ts';
-import { EarlyDeltas } from './early-deltas.ts';
-import { damaged, readImage } from './image.ts';
-import { ImageWriter } from './image-writer.ts';
+import { EarlyDeltas } from './replication/early-deltas.ts';
+import { damaged, readImage } from './storage/image.ts';
+import { ImageWriter } from './storage/image-writer.ts';
 import { decisionsOf, type Origin } from './decisions.ts';
 import { readObject, valuesOf } from './objects.ts';
 import { ReplicaState, type Change } from './replica-state.ts';
 import { encodeSealedState } from './state-transfer.ts';
-import { Transfers } from './transfer.ts';
+import { Transfers } from './replication/transfer.ts';
 import type { CrdtValue } from './value.ts';
-import { decodeMessage, encodeMessage, type Message } from './wire.ts';
+import { decodeMessage, encodeMessage, type Message } from './replication/wire.ts';
 
 type G = 'convergent';
 type Propose = Extract<Input<G>, { t: 'propose' }>;

@@ -1,6 +1,6 @@
 import { joinVectors, meetVectors, type Vector } from '@hypersync/consensus-kit';
 import { decodeDelta, encodeDelta } from './delta.ts';
-import { DeltaLog } from './delta-log.ts';
+import { DeltaLog } from './replication/delta-log.ts';
 import type { Mutation } from './mutation.ts';
 import { deltaOf, hasTypeConflict, valuesOf } from './objects.ts';
 import { ReplicaState } from './replica-state.ts';

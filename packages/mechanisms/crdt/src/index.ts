@@ -4,7 +4,7 @@ import { validateConfig } from './config.ts';
 import { Crdt } from './crdt.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { heritage } from './state-transfer.ts';
-import { describeMessage } from './wire.ts';
+import { describeMessage } from './replication/wire.ts';
 
 export * from './types.ts';
 

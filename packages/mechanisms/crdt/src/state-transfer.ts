@@ -2,7 +2,7 @@ import { type StateFormat, stateTransferHooks, encodeFinalState } from '@hypersy
 import { readConfig } from './config.ts';
 import { decodeDelta, encodeDelta, type Delta } from './delta.ts';
 import { entryBytes, type Entry } from './entry.ts';
-import * as image from './image.ts';
+import * as image from './storage/image.ts';
 import { valuesOf } from './objects.ts';
 import { COUNTERS, tagOf, type LeafTag } from './address.ts';
 import { ReplicaState } from './replica-state.ts';

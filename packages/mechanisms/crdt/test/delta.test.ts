@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { decodeDelta, encodeDelta, type Delta } from '../src/delta.ts';
-import { DeltaLog } from '../src/delta-log.ts';
-import { EarlyDeltas } from '../src/early-deltas.ts';
+import { DeltaLog } from '../src/replication/delta-log.ts';
+import { EarlyDeltas } from '../src/replication/early-deltas.ts';
 import { deltaOf } from '../src/objects.ts';
 import { ReplicaState } from '../src/replica-state.ts';
-import { Transfers } from '../src/transfer.ts';
+import { Transfers } from '../src/replication/transfer.ts';
 
 const add = (state: ReplicaState, self: number, element: string): Delta =>
   deltaOf(state, 's', { type: 'or-set', action: 'add', element }, self, 0)!;

@@ -4,7 +4,7 @@ import { decodeDelta, encodeDelta } from '../src/delta.ts';
 import { CrdtDocument, decodeMutation, decodeValue, encodeMutation, encodeValue, type TypeName } from '../src/index.ts';
 import { valuesOf } from '../src/objects.ts';
 import { ReplicaState } from '../src/replica-state.ts';
-import { decodeMessage, describeMessage, encodeMessage } from '../src/wire.ts';
+import { decodeMessage, describeMessage, encodeMessage } from '../src/replication/wire.ts';
 import { DRAFTS, history, NAME, REPLICAS, World } from './world.ts';
 
 const RUNS = Number(process.env['HYPERSYNC_RUNS'] ?? 150);

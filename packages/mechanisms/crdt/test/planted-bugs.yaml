@@ -77,7 +77,7 @@
   story: >-
     Only the second half of a split run is persisted, so its elements are duplicated after a restart.
 - id: collected-but-on-disk
-  file: src/image-writer.ts
+  file: src/storage/image-writer.ts
   anchor: for (const dot of gone) this.#output.delete(image.runKey(dot));
   replacement: ""
   story: >-
@@ -89,7 +89,7 @@
   story: >-
     Concurrent values are encoded in the order of arrival, so equal states read as different bytes.
 - id: dots-used-again
-  file: src/image-writer.ts
+  file: src/storage/image-writer.ts
   anchor: |-
     for (const entry of added) this.#output.put(image.entryKey(entry), image.encodeEntry(entry));
         this.#output.put(image.CLOCK, image.encodeClock(vector));
@@ -104,7 +104,7 @@
   story: >-
     A removal does not advance the vector, so replicas with equal vectors differ and never repair.
 - id: answer-without-removals
-  file: src/delta-log.ts
+  file: src/replication/delta-log.ts
   anchor: "return { delta: { since, base, upTo, entries, parts, kept, removed }, whole: false };"
   replacement: "return { delta: { since, base, upTo, entries, parts, kept, removed: removed.slice(0, 0) }, whole: false };"
   story: >-
@@ -118,13 +118,13 @@
     completes.
   run: { nodes: 2, latency: [60000, 90000] }
 - id: whole-state-is-all-new
-  file: src/delta-log.ts
+  file: src/replication/delta-log.ts
   anchor: const kept = normalised(state.lookUp(rangesBetween(zero, base)).alive)!;
   replacement: const kept = normalised(state.lookUp(rangesBetween(base, base)).alive)!;
   story: >-
     A full-state delta omits the list of kept dots, so the receiver discards its live entries.
 - id: log-reaches-back-for-ever
-  file: src/delta-log.ts
+  file: src/replication/delta-log.ts
   anchor: if (!covers(base, this.#start)) {
   replacement: if (!covers(upTo, this.#start)) {
   story: >-

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { MechanismInit } from '@hypersync/interface';
-import { readImage } from '../src/image.ts';
+import { readImage } from '../src/storage/image.ts';
 import plugin, { CrdtDocument, type TypeName } from '../src/index.ts';
 import { deltaOf, hasTypeConflict, valuesOf } from '../src/objects.ts';
 import { ReplicaState } from '../src/replica-state.ts';

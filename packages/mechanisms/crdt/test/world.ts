@@ -1,7 +1,7 @@
 import { joinVectors, meetVectors, type Vector } from '@hypersync/consensus-kit';
 import * as fc from 'fast-check';
 import { decodeDelta, encodeDelta, type Delta } from '../src/delta.ts';
-import { DeltaLog } from '../src/delta-log.ts';
+import { DeltaLog } from '../src/replication/delta-log.ts';
 import type { CrdtValue, Mutation, TypeName } from '../src/index.ts';
 import { deltaOf, hasTypeConflict, valuesOf } from '../src/objects.ts';
 import { ReplicaState } from '../src/replica-state.ts';

@@ -1,12 +1,12 @@
 import type { NodeId } from '@hypersync/interface';
 import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
-import { payloadBytes, type FullBlock } from './block.ts';
-import type { QuorumCertificate } from './certificate.ts';
+import { payloadBytes, type FullBlock } from './chain/block.ts';
+import type { QuorumCertificate } from './chain/certificate.ts';
 import { serveSnapshot } from './checkpointing.ts';
 import { commitBy } from './committing.ts';
 import { encodeMessage, MAX_BLOCKS, type Message } from './messages.ts';
 import { heldBundles } from './payload.ts';
-import { onFork } from './forensics.ts';
+import { onFork } from './faults/forensics.ts';
 import { learnQc } from './rounds.ts';
 import type { State } from './state.ts';
 import { voteOnProposal } from './voting.ts';

@@ -11,8 +11,8 @@ import {
   type Snapshot,
 } from '@hypersync/consensus-kit';
 import { verifyPendingEvidence } from '@hypersync/governance';
-import { makeGuard } from './accountability.ts';
-import { tipOf, type FullBlock, type Tip } from './block.ts';
+import { makeGuard } from './faults/accountability.ts';
+import { tipOf, type FullBlock, type Tip } from './chain/block.ts';
 import { advance, commitBy } from './committing.ts';
 import { LeaderSchedule } from './leaders.ts';
 import { encodeMessage } from './messages.ts';

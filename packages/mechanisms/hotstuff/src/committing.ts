@@ -1,12 +1,12 @@
 import { certifierOf } from '@hypersync/consensus-kit';
 import type { StoreOp } from '@hypersync/interface';
 import { decideAccusation } from '@hypersync/governance';
-import { culpritOf } from './accountability.ts';
-import type { Block, FullBlock } from './block.ts';
-import type { Committed } from './block-tree.ts';
-import type { QuorumCertificate } from './certificate.ts';
-import { encodeCommitProof, proofsOf } from './commit-proof.ts';
-import { onFork, forkRoundOf } from './forensics.ts';
+import { culpritOf } from './faults/accountability.ts';
+import type { Block, FullBlock } from './chain/block.ts';
+import type { Committed } from './chain/block-tree.ts';
+import type { QuorumCertificate } from './chain/certificate.ts';
+import { encodeCommitProof, proofsOf } from './chain/commit-proof.ts';
+import { onFork, forkRoundOf } from './faults/forensics.ts';
 import type { LeaderSchedule } from './leaders.ts';
 import type { State } from './state.ts';
 

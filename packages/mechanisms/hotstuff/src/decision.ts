@@ -1,7 +1,7 @@
 /** @file `@hypersync/mechanism-hotstuff/decision`: verifies a decision's certificate outside the cluster. */
 import { isProven, type DecisionClaim } from '@hypersync/consensus-kit';
-import { domainOf, genesisTip } from './block.ts';
-import { readCommitProof } from './commit-proof.ts';
+import { domainOf, genesisTip } from './chain/block.ts';
+import { readCommitProof } from './chain/commit-proof.ts';
 import { mergeConfig } from './config.ts';
 
 export type { DecisionClaim };

@@ -1,7 +1,14 @@
 import type { DurableImage, StoreOp } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
-import { readFullBlock, writeFullBlock, type Block, type FullBlock, type Shape } from './block.ts';
-import { readQc, readTc, writeQc, writeTc, type QuorumCertificate, type TimeoutCertificate } from './certificate.ts';
+import { readFullBlock, writeFullBlock, type Block, type FullBlock, type Shape } from './chain/block.ts';
+import {
+  readQc,
+  readTc,
+  writeQc,
+  writeTc,
+  type QuorumCertificate,
+  type TimeoutCertificate,
+} from './chain/certificate.ts';
 import { decodeSafety, encodeSafety, type SafetyRecord } from './safety.ts';
 
 /**

@@ -18,7 +18,7 @@ import {
   type Block,
   type FullBlock,
   type Shape,
-} from './block.ts';
+} from './chain/block.ts';
 import {
   MAX_SIGNATURE,
   readQc,
@@ -30,7 +30,7 @@ import {
   type QuorumCertificate,
   type TimeoutCertificate,
   type Vote,
-} from './certificate.ts';
+} from './chain/certificate.ts';
 
 export interface SignedVote {
   readonly vote: Vote;

@@ -1,8 +1,8 @@
 import type { Micros, NodeId } from '@hypersync/interface';
-import { witnessTimeout } from './accountability.ts';
+import { witnessTimeout } from './faults/accountability.ts';
 import { sendCommitted } from './catch-up.ts';
-import type { TimeoutShare } from './certificate.ts';
-import { resendTestimony } from './forensics.ts';
+import type { TimeoutShare } from './chain/certificate.ts';
+import { resendTestimony } from './faults/forensics.ts';
 import { encodeMessage, type Message } from './messages.ts';
 import { hasWork } from './payload.ts';
 import { propose } from './proposing.ts';

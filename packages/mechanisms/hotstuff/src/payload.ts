@@ -1,5 +1,5 @@
 import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
-import { MAX_BUNDLES, payloadBytes, type Block, type FullBlock } from './block.ts';
+import { MAX_BUNDLES, payloadBytes, type Block, type FullBlock } from './chain/block.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
 

@@ -1,5 +1,5 @@
-import { evidenceFor, witnessProposals } from './accountability.ts';
-import { makeBlock } from './block.ts';
+import { evidenceFor, witnessProposals } from './faults/accountability.ts';
+import { makeBlock } from './chain/block.ts';
 import { commitBy } from './committing.ts';
 import type { Message } from './messages.ts';
 import { encodeMessage } from './messages.ts';
@@ -7,7 +7,7 @@ import { hasWork, selectPayload } from './payload.ts';
 import { KEPT_ROUNDS, keepCertified, learnQc, learnTc } from './rounds.ts';
 import type { PendingStatement, State } from './state.ts';
 import { castVote, voteOnProposal, extendsChain, sign } from './voting.ts';
-import type { TimeoutCertificate, Vote } from './certificate.ts';
+import type { TimeoutCertificate, Vote } from './chain/certificate.ts';
 import { hashKey } from '@hypersync/consensus-kit';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;

@@ -1,10 +1,10 @@
 import type { NodeId } from '@hypersync/interface';
 import { batchSignature, type Signed, type Verdict } from '@hypersync/consensus-kit';
-import { evidenceStatements } from './accountability.ts';
-import { encodeStatement, isSameId, qcStatements, tcStatements, type QuorumCertificate } from './certificate.ts';
+import { evidenceStatements } from './faults/accountability.ts';
+import { encodeStatement, isSameId, qcStatements, tcStatements, type QuorumCertificate } from './chain/certificate.ts';
 import { onBlocks, onFetch, onWant } from './catch-up.ts';
 import { isCompactionWanted, onCompaction } from './checkpointing.ts';
-import { newIn, onTestimony } from './forensics.ts';
+import { newIn, onTestimony } from './faults/forensics.ts';
 import { decodeMessage, type Message, type SignedVote } from './messages.ts';
 import { onStatus, onSync, onTimeout } from './pacemaker.ts';
 import { isBundleWanted, takeBundle } from './payload.ts';

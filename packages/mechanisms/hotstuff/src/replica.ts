@@ -10,8 +10,8 @@ import type {
   Token,
 } from '@hypersync/interface';
 import { emitSealed } from '@hypersync/governance';
-import type { FullBlock } from './block.ts';
-import type { QuorumCertificate } from './certificate.ts';
+import type { FullBlock } from './chain/block.ts';
+import type { QuorumCertificate } from './chain/certificate.ts';
 import { fetchMissing } from './catch-up.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';

@@ -1,8 +1,8 @@
 import { hashKey } from '@hypersync/consensus-kit';
-import type { QuorumCertificate } from './certificate.ts';
+import type { QuorumCertificate } from './chain/certificate.ts';
 import { restoreStable } from './checkpointing.ts';
 import { commitBy } from './committing.ts';
-import { onFork } from './forensics.ts';
+import { onFork } from './faults/forensics.ts';
 import type { State } from './state.ts';
 import { sign } from './voting.ts';
 

@@ -1,9 +1,9 @@
-import { witnessTimeout, witnessVote } from './accountability.ts';
+import { witnessTimeout, witnessVote } from './faults/accountability.ts';
 import { EVIDENCE_DEPTH } from './vote-set.ts';
-import type { Block } from './block.ts';
-import type { QuorumCertificate, TimeoutCertificate } from './certificate.ts';
+import type { Block } from './chain/block.ts';
+import type { QuorumCertificate, TimeoutCertificate } from './chain/certificate.ts';
 import { commitBy } from './committing.ts';
-import { onFork, compareQcs, compareWithPeers } from './forensics.ts';
+import { onFork, compareQcs, compareWithPeers } from './faults/forensics.ts';
 import { fill, pruneFetched } from './payload.ts';
 import type { State } from './state.ts';
 

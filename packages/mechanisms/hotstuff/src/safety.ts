@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
-import type { Block } from './block.ts';
-import { readVote, writeVote, type TimeoutCertificate, type Vote } from './certificate.ts';
+import type { Block } from './chain/block.ts';
+import { readVote, writeVote, type TimeoutCertificate, type Vote } from './chain/certificate.ts';
 
 export type ChainLength = 2 | 3;
 

@@ -17,13 +17,13 @@ import {
   type LedgerOptions,
 } from '@hypersync/consensus-kit';
 import type { ByzantineGuard, PendingEvidenceCheck } from '@hypersync/governance';
-import { makeGuard, MAX_PAYLOAD } from './accountability.ts';
+import { makeGuard, MAX_PAYLOAD } from './faults/accountability.ts';
 import { VoteSet } from './vote-set.ts';
-import { domainOf, genesisQc, genesisTip, type Block, type Shape, type Tip } from './block.ts';
-import { BlockTree, type Committed } from './block-tree.ts';
-import type { QuorumCertificate, Statement, TimeoutCertificate } from './certificate.ts';
+import { domainOf, genesisQc, genesisTip, type Block, type Shape, type Tip } from './chain/block.ts';
+import { BlockTree, type Committed } from './chain/block-tree.ts';
+import type { QuorumCertificate, Statement, TimeoutCertificate } from './chain/certificate.ts';
 import { mergeConfig, type Config } from './config.ts';
-import { PeerCertificates } from './forensics.ts';
+import { PeerCertificates } from './faults/forensics.ts';
 import { Journal, type Restored } from './journal.ts';
 import { LeaderSchedule } from './leaders.ts';
 import type { Message } from './messages.ts';

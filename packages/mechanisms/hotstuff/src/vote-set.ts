@@ -8,7 +8,7 @@ import {
   type TimeoutCertificate,
   type TimeoutShare,
   type Vote,
-} from './certificate.ts';
+} from './chain/certificate.ts';
 import type { SignedVote } from './messages.ts';
 
 export interface SignedTimeout extends TimeoutShare {

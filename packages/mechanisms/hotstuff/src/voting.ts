@@ -1,10 +1,10 @@
 import type { NodeId, Token } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
-import { witnessVote } from './accountability.ts';
+import { witnessVote } from './faults/accountability.ts';
 import { EVIDENCE_DEPTH, VOTE_HORIZON } from './vote-set.ts';
-import type { Block, FullBlock } from './block.ts';
-import { encodeStatement, type Statement, type TimeoutCertificate, type Vote } from './certificate.ts';
-import { keepJustification } from './forensics.ts';
+import type { Block, FullBlock } from './chain/block.ts';
+import { encodeStatement, type Statement, type TimeoutCertificate, type Vote } from './chain/certificate.ts';
+import { keepJustification } from './faults/forensics.ts';
 import { encodeMessage, type SignedVote } from './messages.ts';
 import { fill, hasWork, isWithinSize } from './payload.ts';
 import { learnQc } from './rounds.ts';

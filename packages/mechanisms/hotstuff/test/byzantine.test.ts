@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '@hypersync/interface';
 import { decodeEvidence, signedStatements } from '@hypersync/governance';
-import { genesisQc, type Block } from '../src/block.ts';
-import { offenceOf } from '../src/evidence.ts';
+import { genesisQc, type Block } from '../src/chain/block.ts';
+import { offenceOf } from '../src/faults/evidence.ts';
 import { encodeMessage } from '../src/messages.ts';
 import { voteFor } from '../src/safety.ts';
 import { Cluster, TIMEOUT } from './cluster.ts';

@@ -1,7 +1,7 @@
 import type { DurableImage, MechanismInit, NodeId } from '@hypersync/interface';
 import { ByteReader } from '@hypersync/consensus-kit';
 import * as testkit from '@hypersync/testkit/signed-cluster';
-import { readFullBlock, type FullBlock, type Shape } from '../src/block.ts';
+import { readFullBlock, type FullBlock, type Shape } from '../src/chain/block.ts';
 import { Replica } from '../src/replica.ts';
 import { decodeMessage, encodeMessage, type Message } from '../src/messages.ts';
 import { makeShape } from '../src/state.ts';

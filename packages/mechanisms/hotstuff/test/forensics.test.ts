@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '@hypersync/interface';
 import { decodeEvidence, signedStatements } from '@hypersync/governance';
-import type { Block, FullBlock } from '../src/block.ts';
-import { offenceOf } from '../src/evidence.ts';
+import type { Block, FullBlock } from '../src/chain/block.ts';
+import { offenceOf } from '../src/faults/evidence.ts';
 import { Cluster } from './cluster.ts';
 import { blockOn, foreignBundle, proposalOf, qcFor, sentOf, tcFor } from './forging.ts';
 

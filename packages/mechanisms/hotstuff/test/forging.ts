@@ -1,6 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import { batchStatement, hashKey, makeSignedBatch, type SignedBatch } from '@hypersync/consensus-kit';
-import { genesisQc, makeBlock, type Block } from '../src/block.ts';
+import { genesisQc, makeBlock, type Block } from '../src/chain/block.ts';
 import {
   encodeStatement,
   makeQc,
@@ -8,7 +8,7 @@ import {
   type QuorumCertificate,
   type TimeoutCertificate,
   type Vote,
-} from '../src/certificate.ts';
+} from '../src/chain/certificate.ts';
 import type { Message, SignedVote } from '../src/messages.ts';
 import { voteFor } from '../src/safety.ts';
 import { TIMEOUT, type Cluster, type Flight } from './cluster.ts';

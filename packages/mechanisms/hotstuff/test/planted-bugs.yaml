@@ -7,7 +7,7 @@
     The first commit rule of Fast-HotStuff: two certified blocks, parent and child, whatever their rounds. In the gap a rival
     may have been certified, and win.
 - id: commit-one-block-too-high
-  file: src/block-tree.ts
+  file: src/chain/block-tree.ts
   anchor: 'const [path, above] = [way.path.slice(0, top + 2 - chainLength), way.path.slice(top + 2 - chainLength, top + 1)];'
   replacement: 'const [path, above] = [way.path.slice(0, top + 3 - chainLength), way.path.slice(top + 3 - chainLength, top + 1)];'
   story: A one-chain commits, that is, a block as soon as it has a QC, and only one member needs to know that QC.
@@ -109,7 +109,7 @@
     A bundle's signature is not verified, so a member can forge another member's operations.
   run: { attackers: [mutating] }
 - id: block-id-without-payload
-  file: src/block.ts
+  file: src/chain/block.ts
   anchor: 'header.raw(hashList(PAYLOAD_TAG, bundleIds)).raw('
   replacement: 'header.raw('
   story: The id of a block does not cover its payload, so that one QC certifies two contents.
@@ -160,7 +160,7 @@
   story: A clone shares a map with its original, so that one sees what the other received.
   run: { check: clone }
 - id: fetch-answered-from-one-block-too-high
-  file: src/block-tree.ts
+  file: src/chain/block-tree.ts
   anchor: Math.max(0, height + 1 - first)
   replacement: Math.max(0, height + 2 - first)
   story: >-

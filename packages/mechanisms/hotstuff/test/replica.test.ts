@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { flawsOf, proofIn } from '@hypersync/testkit/certificates';
 import { isDecided, type DecisionClaim } from '../src/decision.ts';
-import { readCommitProof } from '../src/commit-proof.ts';
+import { readCommitProof } from '../src/chain/commit-proof.ts';
 import { encodeMessage } from '../src/messages.ts';
 import { Cluster, TIMEOUT } from './cluster.ts';
 import { decideOne, leaderOf, LONG, sentOf, votesOf } from './forging.ts';

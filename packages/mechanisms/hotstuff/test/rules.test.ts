@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { ByteReader, hashKey, WeightTable } from '@hypersync/consensus-kit';
 import { VoteSet } from '../src/vote-set.ts';
-import { genesisQc, genesisTip, makeBlock, type Block, type FullBlock } from '../src/block.ts';
-import { BlockTree } from '../src/block-tree.ts';
-import { encodeStatement, makeQc, makeTc, type TimeoutCertificate } from '../src/certificate.ts';
-import { encodeCommitProof, proofsOf, readCommitProof } from '../src/commit-proof.ts';
-import { offenceOf } from '../src/evidence.ts';
+import { genesisQc, genesisTip, makeBlock, type Block, type FullBlock } from '../src/chain/block.ts';
+import { BlockTree } from '../src/chain/block-tree.ts';
+import { encodeStatement, makeQc, makeTc, type TimeoutCertificate } from '../src/chain/certificate.ts';
+import { encodeCommitProof, proofsOf, readCommitProof } from '../src/chain/commit-proof.ts';
+import { offenceOf } from '../src/faults/evidence.ts';
 import { LeaderSchedule } from '../src/leaders.ts';
 import { decodeSafety, encodeSafety, isCommitChain, SafetyRules, voteFor } from '../src/safety.ts';
 

@@ -1,8 +1,8 @@
 import type { ConsensusMechanism, Effects, Guarantee } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { attacker, type Attack, type AttackContext } from '@hypersync/testkit/consensus';
-import { genesisQc, makeBlock, type Block } from '../src/block.ts';
-import { decodeStatement, encodeStatement, type QuorumCertificate, type Statement } from '../src/certificate.ts';
+import { genesisQc, makeBlock, type Block } from '../src/chain/block.ts';
+import { decodeStatement, encodeStatement, type QuorumCertificate, type Statement } from '../src/chain/certificate.ts';
 import { mergeConfig } from '../src/config.ts';
 import { decodeMessage, encodeMessage, type Message } from '../src/messages.ts';
 import { voteFor } from '../src/safety.ts';

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter, makeSignedBatch, WeightTable } from '@hypersync/consensus-kit';
-import { genesisQc, genesisTip, makeBlock, MAX_EVIDENCE, type Shape } from '../src/block.ts';
-import { decodeStatement, encodeStatement, makeQc, makeTc, type Statement } from '../src/certificate.ts';
-import { readCommitProof } from '../src/commit-proof.ts';
+import { genesisQc, genesisTip, makeBlock, MAX_EVIDENCE, type Shape } from '../src/chain/block.ts';
+import { decodeStatement, encodeStatement, makeQc, makeTc, type Statement } from '../src/chain/certificate.ts';
+import { readCommitProof } from '../src/chain/commit-proof.ts';
 import { describeMessage } from '../src/describe-message.ts';
-import { offenceOf } from '../src/evidence.ts';
+import { offenceOf } from '../src/faults/evidence.ts';
 import { Journal } from '../src/journal.ts';
 import { LeaderSchedule } from '../src/leaders.ts';
 import { decodeMessage, encodeMessage, type Message } from '../src/messages.ts';

@@ -35,7 +35,7 @@ import {
 } from './signed-rows.ts';
 import { batches, decisionsOf, StepBatch, type Origin } from './step-batch.ts';
 import { TombstoneCollector } from './tombstones.ts';
-import { TreeRepair } from './tree-repair.ts';
+import { TreeRepair } from './repair/tree-repair.ts';
 import { decodeMessage, encodeMessage, type Message, type MessageOf } from './wire.ts';
 
 type G = 'convergent';

@@ -1,5 +1,11 @@
 /** @file `@hypersync/mechanism-merkle-tree/proofs`: inclusion, absence, range and consistency proofs. */
-export { decodeProof, encodeProof, proveInclusion, verifyInclusion, type InclusionProof } from './proof.ts';
+export {
+  decodeProof,
+  encodeProof,
+  proveInclusion,
+  verifyInclusion,
+  type InclusionProof,
+} from './verification/proof.ts';
 export {
   proveAbsence,
   proveConsistency,
@@ -8,6 +14,6 @@ export {
   verifyConsistency,
   verifyRange,
   type RowChange,
-} from './set-proofs.ts';
+} from './verification/set-proofs.ts';
 export type { Row, RowKind } from './row.ts';
 export { put, rootHash, treeOf, type Tree } from './search-tree.ts';

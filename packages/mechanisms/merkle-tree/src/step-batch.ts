@@ -1,5 +1,5 @@
 import type { Decision, Position, Ticket } from '@hypersync/interface';
-import { certificateOf } from './proof.ts';
+import { certificateOf } from './verification/proof.ts';
 import { messageCost, type Row } from './row.ts';
 import type { Tree } from './search-tree.ts';
 

@@ -3,8 +3,8 @@ import { readVector, writeVector } from '@hypersync/consensus-kit';
 import { LIMITS } from '@hypersync/base';
 import type { Epoch, NodeId } from '@hypersync/interface';
 import { toHex } from './hex.ts';
-import type { Ask } from './pull-session.ts';
-import type { Answer, Range, Summary } from './range-diff.ts';
+import type { Ask } from './repair/pull-session.ts';
+import type { Answer, Range, Summary } from './repair/range-diff.ts';
 import { MAX_COUNTER, readRow, writeRow, type Row } from './row.ts';
 import type { Bound } from './search-tree.ts';
 

@@ -11,7 +11,7 @@ import {
   verifyAbsence,
   verifyConsistency,
   verifyRange,
-} from '../src/set-proofs.ts';
+} from '../src/verification/set-proofs.ts';
 
 /**
  * Samples a node's tree at every `every`th change, with the previous tree since its last restart. Checking every change

@@ -36,26 +36,26 @@
   story: >-
     Tombstones are left out of the tree, so an older value that arrives later resurrects the key.
 - id: last-range-skipped
-  file: src/range-diff.ts
+  file: src/repair/range-diff.ts
   anchor: "if (child === null) continue;"
   replacement: "if (child === null || (i > 0 && i === answer.children.length - 1)) continue;"
   story: >-
     The diff skips the range after the last row of a page, so the vector covers rows that were never fetched.
 - id: whole-ranges-streamed
-  file: src/range-diff.ts
+  file: src/repair/range-diff.ts
   anchor: "mode: own === null ? 'rows' : 'page'"
   replacement: "mode: 'rows'"
   story: >-
     scylladb#2299. If one row of a range differs, all its rows are sent. The result is correct, but costs as much as the
     whole set.
 - id: known-rows-fetched
-  file: src/range-diff.ts
+  file: src/repair/range-diff.ts
   anchor: if (newer > 0) keys.push(summary);
   replacement: keys.push(summary);
   story: >-
     Every row of a differing page is fetched, including those that are equal or newer locally.
 - id: ends-before-all-is-read
-  file: src/pull-session.ts
+  file: src/repair/pull-session.ts
   anchor: "return this.#ranges.length + this.#keys.length + ranges.length + keys.length === 0;"
   replacement: "return this.#keys.length + ranges.length + keys.length === 0;"
   story: >-
@@ -144,13 +144,13 @@
   story: >-
     Rows are persisted without the vector, so a restarted member reuses sequence numbers.
 - id: absence-of-what-is-not-shown
-  file: src/set-proofs.ts
+  file: src/verification/set-proofs.ts
   anchor: "if (isClosed(page)) return false;"
   replacement: "if (isClosed(page)) return true;"
   story: >-
     The verifier treats an unrevealed page as empty, so a prover can deny any row.
 - id: consistency-shows-too-little
-  file: src/set-proofs.ts
+  file: src/verification/set-proofs.ts
   anchor: "return at < changes.length && (high === null || changes[at]!.key <= high);"
   replacement: "return at < changes.length && (high === null || changes[at]!.key < high);"
   story: >-

@@ -1,14 +1,14 @@
-import { TreeRepair } from '../src/tree-repair.ts';
+import { TreeRepair } from '../src/repair/tree-repair.ts';
 import { raised } from '@hypersync/consensus-kit';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '@hypersync/base';
 import { KeyedSet } from '../src/keyed-set.ts';
-import { PullSession } from '../src/pull-session.ts';
-import { answerRange, isWellFormed, type Answer } from '../src/range-diff.ts';
+import { PullSession } from '../src/repair/pull-session.ts';
+import { answerRange, isWellFormed, type Answer } from '../src/repair/range-diff.ts';
 import { compareVersions, type Row } from '../src/row.ts';
 import { find, rootHash } from '../src/search-tree.ts';
-import { ServedTrees } from '../src/served-trees.ts';
+import { ServedTrees } from '../src/repair/served-trees.ts';
 
 const MEMBERS = ['a', 'b'];
 

@@ -15,7 +15,7 @@ import {
   type RowChange,
   type Tree,
 } from '../src/index.ts';
-import { decodePartial } from '../src/partial-tree.ts';
+import { decodePartial } from '../src/verification/partial-tree.ts';
 import { remove, rowsOf } from '../src/search-tree.ts';
 
 const row = (key: string, counter = 1, kind: Row['kind'] = 'value', size = 3): Row => ({

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { KeyedSet } from '../src/keyed-set.ts';
-import { PullSession } from '../src/pull-session.ts';
-import { answerRange, type Answer } from '../src/range-diff.ts';
+import { PullSession } from '../src/repair/pull-session.ts';
+import { answerRange, type Answer } from '../src/repair/range-diff.ts';
 import type { Row } from '../src/row.ts';
 import { find, rootHash } from '../src/search-tree.ts';
 

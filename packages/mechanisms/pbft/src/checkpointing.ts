@@ -14,10 +14,10 @@ import { sendGated } from './outbox.ts';
 import { sendAccount } from './forensics.ts';
 import { makeGuard } from './evidence.ts';
 import { executeReady } from './executing.ts';
-import { encodeMessage, type Message } from './messages.ts';
+import { encodeMessage, type Message } from './wire/messages.ts';
 import type { Slot } from './slots.ts';
 import type { State } from './state.ts';
-import { encodeStatement, makeCertificate, type StableCheckpoint } from './statements.ts';
+import { encodeStatement, makeCertificate, type StableCheckpoint } from './wire/statements.ts';
 
 type CheckpointMessage = Extract<Message, { t: 'CHECKPOINT' }>;
 

@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
 import { ByzantineGuard } from '@hypersync/governance';
 import { onVerdict } from './receiving.ts';
-import type { VoteMessage } from './messages.ts';
+import type { VoteMessage } from './wire/messages.ts';
 import type { Conflict, Setup, State } from './state.ts';
 import {
   CLAIM_BYTES,
@@ -12,7 +12,7 @@ import {
   type Commit,
   type Phase,
   type Statement,
-} from './statements.ts';
+} from './wire/statements.ts';
 
 const OFFENCES = {
   'PRE-PREPARE': 'double-pre-prepare',

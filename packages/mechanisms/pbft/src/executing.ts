@@ -8,7 +8,7 @@ import {
   type WeightTable,
 } from '@hypersync/consensus-kit';
 import { decideAccusation } from '@hypersync/governance';
-import { digestOfIds, extendChain, MAX_REQUESTS, NULL_BATCH, type Batch } from './batch.ts';
+import { digestOfIds, extendChain, MAX_REQUESTS, NULL_BATCH, type Batch } from './wire/batch.ts';
 import { takeCheckpoint } from './checkpointing.ts';
 import { keepBody } from './normal-case.ts';
 import { restartTimers } from './timers.ts';
@@ -20,7 +20,7 @@ import {
   writeCertificate,
   type Certificate,
   type Commit,
-} from './statements.ts';
+} from './wire/statements.ts';
 
 const EMPTY = new Uint8Array(0);
 

@@ -1,10 +1,10 @@
 import type { NodeId } from '@hypersync/interface';
 import type { Signed } from '@hypersync/consensus-kit';
-import { ACCOUNT, encodeMessage, type Message } from './messages.ts';
+import { ACCOUNT, encodeMessage, type Message } from './wire/messages.ts';
 import type { State } from './state.ts';
-import { certificateStatements, encodeStatement, type Certificate } from './statements.ts';
-import { sizeOf, viewChangeStatement, type NewView, type ViewChange } from './view-change.ts';
-import { newViewStatements } from './view-change-handlers.ts';
+import { certificateStatements, encodeStatement, type Certificate } from './wire/statements.ts';
+import { sizeOf, viewChangeStatement, type NewView, type ViewChange } from './views/view-change.ts';
+import { newViewStatements } from './views/view-change-handlers.ts';
 
 /**
  * @file Identifies the faulty replicas after a safety violation, which requires over 1/3 of the weight to be Byzantine

@@ -1,6 +1,6 @@
 import { ByteWriter, hashKey, sha256 } from '@hypersync/consensus-kit';
 import type { Epoch, Member } from '@hypersync/interface';
-import { NULL_DIGEST } from './batch.ts';
+import { NULL_DIGEST } from './wire/batch.ts';
 
 /** Returns the initial hash of the log, which binds it to this epoch and member list. */
 export function genesisOf(epoch: Epoch, members: readonly Member[]): Uint8Array {

@@ -2,7 +2,7 @@
 import type { MechanismPlugin } from '@hypersync/interface';
 import { checkConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
-import { describeMessage } from './describe-message.ts';
+import { describeMessage } from './wire/describe-message.ts';
 import { Replica } from './replica.ts';
 
 const plugin: MechanismPlugin<'total-order'> = {

@@ -1,10 +1,10 @@
 import type { DurableImage, StoreOp } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey } from '@hypersync/consensus-kit';
-import { NULL_KEY, readBatch, writeBatch, type Batch } from './batch.ts';
-import type { Shape } from './messages.ts';
+import { NULL_KEY, readBatch, writeBatch, type Batch } from './wire/batch.ts';
+import type { Shape } from './wire/messages.ts';
 import type { Slot } from './slots.ts';
-import { readCertificate, writeCertificate, type Claim, type StableCheckpoint } from './statements.ts';
-import { readNewView, writeNewView, type NewView } from './view-change.ts';
+import { readCertificate, writeCertificate, type Claim, type StableCheckpoint } from './wire/statements.ts';
+import { readNewView, writeNewView, type NewView } from './views/view-change.ts';
 
 /**
  * @file A replica's persistent state, by key:

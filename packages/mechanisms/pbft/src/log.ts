@@ -1,6 +1,6 @@
 import type { Ledger, StateWriter } from '@hypersync/consensus-kit';
-import type { Batch } from './batch.ts';
-import type { Certificate, Commit, StableCheckpoint } from './statements.ts';
+import type { Batch } from './wire/batch.ts';
+import type { Certificate, Commit, StableCheckpoint } from './wire/statements.ts';
 
 /** An executed batch. */
 export interface LogEntry {

@@ -1,13 +1,13 @@
 import type { NodeId } from '@hypersync/interface';
 import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
-import { makeBatch, type Batch } from './batch.ts';
+import { makeBatch, type Batch } from './wire/batch.ts';
 import { executeReady } from './executing.ts';
-import { encodeMessage, type Message, type VoteMessage } from './messages.ts';
+import { encodeMessage, type Message, type VoteMessage } from './wire/messages.ts';
 import { reportContradiction, suspectContradiction } from './evidence.ts';
 import { verifyHeldVotes } from './receiving.ts';
 import { tallyVotes, type Accepted, type Slot, type Vote } from './slots.ts';
 import type { State } from './state.ts';
-import { makeCertificate, type Certificate, type Commit } from './statements.ts';
+import { makeCertificate, type Certificate, type Commit } from './wire/statements.ts';
 
 type PrePrepare = Extract<Message, { t: 'PRE-PREPARE' }>;
 

@@ -1,12 +1,12 @@
 import type { NodeId, Token } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
 import { recordCheckpoint } from './checkpointing.ts';
-import { encodeMessage, type Message } from './messages.ts';
+import { encodeMessage, type Message } from './wire/messages.ts';
 import { countVote } from './normal-case.ts';
 import type { OwnStatement } from './slots.ts';
 import type { OutgoingStatement, State } from './state.ts';
-import { encodeStatement, type Phase } from './statements.ts';
-import { enterOffered, recordChange, broadcastNewView } from './view-change-handlers.ts';
+import { encodeStatement, type Phase } from './wire/statements.ts';
+import { enterOffered, recordChange, broadcastNewView } from './views/view-change-handlers.ts';
 
 type PhaseStatement = Extract<OutgoingStatement, { t: Phase }>;
 

@@ -3,7 +3,7 @@ import { batchSignature, type SignedBatch, type Signed, type Verdict } from '@hy
 import { isCheckpointWanted, onCheckpoint, onSnapshot } from './checkpointing.ts';
 import { accountStatements, isAccountWanted, onAccount } from './forensics.ts';
 import { onConflict } from './evidence.ts';
-import { decodeMessage, isVote, type Message, type VoteMessage } from './messages.ts';
+import { decodeMessage, isVote, type Message, type VoteMessage } from './wire/messages.ts';
 import {
   admitRequest,
   retryIncompleteBatches,
@@ -14,11 +14,17 @@ import {
 } from './normal-case.ts';
 import type { Vote } from './slots.ts';
 import type { Conflict, State } from './state.ts';
-import { certificateStatements, encodeStatement } from './statements.ts';
+import { certificateStatements, encodeStatement } from './wire/statements.ts';
 import { onStatus } from './status.ts';
 import { isMetaDataWanted, onData, onFetch, onMetaData, filterData } from './transfer.ts';
-import { viewChangeStatements } from './view-change.ts';
-import { isChangeWanted, isNewViewWanted, newViewStatements, onNewView, onViewChange } from './view-change-handlers.ts';
+import { viewChangeStatements } from './views/view-change.ts';
+import {
+  isChangeWanted,
+  isNewViewWanted,
+  newViewStatements,
+  onNewView,
+  onViewChange,
+} from './views/view-change-handlers.ts';
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {

@@ -13,15 +13,15 @@ import { reportMisbehaviour, emitSealed } from '@hypersync/governance';
 import { onStatementSigned, countDurable, flushStep } from './outbox.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';
-import { encodeMessage } from './messages.ts';
+import { encodeMessage } from './wire/messages.ts';
 import { admitRequest, retryIncompleteBatches, propose } from './normal-case.ts';
 import { nextTimerDeadline, runTimers } from './timers.ts';
 import { receive, onVerdict } from './receiving.ts';
-import { advanceResignation, resign, resignationDeadline } from './resignation.ts';
+import { advanceResignation, resign, resignationDeadline } from './views/resignation.ts';
 import { restore } from './restoring.ts';
 import { makeSetup, State } from './state.ts';
 import { bodyDeadline, fetchDeadline, fetchMissing } from './transfer.ts';
-import { onSuspicion } from './view-change-handlers.ts';
+import { onSuspicion } from './views/view-change-handlers.ts';
 
 type TotalOrderInput = Input<'total-order'>;
 type Request = Extract<TotalOrderInput, { t: 'propose' | 'read' | 'stop' }>;

@@ -1,8 +1,8 @@
 import type { NodeId, Token } from '@hypersync/interface';
 import { type StateWriter, type WeightTable } from '@hypersync/consensus-kit';
-import { NULL_BATCH, NULL_KEY, type Batch } from './batch.ts';
-import type { Certificate, Claim, Commit } from './statements.ts';
-import { MAX_DIGESTS_PER_NUMBER } from './view-change.ts';
+import { NULL_BATCH, NULL_KEY, type Batch } from './wire/batch.ts';
+import type { Certificate, Claim, Commit } from './wire/statements.ts';
+import { MAX_DIGESTS_PER_NUMBER } from './views/view-change.ts';
 
 /**
  * A replica's PREPARE or COMMIT. Signatures are verified only as needed for a quorum, so `state` is `held` (not

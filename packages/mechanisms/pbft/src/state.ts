@@ -17,19 +17,19 @@ import {
   type Signed,
 } from '@hypersync/consensus-kit';
 import type { ByzantineGuard, PendingEvidenceCheck, Suspicion } from '@hypersync/governance';
-import type { Batch } from './batch.ts';
+import type { Batch } from './wire/batch.ts';
 import { mergeConfig, type Config } from './config.ts';
 import { makeGuard } from './evidence.ts';
-import { PrimaryMonitor } from './primary-monitor.ts';
+import { PrimaryMonitor } from './views/primary-monitor.ts';
 import { FlowControl } from './flow-control.ts';
 import { domainOf, genesisOf } from './genesis.ts';
 import { Journal } from './journal.ts';
 import { ExecutedLog, type Savepoint } from './log.ts';
-import type { Message, Shape } from './messages.ts';
-import type { Resignation } from './resignation.ts';
+import type { Message, Shape } from './wire/messages.ts';
+import type { Resignation } from './views/resignation.ts';
 import { BatchStore, Slots } from './slots.ts';
-import { makeCertificate, type Phase, type StableCheckpoint } from './statements.ts';
-import type { NewView, ViewChange } from './view-change.ts';
+import { makeCertificate, type Phase, type StableCheckpoint } from './wire/statements.ts';
+import type { NewView, ViewChange } from './views/view-change.ts';
 import type { Fetch, TransferPlan } from './transfer.ts';
 
 /** The part of a replica's state that is constant until it restarts. */

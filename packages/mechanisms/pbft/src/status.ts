@@ -3,7 +3,7 @@ import { hashKey } from '@hypersync/consensus-kit';
 import { sendOwnVote, sendGated } from './outbox.ts';
 import { resendCheckpoints } from './checkpointing.ts';
 import { sendAccount } from './forensics.ts';
-import { encodeMessage, SLOT, type Message, type StatusReport } from './messages.ts';
+import { encodeMessage, SLOT, type Message, type StatusReport } from './wire/messages.ts';
 import type { State } from './state.ts';
 import { sendMetaData } from './transfer.ts';
 

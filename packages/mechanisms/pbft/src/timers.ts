@@ -1,10 +1,10 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import type { SignedBatch } from '@hypersync/consensus-kit';
-import { encodeMessage } from './messages.ts';
+import { encodeMessage } from './wire/messages.ts';
 import { mayPropose } from './normal-case.ts';
 import type { State } from './state.ts';
 import { sendStatus } from './status.ts';
-import { startViewChange, viewTimeout } from './view-change-handlers.ts';
+import { startViewChange, viewTimeout } from './views/view-change-handlers.ts';
 
 /** Pseudo-origin whose timer covers batches that are accepted but not yet executed. */
 const IN_FLIGHT = '';

@@ -1,13 +1,13 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
-import { extendChain, NULL_KEY, type Batch } from './batch.ts';
+import { extendChain, NULL_KEY, type Batch } from './wire/batch.ts';
 import { becomeStable, offerSnapshot } from './checkpointing.ts';
 import { sendAccount } from './forensics.ts';
 import { executeReady, plannedDigest } from './executing.ts';
-import { encodeMessage, MAX_DIGESTS, type Message } from './messages.ts';
+import { encodeMessage, MAX_DIGESTS, type Message } from './wire/messages.ts';
 import { admitRequest, retryIncompleteBatches } from './normal-case.ts';
 import type { State } from './state.ts';
-import { considerNewView } from './view-change-handlers.ts';
+import { considerNewView } from './views/view-change-handlers.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 

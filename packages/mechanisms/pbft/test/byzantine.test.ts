@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { proofIn } from '@hypersync/testkit/certificates';
 import { hashKey, WeightTable } from '@hypersync/consensus-kit';
 import { decodeEvidence } from '@hypersync/governance';
-import { makeBatch } from '../src/batch.ts';
+import { makeBatch } from '../src/wire/batch.ts';
 import type { Account } from '../src/forensics.ts';
 import { conflictRule } from '../src/evidence.ts';
 import { readCommitProof } from '../src/executing.ts';
-import type { Message } from '../src/messages.ts';
-import { encodeStatement } from '../src/statements.ts';
+import type { Message } from '../src/wire/messages.ts';
+import { encodeStatement } from '../src/wire/statements.ts';
 import { Cluster, TIMEOUT } from './cluster.ts';
 
 const KINDS = (cluster: Cluster, id: string): (readonly [string, string, boolean])[] =>

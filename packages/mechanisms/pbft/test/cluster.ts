@@ -7,12 +7,12 @@ import {
   type OperationKind,
 } from '@hypersync/consensus-kit';
 import * as testkit from '@hypersync/testkit/signed-cluster';
-import { makeBatch } from '../src/batch.ts';
+import { makeBatch } from '../src/wire/batch.ts';
 import plugin from '../src/index.ts';
-import { decodeMessage, encodeMessage, type Message, type VoteMessage } from '../src/messages.ts';
+import { decodeMessage, encodeMessage, type Message, type VoteMessage } from '../src/wire/messages.ts';
 import { makeSetup } from '../src/state.ts';
-import { encodeStatement, makeCertificate, type Statement } from '../src/statements.ts';
-import { makeNewView, makeViewChange, type NewView, type ViewChange } from '../src/view-change.ts';
+import { encodeStatement, makeCertificate, type Statement } from '../src/wire/statements.ts';
+import { makeNewView, makeViewChange, type NewView, type ViewChange } from '../src/views/view-change.ts';
 
 export type Flight = testkit.Flight<Message>;
 

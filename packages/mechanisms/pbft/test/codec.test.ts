@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hashKey, makeSignedBatch, WeightTable } from '@hypersync/consensus-kit';
-import { digestOfIds, makeBatch } from '../src/batch.ts';
+import { digestOfIds, makeBatch } from '../src/wire/batch.ts';
 import { conflictRule } from '../src/evidence.ts';
 import { readCommitProof } from '../src/executing.ts';
 import plugin from '../src/index.ts';
-import { decodeMessage, encodeMessage, type Message, type Shape } from '../src/messages.ts';
-import { encodeStatement, makeCertificate, readStatement, type Claim, type Statement } from '../src/statements.ts';
-import { makeNewView, makeViewChange } from '../src/view-change.ts';
+import { decodeMessage, encodeMessage, type Message, type Shape } from '../src/wire/messages.ts';
+import { encodeStatement, makeCertificate, readStatement, type Claim, type Statement } from '../src/wire/statements.ts';
+import { makeNewView, makeViewChange } from '../src/views/view-change.ts';
 
 const IDS = ['a', 'b', 'c', 'd'];
 const table = new WeightTable(IDS.map((id) => ({ id, weight: 1 })));

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { decodeProvenFaults, encodeEvidence, makeEvidence } from '@hypersync/governance';
 import { convictedBy, endEpoch } from '@hypersync/testkit/consensus';
-import { digestOfIds } from '../src/batch.ts';
+import { digestOfIds } from '../src/wire/batch.ts';
 import { conflictRule } from '../src/evidence.ts';
-import { encodeStatement, type Statement } from '../src/statements.ts';
+import { encodeStatement, type Statement } from '../src/wire/statements.ts';
 import { Cluster } from './cluster.ts';
 
 const digest = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);

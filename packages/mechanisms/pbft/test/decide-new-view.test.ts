@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { hashKey, WeightTable } from '@hypersync/consensus-kit';
-import { NULL_DIGEST } from '../src/batch.ts';
-import { makeCertificate, type Claim } from '../src/statements.ts';
-import { chooseChanges, decideNewView, makeViewChange, type ViewChange } from '../src/view-change.ts';
+import { NULL_DIGEST } from '../src/wire/batch.ts';
+import { makeCertificate, type Claim } from '../src/wire/statements.ts';
+import { chooseChanges, decideNewView, makeViewChange, type ViewChange } from '../src/views/view-change.ts';
 
 const table = new WeightTable(['a', 'b', 'c', 'd'].map((id) => ({ id, weight: 1 })));
 

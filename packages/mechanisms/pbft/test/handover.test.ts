@@ -1,7 +1,7 @@
 import { SUSPECT_PHI, type NodeId } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import plugin from '../src/index.ts';
-import type { Message } from '../src/messages.ts';
+import type { Message } from '../src/wire/messages.ts';
 import { Cluster, TIMEOUT } from './cluster.ts';
 
 let nextTicket = 1000;

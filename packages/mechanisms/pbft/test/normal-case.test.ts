@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { flawsOf, proofIn } from '@hypersync/testkit/certificates';
 import { isDecided } from '../src/decision.ts';
 import { WeightTable } from '@hypersync/consensus-kit';
-import { makeBatch } from '../src/batch.ts';
+import { makeBatch } from '../src/wire/batch.ts';
 import { readCommitProof } from '../src/executing.ts';
-import { encodeMessage, type Message } from '../src/messages.ts';
+import { encodeMessage, type Message } from '../src/wire/messages.ts';
 import { Cluster } from './cluster.ts';
 
 function forged(message: Message): Message {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { makeSignedBatch } from '@hypersync/consensus-kit';
 import { mergeConfig } from '../src/config.ts';
-import { PrimaryMonitor } from '../src/primary-monitor.ts';
+import { PrimaryMonitor } from '../src/views/primary-monitor.ts';
 import { FlowControl } from '../src/flow-control.ts';
 
 const MS = 1000;

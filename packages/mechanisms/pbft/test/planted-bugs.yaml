@@ -31,14 +31,14 @@
     A backup takes a second pre-prepare for a number of this view in place of the first (OSDI 4.2 forbids it), and so prepares both.
 
 - id: new-view-without-prepared
-  file: src/view-change.ts
+  file: src/views/view-change.ts
   anchor: "if (chosen !== undefined) return chosen.digest;"
   replacement: ""
   story: >
     The new view does not look into P and starts with null requests: what was committed before is lost.
 
 - id: view-change-not-joined
-  file: src/view-change-handlers.ts
+  file: src/views/view-change-handlers.ts
   anchor: "const leaving = [...s.changes.values()].filter(({ view }) => view >= s.view);"
   replacement: "const leaving = [...s.changes.values()].filter(({ view }) => view === s.view);"
   story: >-
@@ -116,7 +116,7 @@
   run: { nodes: 4, workload: { timeout: 5000, readPercent: 5 }, faults: { loss: 0.1, partition-symmetric: 12 } }
 
 - id: new-view-forgets-what-was-executed
-  file: src/view-change-handlers.ts
+  file: src/views/view-change-handlers.ts
   anchor: "prepared: slots.flatMap((slot) => slot.preparedClaim ?? []),"
   replacement: "prepared: slots.flatMap((slot) => (slot.number > s.executed ? (slot.preparedClaim ?? []) : [])),"
   story: >
@@ -135,7 +135,7 @@
     P is emptied when a view is left. What was prepared in it is lost although it may be committed at others.
 
 - id: new-view-from-the-lowest-checkpoint
-  file: src/view-change.ts
+  file: src/views/view-change.ts
   anchor: "one.statement.number > best.statement.number ? one : best"
   replacement: "one.statement.number < best.statement.number ? one : best"
   story: >-
@@ -143,7 +143,7 @@
     have prepared nothing there.
 
 - id: new-primary-waited-for-for-ever
-  file: src/view-change-handlers.ts
+  file: src/views/view-change-handlers.ts
   anchor: "s.viewDeadline ??= s.now + viewTimeout(s);"
   replacement: ""
   story: >
@@ -196,7 +196,7 @@
   run: { nodes: 4, attackers: [impersonating], seal: true }
 
 - id: older-new-view-entered
-  file: src/view-change-handlers.ts
+  file: src/views/view-change-handlers.ts
   anchor: "if (newView.view < s.view || (newView.view === s.view && s.active)) return;"
   replacement: ""
   story: >-
@@ -221,7 +221,7 @@
     quarantined.
 
 - id: view-begun-without-its-requests
-  file: src/view-change-handlers.ts
+  file: src/views/view-change-handlers.ts
   anchor: "if (!s.chosen.every((key) => hasBatch(s, key))) return;"
   replacement: ""
   story: >-

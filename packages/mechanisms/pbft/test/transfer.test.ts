@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { makeBatch, type Batch } from '../src/batch.ts';
+import { makeBatch, type Batch } from '../src/wire/batch.ts';
 import { Cluster, TIMEOUT } from './cluster.ts';
 
 function decideMany(cluster: Cluster, count: number, from = 0): void {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { makeBatch } from '../src/batch.ts';
-import type { Claim } from '../src/statements.ts';
-import type { NewView } from '../src/view-change.ts';
+import { makeBatch } from '../src/wire/batch.ts';
+import type { Claim } from '../src/wire/statements.ts';
+import type { NewView } from '../src/views/view-change.ts';
 import { Cluster, TIMEOUT, type Flight } from './cluster.ts';
 
 const isPhase = ({ message }: Flight, ...names: string[]): boolean => names.includes(message.t);

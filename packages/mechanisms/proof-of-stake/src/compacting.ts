@@ -7,12 +7,12 @@ import {
   type Signed,
   type Snapshot,
 } from '@hypersync/consensus-kit';
-import { makeCheckpoint } from './attestation.ts';
-import { decodeChainState, encodeChainState, type ChainState } from './chain-state.ts';
+import { makeCheckpoint } from './chain/attestation.ts';
+import { decodeChainState, encodeChainState, type ChainState } from './chain/chain-state.ts';
 import { advanceFinality, convict } from './finality.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
-import { advance, applyBlock } from './transition.ts';
+import { advance, applyBlock } from './chain/transition.ts';
 import { BlockTree } from './tree.ts';
 import { mayInstall, noteInstalled } from './weak-subjectivity.ts';
 

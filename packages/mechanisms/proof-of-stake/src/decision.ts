@@ -1,6 +1,6 @@
 /** @file `@hypersync/mechanism-proof-of-stake/decision`: verifies a decision's certificate outside the cluster. */
 import { isProven, type DecisionClaim, type ProofRules } from '@hypersync/consensus-kit';
-import { domainOf, genesisRoot } from './block.ts';
+import { domainOf, genesisRoot } from './chain/block.ts';
 import { readFinalityProof } from './finality-proof.ts';
 
 const RULES = {

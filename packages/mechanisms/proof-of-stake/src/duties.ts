@@ -1,8 +1,8 @@
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
-import { attestationStatement, proposalStatement, type AttestationData } from './attestation.ts';
-import { makeBlock, MAX_BUNDLES, MAX_EVIDENCE } from './block.ts';
-import type { ChainState } from './chain-state.ts';
-import type { Evidence } from './offences.ts';
+import { attestationStatement, proposalStatement, type AttestationData } from './chain/attestation.ts';
+import { makeBlock, MAX_BUNDLES, MAX_EVIDENCE } from './chain/block.ts';
+import type { ChainState } from './chain/chain-state.ts';
+import type { Evidence } from './slashing/offences.ts';
 import {
   isRequestDue,
   isValidating,
@@ -10,12 +10,12 @@ import {
   readRequestStatement,
   requestStatement,
   type Request,
-} from './registry.ts';
+} from './chain/registry.ts';
 import { importBlock, raiseCheckpoints, takeAttestation } from './importing.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
 import { sendStatus } from './sync.ts';
-import { advance, attestingSlot, proposerOf } from './transition.ts';
+import { advance, attestingSlot, proposerOf } from './chain/transition.ts';
 import type { TreeNode } from './tree.ts';
 import { checkAge } from './weak-subjectivity.ts';
 

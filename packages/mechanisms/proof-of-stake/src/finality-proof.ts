@@ -7,8 +7,8 @@ import {
   writeAttestation,
   type Attestation,
   type Checkpoint,
-} from './attestation.ts';
-import { readHeader, type Block } from './block.ts';
+} from './chain/attestation.ts';
+import { readHeader, type Block } from './chain/block.ts';
 
 /** A Casper FFG supermajority link that finalizes its source checkpoint. */
 export interface Link {

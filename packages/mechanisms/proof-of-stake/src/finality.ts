@@ -1,9 +1,9 @@
 import { certifierOf } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { encodeEvidence } from '@hypersync/governance';
-import { sameCheckpoint, type Attestation, type Checkpoint } from './attestation.ts';
-import type { Block, SignedBlock } from './block.ts';
-import { isSupermajority, type Verdict } from './chain-state.ts';
+import { sameCheckpoint, type Attestation, type Checkpoint } from './chain/attestation.ts';
+import type { Block, SignedBlock } from './chain/block.ts';
+import { isSupermajority, type Verdict } from './chain/chain-state.ts';
 import { encodeFinalityProof } from './finality-proof.ts';
 import type { State } from './state.ts';
 import type { TreeNode } from './tree.ts';

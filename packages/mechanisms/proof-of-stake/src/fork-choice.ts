@@ -1,10 +1,10 @@
 import type { NodeId } from '@hypersync/interface';
 import type { StateWriter } from '@hypersync/consensus-kit';
 import { hashKey } from '@hypersync/consensus-kit';
-import type { Attestation, Checkpoint } from './attestation.ts';
-import { totalStake } from './chain-state.ts';
-import type { Stakes } from './schedule.ts';
-import { epochOf } from './transition.ts';
+import type { Attestation, Checkpoint } from './chain/attestation.ts';
+import { totalStake } from './chain/chain-state.ts';
+import type { Stakes } from './chain/schedule.ts';
+import { epochOf } from './chain/transition.ts';
 import type { BlockTree, TreeNode } from './tree.ts';
 
 interface LatestMessage {

@@ -1,13 +1,13 @@
 import type { NodeId } from '@hypersync/interface';
-import type { Attestation, Checkpoint } from './attestation.ts';
-import type { SignedBlock } from './block.ts';
-import { accuse } from './accountability.ts';
+import type { Attestation, Checkpoint } from './chain/attestation.ts';
+import type { SignedBlock } from './chain/block.ts';
+import { accuse } from './slashing/accountability.ts';
 import { advanceFinality } from './finality.ts';
-import type { Request } from './registry.ts';
-import type { Stakes } from './schedule.ts';
+import type { Request } from './chain/registry.ts';
+import type { Stakes } from './chain/schedule.ts';
 import type { State } from './state.ts';
 import { want } from './sync.ts';
-import { advance, applyBlock } from './transition.ts';
+import { advance, applyBlock } from './chain/transition.ts';
 import { conflictsWithTrusted } from './weak-subjectivity.ts';
 import type { TreeNode } from './tree.ts';
 

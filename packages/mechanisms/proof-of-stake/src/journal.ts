@@ -1,8 +1,8 @@
 import type { DurableImage, StoreOp } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
-import { readSignedBlock, writeSignedBlock, type Block, type Shape, type SignedBlock } from './block.ts';
+import { readSignedBlock, writeSignedBlock, type Block, type Shape, type SignedBlock } from './chain/block.ts';
 import { readLink, writeLink, type Link } from './finality-proof.ts';
-import { decodeProtection, encodeProtection, type ProtectionRecord } from './slash-protection.ts';
+import { decodeProtection, encodeProtection, type ProtectionRecord } from './slashing/slash-protection.ts';
 import type { TrustedCheckpoint } from './weak-subjectivity.ts';
 
 /**

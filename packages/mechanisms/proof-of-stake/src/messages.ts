@@ -8,9 +8,9 @@ import {
   type SignedBatch,
   type CompactionMessage,
 } from '@hypersync/consensus-kit';
-import { readAttestation, writeAttestation, type Attestation } from './attestation.ts';
-import { MAX_REQUESTS, readRequest, writeRequest, type Request } from './registry.ts';
-import { readSignedBlock, writeSignedBlock, type Shape, type SignedBlock } from './block.ts';
+import { readAttestation, writeAttestation, type Attestation } from './chain/attestation.ts';
+import { MAX_REQUESTS, readRequest, writeRequest, type Request } from './chain/registry.ts';
+import { readSignedBlock, writeSignedBlock, type Shape, type SignedBlock } from './chain/block.ts';
 
 /** A message between validators. */
 export type Message =

@@ -1,14 +1,14 @@
 import type { NodeId } from '@hypersync/interface';
 import { batchSignature, type SignedBatch, type Signed, type Verdict } from '@hypersync/consensus-kit';
 import type { Suspicion } from '@hypersync/governance';
-import { attestationSigned, proposalStatement, type Attestation } from './attestation.ts';
-import type { SignedBlock } from './block.ts';
+import { attestationSigned, proposalStatement, type Attestation } from './chain/attestation.ts';
+import type { SignedBlock } from './chain/block.ts';
 import { onCompaction } from './compacting.ts';
 import { importBlock, takeAttestation, takeRequest } from './importing.ts';
-import { accuse, sendTestimony } from './accountability.ts';
-import { requestSigned } from './registry.ts';
+import { accuse, sendTestimony } from './slashing/accountability.ts';
+import { requestSigned } from './chain/registry.ts';
 import { decodeMessage, type Message } from './messages.ts';
-import { evidenceSigned } from './offences.ts';
+import { evidenceSigned } from './slashing/offences.ts';
 import type { State } from './state.ts';
 import { onBlocks, onFetch, onStatus, want } from './sync.ts';
 

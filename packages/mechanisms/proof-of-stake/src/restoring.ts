@@ -1,13 +1,13 @@
 import { restoreStable, startAt } from './compacting.ts';
 import { advanceFinality, deliver, appendToLog } from './finality.ts';
 import { encodeFinalityProof } from './finality-proof.ts';
-import type { SignedBlock } from './block.ts';
+import type { SignedBlock } from './chain/block.ts';
 import type { Restored } from './journal.ts';
 import type { State } from './state.ts';
-import { accuse } from './accountability.ts';
+import { accuse } from './slashing/accountability.ts';
 import { takeRequest } from './importing.ts';
 import { sendStatus } from './sync.ts';
-import { applyBlock } from './transition.ts';
+import { applyBlock } from './chain/transition.ts';
 import { checkTrustedAtStart } from './weak-subjectivity.ts';
 
 /** Restores the persistent state in the first step after a start. */

@@ -17,20 +17,20 @@ import {
 } from '@hypersync/consensus-kit';
 import { ByzantineGuard } from '@hypersync/governance';
 import { AttestationPool } from './attestation-pool.ts';
-import { makeCheckpoint, type Attestation, type AttestationData } from './attestation.ts';
-import { domainOf, genesisRoot, type Block, type Shape, type SignedBlock } from './block.ts';
-import { genesisState, type ChainState } from './chain-state.ts';
+import { makeCheckpoint, type Attestation, type AttestationData } from './chain/attestation.ts';
+import { domainOf, genesisRoot, type Block, type Shape, type SignedBlock } from './chain/block.ts';
+import { genesisState, type ChainState } from './chain/chain-state.ts';
 import { mergeConfig, type Config } from './config.ts';
 import { ForkChoice } from './fork-choice.ts';
-import { SlashProtection } from './slash-protection.ts';
+import { SlashProtection } from './slashing/slash-protection.ts';
 import { Journal } from './journal.ts';
 import type { Message } from './messages.ts';
-import { MAX_PAYLOAD, offenceOf } from './offences.ts';
-import { isRequestDue, nextRequest, type Request } from './registry.ts';
+import { MAX_PAYLOAD, offenceOf } from './slashing/offences.ts';
+import { isRequestDue, nextRequest, type Request } from './chain/registry.ts';
 import { SlotClock } from './slot-clock.ts';
-import { advance, epochOf, type Rules } from './transition.ts';
+import { advance, epochOf, type Rules } from './chain/transition.ts';
 import { BlockTree } from './tree.ts';
-import { Slasher } from './slasher.ts';
+import { Slasher } from './slashing/slasher.ts';
 import { trustedCheckpoint, type Anchoring, type TrustedCheckpoint } from './weak-subjectivity.ts';
 
 /** One of our own statements. It counts once `signature` is set and `token` is durable. */

@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
-import type { SignedBlock } from './block.ts';
-import { conflictsWithFinalized, sendTestimony } from './accountability.ts';
+import type { SignedBlock } from './chain/block.ts';
+import { conflictsWithFinalized, sendTestimony } from './slashing/accountability.ts';
 import { offerSnapshot, serveSnapshot } from './compacting.ts';
 import { importBlock } from './importing.ts';
 import { encodeMessage, MAX_BLOCKS, type Message } from './messages.ts';

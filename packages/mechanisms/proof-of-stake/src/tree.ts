@@ -1,9 +1,9 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
 import { ForkDetector, type Vertex } from '@hypersync/governance';
-import type { Checkpoint } from './attestation.ts';
-import type { Block, SignedBlock } from './block.ts';
-import type { ChainState } from './chain-state.ts';
-import { justify } from './transition.ts';
+import type { Checkpoint } from './chain/attestation.ts';
+import type { Block, SignedBlock } from './chain/block.ts';
+import type { ChainState } from './chain/chain-state.ts';
+import { justify } from './chain/transition.ts';
 
 export interface TreeNode {
   /** Null for genesis and for the tip of an installed snapshot. */

@@ -17,9 +17,9 @@ import { encodeMessage } from './messages.ts';
 import { receive, onVerdict } from './receiving.ts';
 import { restore } from './restoring.ts';
 import { makeSetup, State } from './state.ts';
-import { isValidating } from './registry.ts';
+import { isValidating } from './chain/registry.ts';
 import { fetchWanted, sendStatus } from './sync.ts';
-import { advance, convictedIn, proposerOf } from './transition.ts';
+import { advance, convictedIn, proposerOf } from './chain/transition.ts';
 
 /**
  * A Gasper validator (Buterin et al., 2020). Adapts the `ConsensusMechanism` interface to the rules in the other

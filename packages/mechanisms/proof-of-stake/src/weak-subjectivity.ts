@@ -1,4 +1,4 @@
-import type { ChainState } from './chain-state.ts';
+import type { ChainState } from './chain/chain-state.ts';
 import type { Config } from './config.ts';
 import type { State } from './state.ts';
 import type { TreeNode } from './tree.ts';

@@ -1,7 +1,7 @@
 import type { ConsensusMechanism, DurableImage, Input, MechanismInit, NodeId } from '@hypersync/interface';
 import { ByteReader, hashKey } from '@hypersync/consensus-kit';
 import * as testkit from '@hypersync/testkit/signed-cluster';
-import { genesisRoot, readSignedBlock, type Block } from '../src/block.ts';
+import { genesisRoot, readSignedBlock, type Block } from '../src/chain/block.ts';
 import plugin from '../src/index.ts';
 import { decodeMessage, encodeMessage, type Message } from '../src/messages.ts';
 import { makeSetup } from '../src/state.ts';

@@ -2,9 +2,9 @@ import { type Evidence } from '@hypersync/governance';
 import { convictedBy, endEpoch } from '@hypersync/testkit/consensus';
 import type { NodeId } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { attestationStatement, makeCheckpoint, proposalStatement } from '../src/attestation.ts';
-import { makeBlock } from '../src/block.ts';
-import { makeEvidence, type SignedStatement } from '../src/offences.ts';
+import { attestationStatement, makeCheckpoint, proposalStatement } from '../src/chain/attestation.ts';
+import { makeBlock } from '../src/chain/block.ts';
+import { makeEvidence, type SignedStatement } from '../src/slashing/offences.ts';
 import { Cluster, EPOCH, SLOT } from './cluster.ts';
 
 const FINAL = 5 * EPOCH;

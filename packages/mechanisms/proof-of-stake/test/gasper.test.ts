@@ -6,17 +6,17 @@ import {
   proposalStatement,
   type Attestation,
   type AttestationData,
-} from '../src/attestation.ts';
-import { decodeChainState, encodeChainState, STAKE_UNITS, type ChainState } from '../src/chain-state.ts';
+} from '../src/chain/attestation.ts';
+import { decodeChainState, encodeChainState, STAKE_UNITS, type ChainState } from '../src/chain/chain-state.ts';
 import { checkConfig, mergeConfig } from '../src/config.ts';
 import { ForkChoice } from '../src/fork-choice.ts';
-import { decodeProtection, encodeProtection, SlashProtection } from '../src/slash-protection.ts';
-import { makeEvidence, offenceOf, type Evidence } from '../src/offences.ts';
-import { committees, proposerAt, seedOf } from '../src/schedule.ts';
+import { decodeProtection, encodeProtection, SlashProtection } from '../src/slashing/slash-protection.ts';
+import { makeEvidence, offenceOf, type Evidence } from '../src/slashing/offences.ts';
+import { committees, proposerAt, seedOf } from '../src/chain/schedule.ts';
 import { SlotClock } from '../src/slot-clock.ts';
-import { advance, applyBlock, attestingSlot, proposerOf } from '../src/transition.ts';
+import { advance, applyBlock, attestingSlot, proposerOf } from '../src/chain/transition.ts';
 import { BlockTree } from '../src/tree.ts';
-import { Slasher, HISTORY_EPOCHS, type Contradiction } from '../src/slasher.ts';
+import { Slasher, HISTORY_EPOCHS, type Contradiction } from '../src/slashing/slasher.ts';
 
 import { at, blockOn, epochWith, extend, SLOTS, signature, vote, world } from './chain.ts';
 

@@ -1,6 +1,6 @@
 import type { Invariant } from '@hypersync/testkit/consensus';
 import { mergeConfig } from '../src/config.ts';
-import { offenceOf } from '../src/offences.ts';
+import { offenceOf } from '../src/slashing/offences.ts';
 import { Validator } from '../src/validator.ts';
 
 /** Two honest nodes never hold different blocks final at one slot. */

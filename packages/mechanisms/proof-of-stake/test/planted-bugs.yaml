@@ -1,6 +1,6 @@
 # Mutations that the tests must detect, from real bugs and from warnings in the papers. See test/planted-bugs/README.md.
 - id: surround-vote-allowed
-  file: src/slash-protection.ts
+  file: src/slashing/slash-protection.ts
   anchor: "return target.epoch > this.record.target && source.epoch >= this.record.source;"
   replacement: "return target.epoch > this.record.target;"
   story: >-
@@ -8,7 +8,7 @@
     honest validator signs a surround vote and is slashed.
   run: { nodes: 4, faults: { loss: 0.3 } }
 - id: double-vote-after-restart
-  file: src/slash-protection.ts
+  file: src/slashing/slash-protection.ts
   anchor: "return target.epoch > this.record.target && source.epoch >= this.record.source;"
   replacement: "return target.epoch >= this.record.target && source.epoch >= this.record.source;"
   story: "The target may be equal to the last one: a node that restarts in its slot attests again, for another head."
@@ -48,7 +48,7 @@
     config: { slotMs: 400, slotsPerEpoch: 2 }
     faults: { crash: 30, loss: 0.2 }
 - id: two-proposals-for-a-slot
-  file: src/slash-protection.ts
+  file: src/slashing/slash-protection.ts
   anchor: "return slot > this.record.proposedSlot;"
   replacement: "return slot >= this.record.proposedSlot;"
   story: "A proposer that restarts in its slot makes a second block for it, and is slashed."
@@ -57,7 +57,7 @@
     config: { slotMs: 400, slotsPerEpoch: 2 }
     faults: { crash: 30, loss: 0.2 }
 - id: the-innocent-surround
-  file: src/offences.ts
+  file: src/slashing/offences.ts
   anchor: "return outer.source.epoch < inner.source.epoch && inner.target.epoch < outer.target.epoch;"
   replacement: "return outer.source.epoch <= inner.source.epoch && inner.target.epoch < outer.target.epoch;"
   story: >-
@@ -84,20 +84,20 @@
     The fork choice starts at the finalized block and ignores viability. Validators vote on branches that lack the
     justified checkpoint, so their votes do not count and finality stops.
 - id: weights-from-the-unfinalized-state
-  file: src/transition.ts
+  file: src/chain/transition.ts
   anchor: "stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized, epoch }, rules),"
   replacement: "stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized: { ...finalized, standing }, epoch }, rules),"
   story: >-
     Weights come from an unfinalized branch, so two branches disagree about the weights of one epoch.
   run: { nodes: 7 }
 - id: convicted-by-what-is-not-final
-  file: src/transition.ts
+  file: src/chain/transition.ts
   anchor: "const isConvicted = (id: NodeId): boolean => (slashed.get(id)?.slot ?? Infinity) <= finalized.slot;"
   replacement: "const isConvicted = (id: NodeId): boolean => slashed.has(id);"
   story: "A vote is lost by evidence that is not final: one branch counts it and the other does not, and both may finalize."
   run: { nodes: 4, attackers: [double-voting], duration: 800000, faults: { partition-symmetric: 4, loss: 0.05 } }
 - id: the-convicted-go-on-voting
-  file: src/transition.ts
+  file: src/chain/transition.ts
   anchor: "const whole = isConvicted(id) ? 0 : (capped?.get(id) ?? weight);"
   replacement: "const whole = capped?.get(id) ?? weight;"
   story: >-
@@ -109,13 +109,13 @@
   story: >-
     A restarted node redelivers decisions that the application has already applied.
 - id: votes-lost-with-a-snapshot
-  file: src/chain-state.ts
+  file: src/chain/chain-state.ts
   anchor: "const [currentVotes, previousVotes] = [votes(), votes()];"
   replacement: "const [currentVotes, previousVotes] = [votes(), votes() && new Set<NodeId>()];"
   story: >-
     A snapshot omits part of the chain state, so a node that installs it diverges and rejects its peers' blocks.
 - id: one-answer-for-all-epochs
-  file: src/transition.ts
+  file: src/chain/transition.ts
   anchor: "if (known?.epoch === target) return known;"
   replacement: "if (known !== undefined) return known;"
   story: >-

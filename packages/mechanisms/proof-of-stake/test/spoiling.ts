@@ -1,5 +1,5 @@
 import { attacker } from '@hypersync/testkit/consensus';
-import type { SignedBlock } from '../src/block.ts';
+import type { SignedBlock } from '../src/chain/block.ts';
 import { decodeMessage, encodeMessage } from '../src/messages.ts';
 import { makeSetup } from '../src/state.ts';
 

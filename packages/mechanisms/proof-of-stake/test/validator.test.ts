@@ -11,13 +11,13 @@ import {
   type Attestation,
   type AttestationData,
   type Checkpoint,
-} from '../src/attestation.ts';
-import { makeBlock, type SignedBlock } from '../src/block.ts';
+} from '../src/chain/attestation.ts';
+import { makeBlock, type SignedBlock } from '../src/chain/block.ts';
 import { readFinalityProof } from '../src/finality-proof.ts';
 import type { Message } from '../src/messages.ts';
-import { decodeEvidence } from '../src/offences.ts';
+import { decodeEvidence } from '../src/slashing/offences.ts';
 import { Validator } from '../src/validator.ts';
-import { Slasher } from '../src/slasher.ts';
+import { Slasher } from '../src/slashing/slasher.ts';
 import { Cluster, EPOCH, type Flight } from './cluster.ts';
 
 /** Long enough for finality from any slot. */

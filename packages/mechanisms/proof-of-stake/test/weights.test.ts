@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { ByteReader } from '@hypersync/consensus-kit';
-import { totalStake, type ChainState } from '../src/chain-state.ts';
-import { isValidating, readRequest, type Request } from '../src/registry.ts';
-import { trackerOf } from '../src/standing.ts';
-import { applyBlock } from '../src/transition.ts';
+import { totalStake, type ChainState } from '../src/chain/chain-state.ts';
+import { isValidating, readRequest, type Request } from '../src/chain/registry.ts';
+import { trackerOf } from '../src/chain/standing.ts';
+import { applyBlock } from '../src/chain/transition.ts';
 import { at, blockOn, epochWith, extend, SLOTS, signature, vote, world, type World } from './chain.ts';
 import { Cluster, EPOCH } from './cluster.ts';
 

@@ -1,15 +1,15 @@
 import type { NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
 import { report } from './evidence-pool.ts';
-import type { Block } from './block.ts';
-import { addCertificate } from './voting.ts';
+import type { Block } from './chain/block.ts';
+import { addCertificate } from './rounds/voting.ts';
 import { offerSnapshot } from './checkpointing.ts';
-import { decide } from './deciding.ts';
+import { decide } from './rounds/deciding.ts';
 import { encodeMessage, MAX_CERTIFICATES, MAX_DECIDED, MAX_VOTES, type Decided, type Message } from './messages.ts';
-import { sendStatus } from './timers.ts';
+import { sendStatus } from './rounds/timers.ts';
 import type { State } from './state.ts';
-import { timeoutVote } from './timeouts.ts';
-import { signersOf, type Certificate } from './vote.ts';
+import { timeoutVote } from './rounds/timeouts.ts';
+import { signersOf, type Certificate } from './chain/vote.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 

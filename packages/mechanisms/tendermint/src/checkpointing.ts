@@ -7,9 +7,9 @@ import {
   type Signed,
   type Snapshot,
 } from '@hypersync/consensus-kit';
-import type { ChainState } from './chain-state.ts';
+import type { ChainState } from './chain/chain-state.ts';
 import { DecidedLog } from './decided-log.ts';
-import { moveTo } from './deciding.ts';
+import { moveTo } from './rounds/deciding.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
 

@@ -1,9 +1,9 @@
 /** @file `@hypersync/mechanism-tendermint/decision`: verifies a decision's certificate outside the cluster. */
 import { hashKey, isProven, type DecisionClaim } from '@hypersync/consensus-kit';
-import { domainOf, genesisId } from './block.ts';
+import { domainOf, genesisId } from './chain/block.ts';
 import { mergeConfig } from './config.ts';
-import { readDecisionProof } from './decision-proof.ts';
-import { signersOf } from './vote.ts';
+import { readDecisionProof } from './chain/decision-proof.ts';
+import { signersOf } from './chain/vote.ts';
 
 export type { DecisionClaim };
 

@@ -1,6 +1,6 @@
 import { ByteReader, hashKey } from '@hypersync/consensus-kit';
 import { MESSAGE_NAMES } from './messages.ts';
-import { readVote } from './vote.ts';
+import { readVote } from './chain/vote.ts';
 
 /**
  * Describes a message in one human-readable line. Reads only its header, so it needs no member list and never throws.

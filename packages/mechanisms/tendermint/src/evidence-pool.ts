@@ -1,5 +1,5 @@
 import type { Misbehaviour, NodeId } from '@hypersync/interface';
-import { MAX_EVIDENCE_BYTES } from './block.ts';
+import { MAX_EVIDENCE_BYTES } from './chain/block.ts';
 import { readEvidence } from './evidence.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';

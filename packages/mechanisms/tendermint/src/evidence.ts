@@ -1,9 +1,16 @@
 import type { Misbehaviour, NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, sha256, type Signed } from '@hypersync/consensus-kit';
-import { decodeHeader, MAX_HEADER, type Header } from './block.ts';
+import { decodeHeader, MAX_HEADER, type Header } from './chain/block.ts';
 import { bytesSame } from './bytes-same.ts';
-import { decodeMembers } from './validators.ts';
-import { MAX_SIGNATURE, MAX_STATEMENT, readStatement, type ProposalHead, type Statement, type Vote } from './vote.ts';
+import { decodeMembers } from './chain/validators.ts';
+import {
+  MAX_SIGNATURE,
+  MAX_STATEMENT,
+  readStatement,
+  type ProposalHead,
+  type Statement,
+  type Vote,
+} from './chain/vote.ts';
 
 /**
  * Misbehavior that signed messages prove, classified as in CometBFT's "Fork accountability":

@@ -1,9 +1,9 @@
 import type { Micros, NodeId, Token } from '@hypersync/interface';
 import type { StateWriter } from '@hypersync/consensus-kit';
-import type { Block, Outline } from './block.ts';
-import type { ChainState } from './chain-state.ts';
-import { HeightVotes } from './height-votes.ts';
-import type { Proposers } from './validators.ts';
+import type { Block, Outline } from './chain/block.ts';
+import type { ChainState } from './chain/chain-state.ts';
+import { HeightVotes } from './rounds/height-votes.ts';
+import type { Proposers } from './chain/validators.ts';
 import type { Interval } from './wall-clock.ts';
 
 /** The paper's steps, plus `new-height` for an idle height before StartRound(0). */

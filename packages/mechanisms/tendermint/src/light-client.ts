@@ -13,12 +13,20 @@ import {
   WeightTable,
   type Signed,
 } from '@hypersync/consensus-kit';
-import { decodeHeader, domainOf, encodeHeader, genesisId, MAX_HEADER, type ChainRules, type Header } from './block.ts';
+import {
+  decodeHeader,
+  domainOf,
+  encodeHeader,
+  genesisId,
+  MAX_HEADER,
+  type ChainRules,
+  type Header,
+} from './chain/block.ts';
 import { bytesSame } from './bytes-same.ts';
 import { contradiction, lunatic } from './evidence.ts';
 import type { Decided } from './messages.ts';
-import { decodeMembers, encodeMembers, ValidatorSet } from './validators.ts';
-import { certificateStatements, readCertificate, signersOf, writeCertificate, type Certificate } from './vote.ts';
+import { decodeMembers, encodeMembers, ValidatorSet } from './chain/validators.ts';
+import { certificateStatements, readCertificate, signersOf, writeCertificate, type Certificate } from './chain/vote.ts';
 
 /** A decided header with its commit and the validator set of its height. */
 export interface LightBlock {

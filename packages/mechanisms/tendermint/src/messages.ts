@@ -20,7 +20,7 @@ import {
   writeOutline,
   type Block,
   type Outline,
-} from './block.ts';
+} from './chain/block.ts';
 import {
   MAX_ROUND,
   MAX_SIGNATURE,
@@ -30,7 +30,7 @@ import {
   writeVote,
   type Certificate,
   type Vote,
-} from './vote.ts';
+} from './chain/vote.ts';
 
 export interface SignedVote {
   readonly voter: NodeId;

@@ -1,4 +1,4 @@
-import type { HeightVotes } from './height-votes.ts';
+import type { HeightVotes } from './rounds/height-votes.ts';
 import type { State } from './state.ts';
 
 /** Number of decided heights whose votes are kept to detect equivocation. */

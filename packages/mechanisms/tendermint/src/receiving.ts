@@ -2,16 +2,16 @@ import type { NodeId } from '@hypersync/interface';
 import { batchSignature, type Signed, type Verdict } from '@hypersync/consensus-kit';
 import type { Suspicion } from '@hypersync/governance';
 import { isWanted, recordProof } from './evidence-pool.ts';
-import type { Block } from './block.ts';
-import { recordVote } from './voting.ts';
+import type { Block } from './chain/block.ts';
+import { recordVote } from './rounds/voting.ts';
 import { onCertificate, onDecided, onFetch, onStatus } from './catch-up.ts';
 import { onCompaction } from './checkpointing.ts';
 import { readEvidence } from './evidence.ts';
 import { decodeMessage, type Message } from './messages.ts';
-import { onProposal } from './proposal-handling.ts';
+import { onProposal } from './rounds/proposal-handling.ts';
 import type { State } from './state.ts';
-import { timeoutVote } from './timeouts.ts';
-import { certificateStatements, proposalStatement, voteStatement, type Certificate } from './vote.ts';
+import { timeoutVote } from './rounds/timeouts.ts';
+import { certificateStatements, proposalStatement, voteStatement, type Certificate } from './chain/vote.ts';
 
 /** Proposals are accepted for this many rounds before and after the current one, one per round. */
 const PROPOSALS_BEHIND = 2;

@@ -11,17 +11,17 @@ import type {
 } from '@hypersync/interface';
 import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
 import { emitSealed, type AuditEntry } from '@hypersync/governance';
-import { countOwnVotes, voteSigned } from './voting.ts';
+import { countOwnVotes, voteSigned } from './rounds/voting.ts';
 import { fetchMissing } from './catch-up.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { encodeMessage } from './messages.ts';
-import { nextTimerDeadline, runTimers, sendStatus } from './timers.ts';
-import { proposalSigned } from './proposing.ts';
+import { nextTimerDeadline, runTimers, sendStatus } from './rounds/timers.ts';
+import { proposalSigned } from './rounds/proposing.ts';
 import { receive, onVerdict } from './receiving.ts';
 import { restore } from './restoring.ts';
 import { makeSetup, State } from './state.ts';
-import type { Vote } from './vote.ts';
+import type { Vote } from './chain/vote.ts';
 
 interface Observation {
   /** The round of the last commit in the log. */

@@ -16,18 +16,18 @@ import {
   type LedgerOptions,
 } from '@hypersync/consensus-kit';
 import { ByzantineGuard } from '@hypersync/governance';
-import { domainOf } from './block.ts';
-import { ChainState } from './chain-state.ts';
+import { domainOf } from './chain/block.ts';
+import { ChainState } from './chain/chain-state.ts';
 import { mergeConfig, type Config } from './config.ts';
 import { DecidedLog } from './decided-log.ts';
 import { FutureMessages } from './future-messages.ts';
 import { offenceOf } from './evidence.ts';
-import type { HeightVotes } from './height-votes.ts';
+import type { HeightVotes } from './rounds/height-votes.ts';
 import { Instance } from './instance.ts';
 import { Journal } from './journal.ts';
 import type { Message, Shape } from './messages.ts';
 import { SignState } from './sign-state.ts';
-import { MAX_STATEMENT, readStatement } from './vote.ts';
+import { MAX_STATEMENT, readStatement } from './chain/vote.ts';
 import { WallClock } from './wall-clock.ts';
 
 /** One of our own statements. It counts once it is signed and durable. */

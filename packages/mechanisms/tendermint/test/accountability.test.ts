@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { decodeProvenFaults } from '@hypersync/governance';
-import { encodeHeader, makeBlock, type Block } from '../src/block.ts';
+import { encodeHeader, makeBlock, type Block } from '../src/chain/block.ts';
 import { contradiction, lunatic, offenceOf, phantom, readEvidence } from '../src/evidence.ts';
-import { encodeMembers, ValidatorSet } from '../src/validators.ts';
-import { NIL, proposalStatement, readStatement, voteStatement, type Vote } from '../src/vote.ts';
+import { encodeMembers, ValidatorSet } from '../src/chain/validators.ts';
+import { NIL, proposalStatement, readStatement, voteStatement, type Vote } from '../src/chain/vote.ts';
 import { Cluster, decidedBy, EPOCH, names } from './cluster.ts';
 
 const id = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);

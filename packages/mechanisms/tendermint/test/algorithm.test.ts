@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { flawsOf, proofIn } from '@hypersync/testkit/certificates';
 import { isDecided } from '../src/decision.ts';
-import { readDecisionProof } from '../src/decision-proof.ts';
+import { readDecisionProof } from '../src/chain/decision-proof.ts';
 import { encodeMessage } from '../src/messages.ts';
 import { Cluster, decidedBy, names } from './cluster.ts';
 

@@ -1,8 +1,8 @@
 import { batchStatement, makeSignedBatch, type SignedBatch } from '@hypersync/consensus-kit';
 import type { DurableImage, Input, MechanismInit, NodeId } from '@hypersync/interface';
 import * as testkit from '@hypersync/testkit/signed-cluster';
-import { domainOf, makeBlock, type Block, type Outline } from '../src/block.ts';
-import { ChainState } from '../src/chain-state.ts';
+import { domainOf, makeBlock, type Block, type Outline } from '../src/chain/block.ts';
+import { ChainState } from '../src/chain/chain-state.ts';
 import { decodeMessage, encodeMessage, type Decided, type Message } from '../src/messages.ts';
 import { contradiction } from '../src/evidence.ts';
 import { Replica } from '../src/replica.ts';
@@ -15,7 +15,7 @@ import {
   type Certificate,
   type Vote,
   type VoteType,
-} from '../src/vote.ts';
+} from '../src/chain/vote.ts';
 
 export const { EPOCH, verifyAs } = testkit;
 

@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter, WeightTable } from '@hypersync/consensus-kit';
-import { decodeHeader, encodeHeader, makeBlock, makeOutline, readBlock, writeBlock } from '../src/block.ts';
-import { ChainState } from '../src/chain-state.ts';
-import { readDecisionProof } from '../src/decision-proof.ts';
+import { decodeHeader, encodeHeader, makeBlock, makeOutline, readBlock, writeBlock } from '../src/chain/block.ts';
+import { ChainState } from '../src/chain/chain-state.ts';
+import { readDecisionProof } from '../src/chain/decision-proof.ts';
 import { describeMessage } from '../src/describe-message.ts';
 import { readEvidence } from '../src/evidence.ts';
 import { decodeLightBlock } from '../src/light-client.ts';
 import { decodeMessage, encodeMessage, type Message } from '../src/messages.ts';
-import { decodeMembers, encodeMembers } from '../src/validators.ts';
+import { decodeMembers, encodeMembers } from '../src/chain/validators.ts';
 import {
   makeCertificate,
   NIL,
@@ -18,7 +18,7 @@ import {
   voteStatement,
   writeCertificate,
   type Vote,
-} from '../src/vote.ts';
+} from '../src/chain/vote.ts';
 import { Cluster } from './cluster.ts';
 
 const table = new WeightTable(['a', 'b', 'c', 'd', 'e'].map((id) => ({ id, weight: 1 })));

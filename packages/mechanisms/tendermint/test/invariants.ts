@@ -1,6 +1,6 @@
 import type { Invariant, NodeView } from '@hypersync/testkit/consensus';
 import { Replica } from '../src/replica.ts';
-import { choiceOf, type Vote } from '../src/vote.ts';
+import { choiceOf, type Vote } from '../src/chain/vote.ts';
 
 function votesOf(node: NodeView): readonly Vote[] {
   return node.mechanism instanceof Replica ? node.mechanism.ownVotes() : [];

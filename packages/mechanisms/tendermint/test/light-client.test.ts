@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { makeBlock } from '../src/block.ts';
+import { makeBlock } from '../src/chain/block.ts';
 import { contradiction } from '../src/evidence.ts';
 import {
   decodeLightBlock,
@@ -9,8 +9,8 @@ import {
   lightBlockOf,
   type LightBlock,
 } from '../src/light-client.ts';
-import { ValidatorSet } from '../src/validators.ts';
-import { voteStatement, type Vote } from '../src/vote.ts';
+import { ValidatorSet } from '../src/chain/validators.ts';
+import { voteStatement, type Vote } from '../src/chain/vote.ts';
 import { Cluster, decidedBy, verifyAs } from './cluster.ts';
 
 /**

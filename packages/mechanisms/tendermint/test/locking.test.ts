@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '@hypersync/interface';
-import type { Block } from '../src/block.ts';
+import type { Block } from '../src/chain/block.ts';
 import { offenceOf } from '../src/evidence.ts';
 import { Cluster, names } from './cluster.ts';
 

@@ -1,13 +1,13 @@
 # Mutations that the tests must detect, from real bugs and from warnings in the papers. See test/planted-bugs/README.md.
 - id: unlock-without-proof
-  file: src/algorithm.ts
+  file: src/rounds/algorithm.ts
   anchor: ": i.locked.round;"
   replacement: ": -1;"
   story: >-
     Line 23 without its lock condition: a node that has locked a value prevotes whatever is proposed next. Two values can
     then be decided in two rounds.
 - id: prevote-forgets-its-proof
-  file: src/algorithm.ts
+  file: src/rounds/algorithm.ts
   anchor: "castVote(s, 'prevote', value.id, polRound)"
   replacement: "castVote(s, 'prevote', value.id, -1)"
   story: >-
@@ -18,14 +18,14 @@
     latency: [200, 8000]
     faults: { loss: 0.3 }
 - id: nil-counts-for-a-value
-  file: src/height-votes.ts
+  file: src/rounds/height-votes.ts
   anchor: "if (choice !== NIL_KEY && this.#isQuorum(sum)) this.#certify(cast.vote, tally);"
   replacement: "if (choice !== NIL_KEY && this.#isQuorum(tally.any)) this.#certify(cast.vote, tally);"
   story: >-
     More than two thirds of any votes are taken for more than two thirds for the value (lines 47 and 49 mixed up): votes
     for nil help to lock and to decide.
 - id: majority-for-two-thirds
-  file: src/height-votes.ts
+  file: src/rounds/height-votes.ts
   anchor: "return this.validators.table.isByzantineQuorum(weight);"
   replacement: "return this.validators.table.isMajority(weight);"
   story: >-
@@ -39,13 +39,13 @@
     The last sign state is not read after a restart (tendermint#5804, round regression): the node starts its height over
     and signs other votes for rounds in which it has voted.
 - id: vote-leaves-before-its-entry
-  file: src/voting.ts
+  file: src/rounds/voting.ts
   anchor: "sendVotes(s, [{ vote: read.vote, signature: statement.signature }], pending.token);"
   replacement: "sendVotes(s, [{ vote: read.vote, signature: statement.signature }], 0);"
   story: >-
     A vote is sent before its log entry is fsynced, so the node can forget it in a crash and equivocate.
 - id: vote-counts-before-its-entry
-  file: src/voting.ts
+  file: src/rounds/voting.ts
   anchor: "if (signature === null || token > s.fx.durable || read?.kind !== 'vote') continue;"
   replacement: "if (signature === null || read?.kind !== 'vote') continue;"
   story: >-
@@ -67,32 +67,32 @@
     latency: [200, 8000]
     faults: { loss: 0.3, crash: 20 }
 - id: lock-not-written
-  file: src/algorithm.ts
+  file: src/rounds/algorithm.ts
   anchor: "castVote(s, 'precommit', pol.id, -1, writes);"
   replacement: "castVote(s, 'precommit', pol.id, -1);"
   story: >-
     A precommit is stored without its block and proof of lock, so a restarted node is locked on a value that it lacks.
 - id: decide-on-prevotes
-  file: src/height-votes.ts
+  file: src/rounds/height-votes.ts
   anchor: "if (certificate.type === 'precommit') this.commit ??= certificate;"
   replacement: "this.commit ??= certificate; if (certificate.type === 'precommit') return;"
   story: >-
     A value is decided on its proof of lock, while validators that have not seen the proof move to another value.
 - id: valid-value-not-proposed-again
-  file: src/proposing.ts
+  file: src/rounds/proposing.ts
   anchor: "const valid = i.valid.round >= 0 ? i.values.get(i.valid.key) : undefined;"
   replacement: "const valid = undefined as Block | undefined;"
   story: >-
     Line 16 left out: a proposer that knows a valid value does not propose it again, and may propose nothing else. Once
     enough have locked a value that was not decided, no round has a proposal any more.
 - id: timeouts-do-not-grow
-  file: src/timeouts.ts
+  file: src/rounds/timeouts.ts
   anchor: "config.timeoutProposeMs + round * config.timeoutProposeDeltaMs"
   replacement: "config.timeoutProposeMs"
   story: "Timeouts stay as they were configured: in a network slower than that no proposal is ever in time."
   run: { faults: none, latency: [70000, 100000] }
 - id: one-proposer-for-all-rounds
-  file: src/validators.ts
+  file: src/chain/validators.ts
   anchor: "return this.#ids[round - this.#first]!;"
   replacement: "return this.#ids[0]!;"
   story: "The proposer does not change with the round: a silent one stops the height for good."
@@ -105,13 +105,13 @@
     The gossip property of the paper's model is missing: votes of a node that has moved on or was restarted never reach
     those who wait for them, and a round ends for some and not for others.
 - id: hopeless-too-early
-  file: src/height-votes.ts
+  file: src/rounds/height-votes.ts
   anchor: "return this.#isQuorum(most + this.validators.table.total - tally.any);"
   replacement: "return this.#isQuorum(most);"
   story: >-
     The early round exit (CometBFT issue 1430) ignores outstanding votes, so every round ends after its first vote.
 - id: evidence-proposed-twice
-  file: src/deciding.ts
+  file: src/rounds/deciding.ts
   anchor: "if (!chain.isNewEvidence(proof)) s.evidence.delete(culprit);"
   replacement: "if (proof.length < 0) s.evidence.delete(culprit);"
   story: >-
@@ -119,7 +119,7 @@
     carries it again, and nobody accepts such a block.
   run: { attackers: [equivocating] }
 - id: no-round-skip
-  file: src/algorithm.ts
+  file: src/rounds/algorithm.ts
   anchor: "const round = i.votes.skipTo(i.round);"
   replacement: "const round = null as number | null;"
   story: >-
@@ -142,13 +142,13 @@
   story: >-
     A lagging node is sent the block after the one it needs, so it never catches up.
 - id: rotation-not-in-the-snapshot
-  file: src/chain-state.ts
+  file: src/chain/chain-state.ts
   anchor: "writer.list(this.#rotation.priorities, (w, [id, priority]) => {"
   replacement: "writer.list(this.#rotation.priorities.map(([id]) => [id, 0] as const), (w, [id, priority]) => {"
   story: >-
     Snapshots omit the proposer priorities, so a node that installs one expects different proposers than its peers.
 - id: proposal-of-the-first-in-the-list
-  file: src/validators.ts
+  file: src/chain/validators.ts
   anchor: "this.#priorities.set(chosen, most - total);"
   replacement: "this.#priorities.set(chosen, most);"
   story: >-

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { WeightTable } from '@hypersync/consensus-kit';
-import { ChainState } from '../src/chain-state.ts';
-import { makeBlock } from '../src/block.ts';
-import { addCertificate, recordVote } from '../src/voting.ts';
+import { ChainState } from '../src/chain/chain-state.ts';
+import { makeBlock } from '../src/chain/block.ts';
+import { addCertificate, recordVote } from '../src/rounds/voting.ts';
 import { checkConfig, mergeConfig } from '../src/config.ts';
-import { decide } from '../src/deciding.ts';
+import { decide } from '../src/rounds/deciding.ts';
 import { FutureMessages } from '../src/future-messages.ts';
 import { contradiction } from '../src/evidence.ts';
-import { HeightVotes } from '../src/height-votes.ts';
+import { HeightVotes } from '../src/rounds/height-votes.ts';
 import { State } from '../src/state.ts';
-import { timeoutPropose, timeoutVote } from '../src/timeouts.ts';
-import { ProposerRotation, Proposers, ValidatorSet } from '../src/validators.ts';
-import { makeCertificate, NIL, voteStatement, type Vote } from '../src/vote.ts';
+import { timeoutPropose, timeoutVote } from '../src/rounds/timeouts.ts';
+import { ProposerRotation, Proposers, ValidatorSet } from '../src/chain/validators.ts';
+import { makeCertificate, NIL, voteStatement, type Vote } from '../src/chain/vote.ts';
 import { isTimely, WallClock } from '../src/wall-clock.ts';
 import { Cluster, names } from './cluster.ts';
 

@@ -1,0 +1,68 @@
+import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
+import type { AttestationData } from '../chain/attestation.ts';
+
+/**
+ * Minimal slashing protection (EIP-3076): the highest proposed slot and the highest attested source and target epochs.
+ * It is durable before a signature is sent. Targets strictly increase, which prevents double votes, and sources never
+ * decrease, which prevents surround votes.
+ */
+export interface ProtectionRecord {
+  /** -1 before the first proposal. */
+  readonly proposedSlot: number;
+  readonly source: number;
+  readonly target: number;
+}
+
+export class SlashProtection {
+  record: ProtectionRecord = { proposedSlot: -1, source: -1, target: -1 };
+
+  allowsProposal(slot: number): boolean {
+    return slot > this.record.proposedSlot;
+  }
+
+  allowsAttestation({ source, target }: AttestationData): boolean {
+    return target.epoch > this.record.target && source.epoch >= this.record.source;
+  }
+
+  /**
+   * Records a proposal and returns the updated record.
+   * @throws RangeError if `allowsProposal` forbids it. Stopping is safer than being slashed.
+   */
+  markProposal(slot: number): ProtectionRecord {
+    if (!this.allowsProposal(slot))
+      throw new RangeError(`proof-of-stake: refusing to sign a slashable proposal for slot ${slot}`);
+    this.record = { ...this.record, proposedSlot: slot };
+    return this.record;
+  }
+
+  markAttestation(data: AttestationData): ProtectionRecord {
+    if (!this.allowsAttestation(data))
+      throw new RangeError(`proof-of-stake: refusing to sign a slashable attestation for epoch ${data.target.epoch}`);
+    this.record = { ...this.record, source: data.source.epoch, target: data.target.epoch };
+    return this.record;
+  }
+
+  clone(): SlashProtection {
+    const copy = new SlashProtection();
+    copy.record = this.record;
+    return copy;
+  }
+
+  writeTo(state: StateWriter): void {
+    state.bytes(encodeProtection(this.record));
+  }
+}
+
+export function encodeProtection({ proposedSlot, source, target }: ProtectionRecord): Uint8Array {
+  return new ByteWriter(24)
+    .varint(proposedSlot + 1)
+    .varint(source + 1)
+    .varint(target + 1)
+    .finish();
+}
+
+export function decodeProtection(bytes: Uint8Array): ProtectionRecord | null {
+  const reader = new ByteReader(bytes);
+  const record = { proposedSlot: reader.varint() - 1, source: reader.varint() - 1, target: reader.varint() - 1 };
+  return reader.done() ? record : null;
+}
