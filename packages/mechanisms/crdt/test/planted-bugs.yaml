@@ -17,38 +17,38 @@
   story: >-
     A remove deletes all local adds of the element instead of only the observed ones, so replicas that get a concurrent
     add later diverge.
-- id: share-of-everybody
+- id: counter-share-not-per-member
   file: src/types/counter.ts
   anchor: const own = entries.filter((entry) => entry.author === self);
   replacement: const own = entries.filter((entry) => entry.author >= Math.min(self, 0));
   story: >-
     Counter shares are not kept per member. Two members continue from the same share, which is then counted twice.
-- id: share-forgotten
+- id: counter-share-drops-total
   file: src/types/counter.ts
   anchor: "const { plus, minus } = before === undefined ? { plus: 0, minus: 0 } : readShare(before.payload);"
   replacement: "const { plus, minus } = { plus: 0 * (before?.counter ?? 0), minus: 0 };"
   story: >-
     A new counter share omits the total of the share that it replaces.
-- id: gone-before-all-know
+- id: collects-unstable-tombstone
   file: src/tombstone-tracker.ts
   anchor: takeCovered(this.#fresh, known)
   replacement: takeCovered(this.#fresh, heard)
   story: >-
     A tombstone is collected before all members have seen the deletion, so a concurrent insertion next to it has no
     parent.
-- id: gone-before-neighbours-arrive
+- id: collects-tombstone-with-insert-in-flight
   file: src/tombstone-tracker.ts
   anchor: "until: heard });"
   replacement: "until: known });"
   story: >-
     A tombstone is collected while an earlier insertion next to it is still in flight, so that insertion has no parent.
-- id: garbage-stays
+- id: never-collects-tombstones
   file: src/replica-state.ts
   anchor: if (takeStable.length > 0) this.#sequences.collect(takeStable);
   replacement: if (takeStable.length < 0) this.#sequences.collect(takeStable);
   story: >-
     yjs#741. Tombstones are never collected, so memory grows with everything ever written.
-- id: heir-without-the-key
+- id: child-does-not-inherit-sort-key
   file: src/sequence/sequence.ts
   anchor: child.key = run.key ?? dotAt(run, 0);
   replacement: child.key = run.key;
@@ -56,19 +56,19 @@
     The child of a collected tombstone does not inherit its key, so siblings sort differently on replicas that still
     have the tombstone.
   run: { nodes: 3, workload: { keys: 1 } }
-- id: siblings-as-they-arrive
+- id: orders-siblings-by-arrival
   file: src/sequence/run.ts
   anchor: while (rank < siblings.length && siblings[rank]!.precedes(author, counter)) rank++;
   replacement: while (rank < siblings.length && counter + author > 0) rank++;
   story: >-
     Concurrent insertions at one position are ordered by arrival, so replicas diverge.
-- id: places-of-the-deleted-untold
+- id: repair-omits-tombstones
   file: src/sequence/sequence-store.ts
   anchor: if (!records.has(run)) records.set
   replacement: if (!records.has(run) && run.content !== null) records.set
   story: >-
     A repair omits tombstones, so their children arrive without a parent.
-- id: half-a-run-on-disk
+- id: persists-half-of-split-run
   file: src/sequence/sequence.ts
   anchor: |-
     this.#context.touched(run);
@@ -76,13 +76,13 @@
   replacement: this.#context.touched(second);
   story: >-
     Only the second half of a split run is persisted, so its elements are duplicated after a restart.
-- id: collected-but-on-disk
+- id: collected-runs-stay-on-disk
   file: src/storage/image-writer.ts
   anchor: for (const dot of gone) this.#output.delete(image.runKey(dot));
   replacement: ""
   story: >-
     Collected runs are not deleted from disk and reappear after a restart, without their parents.
-- id: values-as-they-arrive
+- id: encodes-values-in-arrival-order
   file: src/object-tree.ts
   anchor: "return compareDots(entries.at(-1)!, entry) < 0 ? [...entries, entry] : [...entries, entry].sort(compareDots);"
   replacement: "return [...entries, entry].slice(compareDots(entry, entry));"
@@ -103,13 +103,13 @@
   replacement: "const dots = plan.insert?.content.length ?? (plan.add === undefined && plan.remove.length === 0 ? 0 : plan.add === undefined ? 0 : 1);"
   story: >-
     A removal does not advance the vector, so replicas with equal vectors differ and never repair.
-- id: answer-without-removals
+- id: delta-log-omits-removals
   file: src/replication/delta-log.ts
   anchor: "return { delta: { since, base, upTo, entries, parts, kept, removed }, whole: false };"
   replacement: "return { delta: { since, base, upTo, entries, parts, kept, removed: removed.slice(0, 0) }, whole: false };"
   story: >-
     The delta log omits removals, although the receiver's vector then covers them.
-- id: asks-while-it-is-given
+- id: restarts-running-transfer
   file: src/crdt.ts
   anchor: if (isDue && !this.#transfers.isReceiving(now))
   replacement: if (isDue)
@@ -117,19 +117,19 @@
     A member requests the state again during a transfer, which restarts it. On a slow link, the transfer never
     completes.
   run: { nodes: 2, latency: [60000, 90000] }
-- id: whole-state-is-all-new
+- id: full-state-omits-kept-dots
   file: src/replication/delta-log.ts
   anchor: const kept = normalised(state.lookUp(rangesBetween(zero, base)).alive)!;
   replacement: const kept = normalised(state.lookUp(rangesBetween(base, base)).alive)!;
   story: >-
     A full-state delta omits the list of kept dots, so the receiver discards its live entries.
-- id: log-reaches-back-for-ever
+- id: truncated-delta-log-treated-as-complete
   file: src/replication/delta-log.ts
   anchor: if (!covers(base, this.#start)) {
   replacement: if (!covers(upTo, this.#start)) {
   story: >-
     A truncated delta log is treated as complete, so a member that is far behind gets only the latest changes.
-- id: root-knows-no-removal
+- id: root-ignores-removals
   file: src/replica-state.ts
   anchor: if (!this.#unsummed.added.delete(entry)) this.#unsummed.removed.push(entry);
   replacement: this.#unsummed.added.delete(entry);
@@ -141,14 +141,14 @@
   replacement: mutation.action === 'clear' || (mutation.action === 'remove' && field >= mutation.field);
   story: >-
     Removing a map field also removes its sibling fields.
-- id: copies-share-their-garbage
+- id: clone-shares-tombstones
   file: src/tombstone-tracker.ts
   anchor: copy.#fresh = [...this.#fresh];
   replacement: copy.#fresh = this.#fresh;
   story: >-
     A clone shares its list of pending tombstones with the original.
   run: { check: clone }
-- id: fingerprint-of-the-data-alone
+- id: fingerprint-omits-protocol-state
   file: src/crdt.ts
   anchor: writeDelta(state, this.#state.whole());
   replacement: writeDelta(state, this.#state.whole()); return state.digest();

@@ -72,7 +72,7 @@
   story: >-
     The number of rounds is computed from the member's own value instead of the range of all values.
 
-- id: extent-as-if-all-were-there
+- id: range-bound-ignores-missing-values
   file: src/contraction.ts
   anchor: const trim = f - (n - points.length);
   replacement: const trim = f;
@@ -94,7 +94,7 @@
   story: >-
     A member outputs its own input.
 
-- id: agrees-before-the-broadcast
+- id: delivers-on-first-ready
   file: ../../sdk/consensus-kit/src/broadcast/reliable-broadcast.ts
   anchor: if (state.delivered === null && readies > 2 * f) {
   replacement: if (state.delivered === null && readies > 0) {
@@ -102,7 +102,7 @@
     A value is delivered on the first "ready", which a Byzantine member can send to only some members.
   run: { nodes: 4, config: { dimension: 1, maxRounds: 16 }, attackers: [mutating] }
 
-- id: echo-minority
+- id: ready-on-too-few-echoes
   file: ../../sdk/consensus-kit/src/broadcast/reliable-broadcast.ts
   anchor: if (!state.saidReady && (2 * echoes > n + f || readies > f)) {
   replacement: if (!state.saidReady && (echoes > f || readies > f)) {
@@ -110,7 +110,7 @@
     f + 1 echoes trigger "ready", so two values of an equivocating member can both be delivered.
   run: { nodes: 4, attackers: [equivocating] }
 
-- id: forgets-what-it-said
+- id: statement-sent-before-durable
   file: ../../sdk/consensus-kit/src/agreements/outbox.ts
   anchor: "for (const bytes of messages) fx.send('all', bytes, { after: token });"
   replacement: "for (const bytes of messages) fx.send('all', bytes);"
@@ -118,14 +118,14 @@
     Statements are sent before they are durable, so a member can equivocate after a crash.
   run: { nodes: 4, config: { dimension: 1, maxRounds: 16 }, faults: { power-cut: 6, crash: 4, slow-disk: 3, partition-symmetric: 3, loss: 0.05 } }
 
-- id: only-own-readings-begin
+- id: never-joins-without-new-reading
   file: ../../sdk/consensus-kit/src/agreements/series.ts
   anchor: const begun = current?.begun === true && this.#now >= this.#pauseUntil;
   replacement: const begun = false;
   story: >-
     A member without a new reading does not join, so an agreement that only one client requests never ends.
 
-- id: waits-for-what-is-forgotten
+- id: waits-for-discarded-agreement
   file: ../../sdk/consensus-kit/src/agreements/series.ts
   anchor: window.last = provenLast - 1;
   replacement: if (window.last >= 0) return;
@@ -148,7 +148,7 @@
     The midpoint is rounded in one direction by more than half a unit, so values drift slightly in every round.
   run: { faults: none }
 
-- id: least-instead-of-the-middle
+- id: minimum-instead-of-midpoint
   file: src/contraction.ts
   anchor: return Math.floor((sorted[f]! + sorted[sorted.length - 1 - f]!) / 2);
   replacement: return sorted[f]!;

@@ -6,7 +6,7 @@
   story: >-
     SWIM, section 4.2. A delayed "alive" claim cancels a suspicion or revives a dead member. Only a higher incarnation
     may do that.
-- id: older-news-overwrites
+- id: stale-incarnation-overwrites
   file: src/swim-view.ts
   anchor: if (claim.incarnation !== entry.incarnation) return claim.incarnation > entry.incarnation;
   replacement: if (claim.incarnation !== entry.incarnation) return true;
@@ -18,7 +18,7 @@
   replacement: this.startIncarnation(own);
   story: >-
     A refutation keeps the old incarnation, in which "suspect" overrides "alive". A live member is declared dead.
-- id: life-begins-where-the-last-one-ended
+- id: restart-reuses-incarnation
   file: src/gossip.ts
   anchor: node.#membership.startIncarnation(restored.incarnation + 1);
   replacement: node.#membership.startIncarnation(restored.incarnation);
@@ -32,19 +32,19 @@
   story: >-
     The raised incarnation is not persisted. After a crash, the member restarts below the incarnation that peers know,
     and is ignored.
-- id: silence-is-forgiven
+- id: failed-probe-raises-no-suspicion
   file: src/prober.ts
   anchor: "actions.push({ kind: 'suspect', target: current.target });"
   replacement: ""
   story: >-
     An unanswered probe raises no suspicion, so a crashed member stays alive in every view.
-- id: suspicions-confirm-nothing
+- id: drops-suspicion-confirmations
   file: src/swim-view.ts
   anchor: "this.#set(claim.member, { ...entry, accusers: [...entry.accusers, claim.accuser] });"
   replacement: ""
   story: >-
     Lifeguard. Independent confirmations are dropped, so every crash takes the maximum suspicion timeout to be declared.
-- id: suspects-live-for-ever
+- id: suspicion-never-expires
   file: src/swim-view.ts
   anchor: if (entry.health !== 'suspect' || now < this.#deadlineOf(entry)) continue;
   replacement: if (entry.health !== 'suspect' || now < entry.since + 1e12) continue;
@@ -57,7 +57,7 @@
   story: >-
     A failed probe of a member that is already suspected does not count as a confirmation (compare memberlist's
     suspectNode).
-- id: raised-by-others
+- id: peers-raise-incarnation
   file: src/swim-view.ts
   anchor: this.#suspects += Number(entry.health === 'suspect')
   replacement: |-
@@ -73,7 +73,7 @@
     Pruning a rumour also forgets that it was seen, like a seen cache with too short a TTL. A late duplicate is
     delivered again.
   run: { nodes: 3, config: { history: 0 }, faults: { reorder: 0.2, duplicate: 0.2, delay: 3 } }
-- id: forgotten-before-all-have-it
+- id: prunes-unstable-rumour
   file: src/rumour-store.ts
   anchor: const floor = Math.min(this.#stable[origin]!, delivered[origin]!, this.#historyStart[origin]!);
   replacement: const floor = Math.min(this.#frontier[origin]!, delivered[origin]!, this.#historyStart[origin]!);
@@ -100,21 +100,21 @@
   replacement: if (this.#lastToken <= this.#effects.durable || rest.answers.length > 0) this.#release(rest);
   story: >-
     The client gets "committed" before the write is durable, so a power loss loses an acknowledged rumour.
-- id: links-without-end
+- id: unbounded-mesh-degree
   file: src/mesh.ts
   anchor: peerInfo.score(peer) < 0 || this.#links.length >= this.#limits.high
   replacement: peerInfo.score(peer) < 0
   story: >-
     Every GRAFT is accepted, so popular members relay for the whole cluster (see lodestar#5420).
   run: { nodes: 7 }
-- id: promises-outlive-the-rumour
+- id: request-outstanding-after-arrival
   file: src/lazy-push.ts
   anchor: this.#promises.delete(idOf(origin, counter));
   replacement: ""
   story: >-
     A request stays outstanding after its rumour has arrived, so correct relays are penalized for broken promises.
   run: { nodes: 5 }
-- id: windows-shared-with-the-copy
+- id: clone-shares-windows
   file: src/lazy-push.ts
   anchor: copy.#windows = this.#windows.map((window) => [...window]);
   replacement: copy.#windows = this.#windows;
@@ -128,7 +128,7 @@
   story: >-
     The result of signature verification is ignored, so a relay can forge rumours.
   run: { nodes: 4, config: { authentication: signatures }, attackers: [impersonating], seal: false }
-- id: answer-awaited-from-who-left
+- id: probe-awaits-departed-member
   file: src/prober.ts
   anchor: 'if (known.hasLeft(current.target)) this.#current = null;'
   replacement: 'if (known.hasLeft(current.target)) void 0;'

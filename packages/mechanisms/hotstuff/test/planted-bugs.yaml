@@ -46,7 +46,7 @@
   anchor: 'const writes = [journal.safety(record), journal.block(full), ...s.unsavedCertificates()];'
   replacement: 'const writes = [journal.block(full), ...s.unsavedCertificates()];'
   story: The vote leaves with its block on disk but not with the round, so that a crash lets the member vote again.
-- id: vote-after-giving-up
+- id: votes-after-timeout
   file: src/safety.ts
   anchor: 'lastVotedRound: Math.max(this.#record.lastVotedRound, round) };'
   replacement: 'lastVotedRound: this.#record.lastVotedRound };'
@@ -129,7 +129,7 @@
   story: >-
     The QC of the last commit is restored for the commit but not as the highest QC. It is then never treated as new, so
     the member stays one round behind forever.
-- id: old-qc-turns-back
+- id: old-qc-lowers-round
   file: src/rounds.ts
   anchor: 'if (qc.round >= s.round) enterRound(s, qc.round + 1);'
   replacement: 'enterRound(s, qc.round + 1);'
@@ -153,7 +153,7 @@
   replacement: "s.fx.send('all', bytes, { after: token });"
   story: Votes are broadcast, as in PBFT, and the cost that the descriptor declares is linear no more.
   run: { check: cost }
-- id: copies-share-their-proposals
+- id: clone-shares-proposals
   file: src/state.ts
   anchor: 'copy.proposals = new Map(this.proposals);'
   replacement: 'copy.proposals = this.proposals;'
@@ -165,7 +165,7 @@
   replacement: Math.max(0, height + 2 - first)
   story: >-
     A lagging member is sent everything except the next block it needs.
-- id: accusations-of-others-only
+- id: ignores-own-evidence
   file: src/committing.ts
   anchor: 'if (isOpen) for (const proof of full.block.evidence) decideAccusation(s, full.block.author, proof);'
   replacement: 'if (isOpen && full.block.author !== s.setup.self) for (const proof of full.block.evidence) decideAccusation(s, full.block.author, proof);'

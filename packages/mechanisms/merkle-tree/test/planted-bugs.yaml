@@ -54,7 +54,7 @@
   replacement: keys.push(summary);
   story: >-
     Every row of a differing page is fetched, including those that are equal or newer locally.
-- id: ends-before-all-is-read
+- id: repair-ends-with-open-ranges
   file: src/repair/pull-session.ts
   anchor: "return this.#ranges.length + this.#keys.length + ranges.length + keys.length === 0;"
   replacement: "return this.#keys.length + ranges.length + keys.length === 0;"
@@ -66,20 +66,20 @@
   replacement: "if (this.#set.tombstoneCount > 1) return this.#take([], vector);"
   story: >-
     A peer's vector is adopted without comparing roots, so the missing rows are never requested.
-- id: ties-go-to-who-comes-first
+- id: no-tie-break
   file: src/row.ts
   anchor: "return a.author < b.author ? -1 : a.author > b.author ? 1 : 0;"
   replacement: "return 0;"
   story: >-
     Last-writer-wins has no tie-break, so replicas keep whichever of two writes with equal counters arrived first.
-- id: clock-not-moved-by-what-is-seen
+- id: received-rows-do-not-advance-clock
   file: src/keyed-set.ts
   anchor: "    this.#see(row);\n      const current"
   replacement: "    if (row.author === this.#members[0]) this.#see(row);\n      const current"
   story: >-
     Lamport 1978. Received rows do not advance the clock, so a deleted key can be rewritten with a version older than
     its tombstone.
-- id: collected-as-soon-as-known
+- id: collects-tombstones-without-waiting
   file: src/tombstones.ts
   anchor: "    if (!covers(stable, this.#stage.barrier)) return null;\n"
   replacement: ""
@@ -87,7 +87,7 @@
     A tombstone is collected as soon as it is stable, so an older write in flight resurrects the key. This is why
     go-ds-crdt#228 keeps tombstones forever.
   run: { nodes: 5, config: { collectIntervalMs: 100, antiEntropyIntervalMs: 400 }, workload: { keys: 4, clients: 6 }, faults: { loss: 0.3, partition-partial: 6 } }
-- id: collected-by-each-for-itself
+- id: uncoordinated-tombstone-collection
   file: src/keyed-set.ts
   anchor: "if (row.kind !== 'tombstone' || !this.#isCollected(row)) continue;"
   replacement: "if (row.kind !== 'tombstone' || !(this.#isCollected(row) || row.counter % 5 === 0)) continue;"
@@ -100,7 +100,7 @@
   replacement: ""
   story: >-
     A collected tombstone is not deleted from disk and reappears after a restart.
-- id: acknowledged-for-somebody-else
+- id: sender-vector-recorded-for-all
   file: src/merkle-tree.ts
   anchor: "for (const [k, row] of matrix.entries()) this.#acknowledge(k, row);"
   replacement: "for (const k of matrix.keys()) this.#acknowledge(k, matrix[sender]!);"
@@ -112,13 +112,13 @@
   replacement: "return row.sequence > this.#vector[this.#members.indexOf(row.author)]!;"
   story: >-
     An out-of-order row is applied immediately, so the vector covers rows that never arrived.
-- id: shape-depends-on-the-way
+- id: bulk-load-changes-tree-shape
   file: src/search-tree.ts
   anchor: "const level = levelOf(row.key);\n    const before"
   replacement: "const level = Math.min(1, levelOf(row.key));\n    const before"
   story: >-
     A bulk-loaded tree has a different shape than an incrementally built one, so equal sets have different roots.
-- id: half-a-page-is-joined
+- id: page-merge-loses-rows
   file: src/search-tree.ts
   anchor: "const middle = concatenate(a.children.at(-1)!, b.children[0]!);"
   replacement: "const middle = b.children[0]!;"
@@ -143,27 +143,27 @@
   replacement: "  }\n\n  row("
   story: >-
     Rows are persisted without the vector, so a restarted member reuses sequence numbers.
-- id: absence-of-what-is-not-shown
+- id: hidden-page-treated-as-empty
   file: src/verification/set-proofs.ts
   anchor: "if (isClosed(page)) return false;"
   replacement: "if (isClosed(page)) return true;"
   story: >-
     The verifier treats an unrevealed page as empty, so a prover can deny any row.
-- id: consistency-shows-too-little
+- id: consistency-proof-omits-pages
   file: src/verification/set-proofs.ts
   anchor: "return at < changes.length && (high === null || changes[at]!.key <= high);"
   replacement: "return at < changes.length && (high === null || changes[at]!.key < high);"
   story: >-
     The pages next to a removed row are not revealed, so a valid consistency proof fails to verify.
   run: { nodes: 3, faults: none, config: { collectIntervalMs: 200 }, workload: { keys: 24 } }
-- id: copies-share-their-collector
+- id: clone-shares-collector
   file: src/merkle-tree.ts
   anchor: "copy.#collector = this.#collector.clone();"
   replacement: "copy.#collector = this.#collector;"
   story: >-
     A clone shares its tombstone collector with the original and changes its timers.
   run: { check: clone }
-- id: tombstone-goes-on-being-a-value
+- id: tombstone-read-as-value
   file: src/merkle-tree.ts
   anchor: "const values = row?.kind === 'value' ? [row.value] : [];"
   replacement: "const values = row === undefined || row.counter % 3 === 0 ? [] : [row.value];"

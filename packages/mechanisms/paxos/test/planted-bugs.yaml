@@ -12,7 +12,7 @@
   replacement: "if (ballot.pid !== from) {"
   story: >-
     An acceptor keeps accepting from the old leader after promising a new one, whose prepare phase missed these entries.
-- id: promises-backwards
+- id: promises-lower-ballot
   file: src/acceptor.ts
   anchor: "if (ballot.pid !== from || compareBallots(ballot, node.promise) < 0) {"
   replacement: "if (ballot.pid !== from) {"
@@ -24,7 +24,7 @@
   story: >-
     A leader appends a value after an undecided stop sign, so the epoch continues past its end.
   run: { config: { heartbeatIntervalMs: 1000 }, explorer: { nodes: 3, order: links, atOnce: [heartbeat, heartbeat-reply], timers: [2], proposers: [2], budget: { proposals: 1, timeouts: 2, stops: 1 } } }
-- id: quorums-that-do-not-meet
+- id: quorums-do-not-intersect
   file: src/leader.ts
   anchor: if (leading.promises.size + 1 < node.settings.readQuorum) return;
   replacement: if (leading.promises.size + 2 < node.settings.readQuorum) return;
@@ -59,7 +59,7 @@
   replacement: "length: node.log.length, gap }, 'none');"
   story: >-
     An acceptor acknowledges entries before they are durable, so a crash can lose decided entries.
-- id: leader-counts-its-buffer
+- id: leader-counts-itself-before-durable
   file: src/leader.ts
   anchor: "const lengths = isAcceptorDurable(node) ? [node.log.durableLength] : [];"
   replacement: "const lengths = [node.log.length];"
@@ -92,7 +92,7 @@
   story: >-
     An acceptor that promised a failed leader rejects the live one forever, because it never asks for a higher ballot.
   run: { nodes: 5, config: { electionTimeoutMs: 60, heartbeatIntervalMs: 15 }, faults: { loss: 0.1, partition-asymmetric: 12, partition-partial: 6, bit-rot: 2 } }
-- id: elected-but-promised-to-the-dead
+- id: elected-leader-stays-stepped-down
   file: src/election.ts
   anchor: return leading === null && election.round >= promisedInRound + 2;
   replacement: return leading === null && election.round < promisedInRound;
@@ -100,18 +100,18 @@
     The elected leader promised a ballot whose owner then failed. It has stepped down but stays elected, so no node
     leads. About one run in hundreds reaches this.
   run: { nodes: 3, config: { electionTimeoutMs: 45, heartbeatIntervalMs: 15 }, diskLatency: [2000, 40000], workload: { clients: 8, think: [100, 3000], readPercent: 0 }, faults: { partition-partial: 16, slow-disk: 6, crash: 16 } }
-- id: nobody-outbids-a-dead-leader
+- id: ballot-not-raised-after-leader-failure
   file: src/election.ts
   anchor: if (order < 0) replaceLeader(election);
   replacement: if (order < 0 && election.round < 3) replaceLeader(election);
   story: >-
     A node that misses the leader does not raise its ballot (figure 4, checkLeader), so no new leader is elected.
-- id: read-without-a-round
+- id: read-skips-leadership-check
   file: src/reads.ts
   anchor: else if (read.taken !== null && read.taken.round <= confirmed)
   replacement: else if (read.taken !== null)
   story: A leader that was superseded without knowing it answers a linearizable read from the past.
-- id: read-before-the-log-taken-over
+- id: read-before-adopted-log-is-decided
   file: src/reads.ts
   anchor: const index = Math.max(node.decided, leading.adopted.length);
   replacement: const index = node.decided;
@@ -142,7 +142,7 @@
   replacement: ""
   story: >-
     A restarted node redelivers decisions that the application has already applied.
-- id: records-not-held-against-each-other
+- id: stored-records-not-cross-checked
   file: src/storage.ts
   anchor: 'if (content === null || !ordered)'
   replacement: 'if (content === null)'

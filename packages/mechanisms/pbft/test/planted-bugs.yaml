@@ -62,7 +62,7 @@
   story: >
     A checkpoint counts as stable with f+1 votes. Others do not accept such a proof, and what it forgets may be needed.
 
-- id: said-before-durable
+- id: statement-sent-before-durable
   file: src/outbox.ts
   anchor: "s.fx.send(to, encodeMessage(message, s.setup.shape), { after: token });"
   replacement: "s.fx.send(to, encodeMessage(message, s.setup.shape));"
@@ -142,14 +142,14 @@
     The new view starts at the lowest checkpoint. Replicas with a higher one report nothing below it, so they appear to
     have prepared nothing there.
 
-- id: new-primary-waited-for-for-ever
+- id: no-new-view-timeout
   file: src/views/view-change-handlers.ts
   anchor: "s.viewDeadline ??= s.now + viewTimeout(s);"
   replacement: ""
   story: >
     No timer runs between VIEW-CHANGE and NEW-VIEW (OSDI 4.5.2): when the next primary is faulty too, the cluster stops.
 
-- id: view-change-said-once
+- id: view-change-not-retransmitted
   file: src/status.ts
   anchor: "if (own?.view === s.view && !knows) sendGated(s, from, { t: 'VIEW-CHANGE', change: own }, s.viewToken);"
   replacement: ""
@@ -170,7 +170,7 @@
   story: >-
     A restarted replica numbers its requests from one again, so the others drop them as duplicates.
 
-- id: votes-said-once
+- id: votes-not-retransmitted
   file: src/status.ts
   anchor: |2-
           sendOwnVote(s, phase, number, from);
@@ -179,7 +179,7 @@
   story: >-
     Lost PREPAREs and COMMITs are never retransmitted.
 
-- id: convicted-by-hearsay-of-others-only
+- id: ignores-own-evidence
   file: src/executing.ts
   anchor: "if (result === 'accused') decideAccusation(s, bundle.origin, operation.value);"
   replacement: "if (result === 'accused' && bundle.origin !== s.setup.self) decideAccusation(s, bundle.origin, operation.value);"
@@ -187,7 +187,7 @@
     A replica ignores its own accusations in the log, so it starts the next epoch with different members than its peers.
   run: { nodes: 4, attackers: [equivocating], seal: true }
 
-- id: accused-is-convicted
+- id: convicts-without-verifying
   file: ../../sdk/governance/src/guard/evidence-register.ts
   anchor: "if (valid !== true || this.hasProvenFault(evidence.culprit)) continue;"
   replacement: "if (this.hasProvenFault(evidence.culprit)) continue;"
@@ -212,7 +212,7 @@
   story: >-
     An older checkpoint certificate replaces the stable one, so the watermarks move back over a discarded log.
 
-- id: late-messages-are-charged
+- id: late-messages-raise-suspicion
   file: src/state.ts
   anchor: "watermark: null,"
   replacement: "watermark: 'malformed',"
@@ -228,7 +228,7 @@
     The new primary starts a view without having its batches. It counts as having pre-prepared them but never reports
     so. One backup prepares with a Byzantine replica's help, and no later view can satisfy condition A2.
 
-- id: new-view-told-as-it-is-made
+- id: new-view-sent-before-durable
   file: src/status.ts
   anchor: if (s.viewChanged) return;
   replacement: ""
@@ -245,7 +245,7 @@
     the next view, to have prepared different requests.
   run: { nodes: 4, attackers: [equivocating], faults: none }
 
-- id: stable-checkpoint-of-our-own
+- id: stable-checkpoint-stores-local-digest
   file: src/checkpointing.ts
   anchor: |2-
       s.assigned = Math.max(s.assigned, number);

@@ -56,7 +56,7 @@
     duration: 1600000
     config: { slotMs: 400, slotsPerEpoch: 2 }
     faults: { crash: 30, loss: 0.2 }
-- id: the-innocent-surround
+- id: same-source-treated-as-surround
   file: src/slashing/offences.ts
   anchor: "return outer.source.epoch < inner.source.epoch && inner.target.epoch < outer.target.epoch;"
   replacement: "return outer.source.epoch <= inner.source.epoch && inner.target.epoch < outer.target.epoch;"
@@ -90,13 +90,13 @@
   story: >-
     Weights come from an unfinalized branch, so two branches disagree about the weights of one epoch.
   run: { nodes: 7 }
-- id: convicted-by-what-is-not-final
+- id: slashes-on-unfinalized-evidence
   file: src/chain/transition.ts
   anchor: "const isConvicted = (id: NodeId): boolean => (slashed.get(id)?.slot ?? Infinity) <= finalized.slot;"
   replacement: "const isConvicted = (id: NodeId): boolean => slashed.has(id);"
   story: "A vote is lost by evidence that is not final: one branch counts it and the other does not, and both may finalize."
   run: { nodes: 4, attackers: [double-voting], duration: 800000, faults: { partition-symmetric: 4, loss: 0.05 } }
-- id: the-convicted-go-on-voting
+- id: slashing-removes-no-stake
   file: src/chain/transition.ts
   anchor: "const whole = isConvicted(id) ? 0 : (capped?.get(id) ?? weight);"
   replacement: "const whole = capped?.get(id) ?? weight;"
@@ -114,13 +114,13 @@
   replacement: "const [currentVotes, previousVotes] = [votes(), votes() && new Set<NodeId>()];"
   story: >-
     A snapshot omits part of the chain state, so a node that installs it diverges and rejects its peers' blocks.
-- id: one-answer-for-all-epochs
+- id: state-cache-ignores-epoch
   file: src/chain/transition.ts
   anchor: "if (known?.epoch === target) return known;"
   replacement: "if (known !== undefined) return known;"
   story: >-
     The cache of advanced states ignores the epoch, so it returns a later epoch's state for an earlier one.
-- id: votes-shared-with-the-copy
+- id: clone-shares-attestations
   file: src/state.ts
   anchor: "copy.waitingVotes = [...this.waitingVotes];"
   replacement: "copy.waitingVotes = this.waitingVotes;"
@@ -134,7 +134,7 @@
   story: >-
     The proposer that included the evidence is convicted instead of the offender.
   run: { nodes: 4, attackers: [double-voting], seal: true }
-- id: known-bundles-under-any-signature
+- id: known-bundle-signature-not-checked
   file: ../../sdk/consensus-kit/src/operations/signed-batch-pool.ts
   anchor: "return known !== undefined && sameBytes(known.signature, signature);"
   replacement: "return known !== undefined;"

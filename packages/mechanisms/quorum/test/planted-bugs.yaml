@@ -6,7 +6,7 @@
   story: >-
     A read skips the write-back, so a later read can return an older value. This is why Dynamo's R + W > N is not
     linearizable.
-- id: unanimous-among-responders-only
+- id: fast-path-ignores-tags
   file: src/operations.ts
   anchor: if (compareRegisters(register, found) >= 0) operation.stored.add(member);
   replacement: operation.stored.add(member);
@@ -37,7 +37,7 @@
   replacement: const found = largest(operation.replies.values());
   story: >-
     Two concurrent writes of one node choose the same tag.
-- id: quorums-that-do-not-meet
+- id: quorums-do-not-intersect
   file: src/config.ts
   anchor: "percent === null ? table.isMajority(weight) : weight * 100 >= percent * table.total;"
   replacement: "percent === null ? 2 * weight >= table.total : weight * 100 >= percent * table.total;"
@@ -50,7 +50,7 @@
   replacement: "send(node, from, { type: 'store-reply', boot, id }, 'none');"
   story: >-
     A replica acknowledges a write before it is durable and loses it in a crash.
-- id: told-before-disk
+- id: query-answered-before-durable
   file: src/operations.ts
   anchor: "register, room }, gateOf(node, key), lane);"
   replacement: "register, room }, 'none', lane);"
@@ -63,7 +63,7 @@
   story: >-
     The coordinator counts its own replica as soon as any disk write completes.
   run: { nodes: 3, config: { faultyStores: 0 }, diskLatency: [500, 30000], workload: { clients: 8, keys: 1, think: [100, 2000] }, faults: { slow-disk: 6, crash: 14, power-cut: 2, partition-symmetric: 4 } }
-- id: any-flush-will-do
+- id: durable-after-earlier-flush
   file: src/node.ts
   anchor: if (pending > node.fx.durable) continue;
   replacement: ""
@@ -101,7 +101,7 @@
     A replica keeps the register that arrived last instead of the newest. Under low concurrency, only the tag invariant
     detects this.
   run: { nodes: 5, config: { faultyStores: 0 }, seal: false, workload: { clients: 1, keys: 1, readPercent: 20 }, faults: { duplicate: 0.1, reorder: 0.1 }, duration: 300000 }
-- id: given-up-is-not-undone
+- id: aborted-write-reported-as-rejected
   file: src/operations.ts
   anchor: "if (operation.kind === 'write' && operation.phase === 'store') node.fx.resolve(operation.ticket, { kind: 'unknown' });"
   replacement: "if (operation.ticket < 0) node.fx.resolve(operation.ticket, { kind: 'unknown' });"
@@ -114,7 +114,7 @@
   replacement: ""
   story: >-
     An overtaken write is delivered after the write that overtook it.
-- id: clone-shares-its-answers
+- id: clone-shares-open-operations
   file: src/copy.ts
   anchor: |-
     operations: new Map(
@@ -135,7 +135,7 @@
     An eventual read returns a value whose tag is not durably reserved. After a crash, the tag is reused for another
     value.
   run: { nodes: 3, config: { faultyStores: 0 }, diskLatency: [500, 30000], workload: { clients: 8, keys: 1, think: [100, 2000] }, faults: { slow-disk: 6, crash: 14, power-cut: 2, partition-symmetric: 4 } }
-- id: majority-with-liars
+- id: majority-quorums-with-byzantine-replicas
   file: src/config.ts
   anchor: "const enough = (weight: number): boolean => 2 * weight > table.total + faulty;"
   replacement: "const enough = (weight: number): boolean => 2 * weight > table.total;"

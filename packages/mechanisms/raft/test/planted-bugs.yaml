@@ -17,13 +17,13 @@
   anchor: '(node.votedFor === null || node.votedFor === from) &&'
   replacement: ""
   story: One vote per server and term is election safety itself (section 5.2).
-- id: term-given-back
+- id: losing-candidate-reverts-term
   file: src/election.ts
   anchor: "node.role = 'pre-candidate';"
   replacement: "if (node.role === 'candidate') setTerm(node, node.term - 1, null); node.role = 'pre-candidate';"
   story: >-
     A candidate that loses reverts to its old term, so it can vote again in the term it campaigned in (figure 2).
-- id: votes-for-anybody
+- id: no-election-restriction
   file: src/election.ts
   anchor: return m.lastTerm > lastTerm || (m.lastTerm === lastTerm && m.lastIndex >= lastIndex);
   replacement: return m.lastTerm >= 0 || lastIndex < 0 || lastTerm < 0;
@@ -41,7 +41,7 @@
   replacement: "send(node, to, { type: 'append-reply', term: node.term, ok: true, index, hint: 0, hintTerm: 0 }, 'hard');"
   story: >-
     A follower acknowledges entries before they are durable, so a crash can lose committed entries.
-- id: leader-counts-its-buffer
+- id: leader-counts-itself-before-durable
   file: src/replication.ts
   anchor: id === node.self ? node.log.durableIndex
   replacement: id === node.self ? node.log.lastIndex
@@ -59,12 +59,12 @@
   anchor: if (log.termAt(m.prevIndex) !== m.prevTerm) {
   replacement: if (log.termAt(m.prevIndex) === undefined) {
   story: Without the consistency check on the entry before, logs with different pasts are joined (log matching, section 5.3).
-- id: heartbeat-tells-too-much
+- id: heartbeat-commits-unmatched-entries
   file: src/replication.ts
   anchor: const known = Math.min(p.match, node.commit);
   replacement: const known = node.commit;
   story: A heartbeat carries the full commit index to a follower whose log may differ below it.
-- id: read-without-a-round
+- id: read-skips-leadership-check
   file: src/reads.ts
   anchor: else if (read.taken !== null && read.taken.round <= confirmed)
   replacement: else if (read.taken !== null)
@@ -75,7 +75,7 @@
   anchor: if (node.log.termAt(node.commit) !== node.term) return;
   replacement: ""
   story: A new leader's commit index may be behind what the old one acknowledged, until an entry of its own is committed (thesis 6.4).
-- id: lease-by-local-clock
+- id: new-leader-ignores-old-lease
   file: src/lease.ts
   anchor: if (!isOld && node.now < guard.until) return false;
   replacement: ""
@@ -119,7 +119,7 @@
   replacement: finishJoint(node, log.at(log.configurationIndex));
   story: >-
     The final configuration is appended before the joint one is committed (section 6).
-- id: removed-node-never-stands
+- id: removed-node-never-campaigns
   file: src/raft.ts
   anchor: return configurationIndex > commit && isVoter(log.configurationAt(configurationIndex - 1), self);
   replacement: return false && configurationIndex > commit;
@@ -146,7 +146,7 @@
   replacement: if (index > log.lastIndex)
   story: >-
     A follower keeps entries that conflict with the leader's and drops the leader's instead (figure 2, step 3).
-- id: jitter-drawn-by-whoever-asks
+- id: next-deadline-draws-randomness
   file: src/raft.ts
   anchor: 'return due === Number.POSITIVE_INFINITY ? null : due;'
   replacement: 'return due === Number.POSITIVE_INFINITY ? null : due + node.rng.nextInt(100);'
@@ -154,7 +154,7 @@
     nextDeadline draws a random number, so the node's state depends on how often the driver calls it, and traces cannot
     be replayed.
   run: { check: observer }
-- id: garbage-cannot-be-described
+- id: describe-throws-on-malformed-bytes
   file: src/messages.ts
   anchor: 'if (m === null) return `raft: malformed message of ${bytes.length} bytes`;'
   replacement: ''

@@ -23,7 +23,7 @@
   story: >-
     Steps are twice the proven size and the cost is not checked, so the search oscillates around the centre.
 
-- id: log-folds-at-a-quarter-turn
+- id: angle-from-sine-alone
   file: src/manifolds/sphere.ts
   anchor: "if (length > 0) return scaledBy(along, angle(point, other) / length);"
   replacement: "if (length > 0) return scaledBy(along, atan2(length, Math.abs(innerProduct(point, other))) / length);"
@@ -31,7 +31,7 @@
     The angle is computed from its sine alone, so points more than a quarter turn away get too little weight.
   run: { nodes: 4, config: { centre: mean, ballRadius: 1.5 }, attackers: [equivocating] }
 
-- id: stops-at-the-lowest-reading
+- id: median-search-stops-on-a-reading
   file: src/centre.ts
   anchor: "if (force <= held || bend === 0) return null;"
   replacement: "if (held > 0 || bend === 0) return null;"
@@ -46,28 +46,28 @@
   story: >-
     Outputs are not quantized, so comparisons depend on the last bits of the arithmetic.
 
-- id: centre-of-what-is-there
+- id: skips-set-agreement
   file: src/set-agreement.ts
   anchor: "if (decision === null || (decision === 1 && reading === null)) return;"
   replacement: "if (this.#readings.filter((one) => one !== null).length < this.#committee.n - this.#committee.f) return;"
   story: >-
     Each member uses the first n - f readings that it receives, without agreeing on the set.
 
-- id: leaves-out-at-once
+- id: excludes-readings-too-early
   file: src/set-agreement.ts
   anchor: "if (accepted >= n - f && present < n) this.#excludeAt ??= now + this.#config.delta;"
   replacement: "this.#excludeAt ??= now;"
   story: >-
     Readings are voted out before n - f are accepted, so Byzantine readings can form the majority of the core set.
 
-- id: any-bit-any-turn
+- id: decides-unsupported-parity-bit
   file: src/binary-consensus.ts
   anchor: "if (alone === turn && this.#decision === null) {"
   replacement: "if (alone !== undefined && this.#decision === null) {"
   story: >-
     A member decides the round's parity bit whenever n - f members support one bit, even the other one.
 
-- id: bits-of-nobody-correct
+- id: accepts-bit-with-one-estimate
   file: src/binary-consensus.ts
   anchor: "return ([0, 1] as const).filter((bit) => state.estimates[bit].size > 2 * this.#committee.f);"
   replacement: "return ([0, 1] as const).filter((bit) => state.estimates[bit].size > 0);"
@@ -83,7 +83,7 @@
     f + 1 aux messages count as a quorum, so two members can keep different bits.
   run: { nodes: 4, config: { ballRadius: 0.001, quantizationBits: 8 }, faults: { delay: 0.2, reorder: 0.2 } }
 
-- id: enough-when-one-is-in
+- id: quorum-of-one
   file: src/set-agreement.ts
   anchor: "if (accepted >= n - f && present < n) this.#excludeAt ??= now + this.#config.delta;"
   replacement: "if (accepted > 0 && present < n) this.#excludeAt ??= now + this.#config.delta;"
@@ -113,7 +113,7 @@
   story: >-
     The binary-value broadcast does not echo, so a split vote gives neither bit enough support.
 
-- id: broadcast-on-the-first-ready
+- id: delivers-on-first-ready
   file: ../../sdk/consensus-kit/src/broadcast/reliable-broadcast.ts
   anchor: "if (state.delivered === null && readies > 2 * f) {"
   replacement: "if (state.delivered === null && readies > 0) {"
@@ -121,7 +121,7 @@
     A reading is delivered on the first "ready", which a Byzantine member can send to only some members.
   run: { nodes: 4, config: { ballRadius: 0.001, quantizationBits: 8 }, attackers: [mutating] }
 
-- id: says-before-it-is-on-disk
+- id: statement-sent-before-durable
   file: ../../sdk/consensus-kit/src/agreements/outbox.ts
   anchor: "for (const bytes of messages) fx.send('all', bytes, { after: token });"
   replacement: "for (const bytes of messages) fx.send('all', bytes);"

@@ -53,7 +53,7 @@
   replacement: "if (block !== undefined && height === s.iteration) s.ballots.restore(height, { ...ballot, proposed: '' });"
   story: "A leader that restarts in its iteration makes a new proposal instead of repeating its own: it is found to equivocate."
   run: { faults: { crash: 40 } }
-- id: votes-said-once
+- id: votes-not-retransmitted
   file: src/timers.ts
   anchor: "  resendVotes(s);\n"
   replacement: ""
@@ -71,7 +71,7 @@
   replacement: "s.iteration = s.chain.tip.height + 1;"
   story: >-
     A restarted node returns to the height above its finalized tip and waits for leaders that have moved on.
-- id: copies-share-their-proposals
+- id: clone-shares-proposals
   file: src/state.ts
   anchor: "copy.proposals = new Map(this.proposals);"
   replacement: "copy.proposals = this.proposals;"
@@ -109,7 +109,7 @@
     return this.#table.isByzantineQuorum(this.#table.tally(signatures.keys()) + 1) ? makeCertificate(vote, signatures) : null;
   story: "One vote is counted twice, when it was cast and again when it came back: half of the members make a certificate."
   run: { nodes: 4, attackers: [equivocating], faults: { partition-symmetric: 12 }, duration: 1000000 }
-- id: certificate-of-any-votes
+- id: certificate-mixes-blocks
   file: src/vote-set.ts
   anchor: "if (cast?.key === key) signatures.set(voter, cast.signature);"
   replacement: "if (cast !== undefined) signatures.set(voter, cast.signature);"
@@ -120,21 +120,21 @@
   anchor: "s.ballots.forgetUpTo(s.chain.tip.height);"
   replacement: "s.ballots.forgetUpTo(s.iteration);"
   story: "Ballots of heights that are still open are forgotten with those below the tip: the node votes there once more."
-- id: accused-is-convicted
+- id: convicts-without-verifying
   file: ../../sdk/governance/src/guard/evidence-register.ts
   anchor: "if (valid !== true || this.hasProvenFault(evidence.culprit)) continue;"
   replacement: "if (this.hasProvenFault(evidence.culprit)) continue;"
   story: >-
     An accused member loses its vote even if the signatures are invalid, so one Byzantine member can remove all others.
   run: { nodes: 4, attackers: [impersonating], seal: true }
-- id: own-accusations-not-taken-from-the-log
+- id: ignores-own-evidence
   file: src/finalizing.ts
   anchor: "if (result === 'accused') decideAccusation(s, bundle.origin, operation.value);"
   replacement: "if (result === 'accused' && bundle.origin !== s.setup.self) decideAccusation(s, bundle.origin, operation.value);"
   story: >-
     A node ignores its own accusations in the log, so it starts the next epoch with different members than its peers.
   run: { nodes: 4, attackers: [equivocating], seal: true }
-- id: more-said-than-pools-hold
+- id: broadcast-exceeds-pool-quota
   file: ../../sdk/consensus-kit/src/operations/request-tracker.ts
   anchor: "return this.#nextNumber - oldest < ORIGIN_WINDOW && bytes < ORIGIN_BYTES / 2;"
   replacement: "return this.#nextNumber - oldest < ORIGIN_WINDOW;"

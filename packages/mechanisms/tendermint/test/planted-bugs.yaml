@@ -104,7 +104,7 @@
   story: >-
     The gossip property of the paper's model is missing: votes of a node that has moved on or was restarted never reach
     those who wait for them, and a round ends for some and not for others.
-- id: hopeless-too-early
+- id: round-exit-ignores-outstanding-votes
   file: src/rounds/height-votes.ts
   anchor: "return this.#isQuorum(most + this.validators.table.total - tally.any);"
   replacement: "return this.#isQuorum(most);"
@@ -135,7 +135,7 @@
     config: { timeoutProposeMs: 12, timeoutProposeDeltaMs: 1, timeoutVoteMs: 2, timeoutVoteDeltaMs: 1 }
     latency: [200, 8000]
     faults: { loss: 0.3 }
-- id: laggards-get-the-wrong-blocks
+- id: catch-up-skips-a-block
   file: src/catch-up.ts
   anchor: "const blocks = decidedFrom(s, height + 1);"
   replacement: "const blocks = decidedFrom(s, height + 2);"
@@ -147,21 +147,21 @@
   replacement: "writer.list(this.#rotation.priorities.map(([id]) => [id, 0] as const), (w, [id, priority]) => {"
   story: >-
     Snapshots omit the proposer priorities, so a node that installs one expects different proposers than its peers.
-- id: proposal-of-the-first-in-the-list
+- id: proposer-priority-not-reduced
   file: src/chain/validators.ts
   anchor: "this.#priorities.set(chosen, most - total);"
   replacement: "this.#priorities.set(chosen, most);"
   story: >-
     The proposer's priority is not reduced, so one validator always proposes, and its failure halts the chain.
   run: { nodes: 4, attackers: [silent] }
-- id: signature-that-nobody-asked-for
+- id: crashes-on-unrequested-signature
   file: src/replica.ts
   anchor: "if (statement === null) return;"
   replacement: ""
   story: >-
     Every signature is assumed to be pending, so a duplicate or one for the previous incarnation crashes the process.
   run: { check: stray-completion }
-- id: snapshot-goes-on-where-nothing-is-decided
+- id: snapshot-includes-trailing-empty-blocks
   file: ../../sdk/consensus-kit/src/operations/snapshot.ts
   anchor: "if (endIndex > index || reached === index) return true;"
   replacement: "if (endIndex > index) return true;"

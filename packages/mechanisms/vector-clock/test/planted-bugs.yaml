@@ -1,5 +1,5 @@
 # Mutations that the tests must detect. See test/planted-bugs/README.md.
-- id: delivers-on-at-least
+- id: delivers-across-counter-gap
   file: src/causal-broadcast.ts
   anchor: "return event.counter === this.#delivered[event.author]! + 1 && covers(this.#delivered, event.past);"
   replacement: "return event.counter > this.#delivered[event.author]! && covers(raised(this.#delivered, event.author, event.counter), event.past);"
@@ -45,7 +45,7 @@
   story: >-
     As in Riak before 2.0, values written through one server count as concurrent although the writers had read them, so
     siblings multiply.
-- id: replaces-what-nobody-saw
+- id: put-replaces-unread-siblings
   file: src/vector-clock.ts
   anchor: "const context = seen ?? past;"
   replacement: "const context = past;"
@@ -76,7 +76,7 @@
   story: >-
     Terry et al. 1994, monotonic writes. A client's second write, at another node, is concurrent with its first, so both
     remain as siblings.
-- id: sees-itself-in-others
+- id: sender-vector-recorded-for-all
   file: src/vector-clock.ts
   anchor: "for (const [k, row] of matrix.entries()) this.#broadcast.acknowledge(k, row);"
   replacement: "for (const k of matrix.keys()) this.#broadcast.acknowledge(k, matrix[sender]!);"
@@ -89,7 +89,7 @@
   replacement: "this.#effects.send(to, bytes, { lane });"
   story: >-
     An event is sent before it is durable. After a crash, its author reuses the dot.
-- id: swallowed-by-a-restart
+- id: not-redelivered-after-restart
   file: src/vector-clock.ts
   anchor: "for (const event of node.#broadcast.since(restored.applied)) node.#output.deliver(node.#positions.decision(event));"
   replacement: ""
@@ -108,14 +108,14 @@
   story: >-
     The causal buffer is unbounded, so one missing event can exhaust the memory.
   run: { nodes: 3, workload: { clients: 8, think: [50, 500] }, faults: { loss: 0.2, reorder: 0.3 } }
-- id: taken-out-of-the-buffer-too-late
+- id: deliverable-events-stay-buffered
   file: src/causal-broadcast.ts
   anchor: "if (event === undefined || !this.#isNext(event)) continue;"
   replacement: "if (event === undefined || author === 1 || !this.#isNext(event)) continue;"
   story: >-
     When a gap closes, the buffer is not checked for all authors. Deliverable events stay buffered, and retransmissions
     are ignored as duplicates.
-- id: copies-share-their-store
+- id: clone-shares-store
   file: src/vector-clock.ts
   anchor: "copy.#store = this.#store.clone();"
   replacement: "copy.#store = this.#store;"
