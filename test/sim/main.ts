@@ -1,7 +1,7 @@
 // Implements `npm run sim`, which simulates many seeds and checks each mechanism's guarantee and invariants. A seed
 // determines the cluster size, the faults, the attackers and whether the epoch is sealed.
 import { parseArgs } from 'node:util';
-import { campaignRun, simulate, unmet, type CampaignTotals } from '@hypersync/testkit/consensus';
+import { campaignRun, runCampaign, simulate, unmet, type CampaignTotals } from '@hypersync/testkit/consensus';
 import { campaign, hashOf, Simulators } from './campaign.ts';
 import { ledgerOf, seedLedgers } from './ledger.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
@@ -14,6 +14,7 @@ const USAGE = `usage: npm run sim -- [--mechanism ID]... [options]
   --jobs N        number of worker processes (default: 2)
   --hash-only     print only the mechanism, seeds and hash of all traces, to compare machines or Node versions
   --ledger        record the results in the mechanism's simulation.ledger.json and in test/sim/ledger.md
+  --check         replay only the first recorded seed, and exit with 1 if its trace differs from the recorded one
 
 Exits with 0 if no violation is found. A search of 500 or more seeds must also reach every fault kind and coverage
 goal. A violation is reported with a shrunk execution trace and a command that replays it.
@@ -29,6 +30,7 @@ interface Options {
   readonly jobs: number;
   readonly hashOnly: boolean;
   readonly ledger: boolean;
+  readonly check: boolean;
 }
 
 function parse(args: readonly string[]): Options | 'help' {
@@ -41,6 +43,7 @@ function parse(args: readonly string[]): Options | 'help' {
       jobs: { type: 'string', default: '2' },
       'hash-only': { type: 'boolean', default: false },
       ledger: { type: 'boolean', default: false },
+      check: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
@@ -56,6 +59,7 @@ function parse(args: readonly string[]): Options | 'help' {
     jobs: count('jobs'),
     hashOnly: values['hash-only'],
     ledger: values.ledger,
+    check: values.check,
   };
 }
 
@@ -92,6 +96,16 @@ async function search(mechanism: string, options: Options, simulators: Simulator
   return !rejected;
 }
 
+/** Reports whether the recorded results are of today's protocol code, by replaying the first recorded seed. */
+async function checkRecord(mechanism: string): Promise<boolean> {
+  const ledger = seedLedgers.read(mechanism);
+  const { hashes } = runCampaign(await simulationOfMechanism(mechanism), ledger?.from ?? 1, 1);
+  const isCurrent = ledger !== null && hashes[0] === ledger.first;
+  const remedy = `Rerun npm run sim, explore, fuzz and planted-bugs, each with -- --mechanism ${mechanism} --ledger.`;
+  process.stdout.write(`${mechanism}: The record is ${isCurrent ? 'current.' : `out of date. ${remedy}`}\n`);
+  return isCurrent;
+}
+
 function printTotals(mechanism: string, from: number, totals: CampaignTotals, seconds: number): void {
   const counts = (all: Readonly<Record<string, number>>): string =>
     Object.entries(all)
@@ -118,8 +132,10 @@ try {
   if (options === 'help') process.stdout.write(USAGE);
   else {
     using simulators = new Simulators(options.jobs);
-    for (const mechanism of options.mechanisms)
-      if (!(await search(mechanism, options, simulators))) process.exitCode = 1;
+    for (const mechanism of options.mechanisms) {
+      const hasPassed = await (options.check ? checkRecord(mechanism) : search(mechanism, options, simulators));
+      if (!hasPassed) process.exitCode = 1;
+    }
   }
 } catch (error) {
   process.stderr.write(`sim: ${(error as Error).message}\n`);

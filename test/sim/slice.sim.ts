@@ -1,6 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { explore, FAULT_KINDS, runCampaign, worldOf } from '@hypersync/testkit/consensus';
-import { seedLedgers } from './ledger.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 import { worldsOf } from './worlds.ts';
 
@@ -29,13 +28,6 @@ describe('a sample of the long searches', () => {
     for (const [kind, count] of Object.entries(faults)) if (count > 0) struck.add(kind);
     const numbers = [seeds, events, decisions, strikes].map((one) => one.toLocaleString('en').padStart(11));
     rows.push(`${mechanism.padEnd(24)}${numbers.join('')}`);
-  });
-
-  it.each(simulatedMechanisms())('%s reproduces the trace hash recorded by its last long search', async (mechanism) => {
-    const ledger = seedLedgers.read(mechanism);
-    const { hashes } = runCampaign(await simulationOfMechanism(mechanism), ledger?.from ?? 1, 1);
-    const searches = `npm run sim, explore, fuzz and planted-bugs, each with -- --mechanism ${mechanism} --ledger`;
-    expect(hashes, `The protocol has changed since the last long search. Rerun ${searches}`).toEqual([ledger?.first]);
   });
 
   it.each(simulatedMechanisms())('%s has no violations in its first explorer scenario', async (mechanism) => {
