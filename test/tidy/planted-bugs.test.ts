@@ -73,15 +73,15 @@ describe('the list of planted bugs', () => {
     ['a bad id', `- ${good.replace('a-bug', 'A Bug')}`, 'lower-case'],
     ['a file elsewhere', `- ${good.replace('src/log.ts', '../../sdk/testkit/src/index.ts')}`, 'bugs go into src/'],
     ['a change that changes nothing', `- ${good.replace('replacement: y', 'replacement: x')}`, 'the anchor itself'],
-    ['an unknown wish', `- ${good}\n  run: { speed: 1 }`, '"run" has no key "speed"'],
+    ['an unknown run option', `- ${good}\n  run: { speed: 1 }`, '"run" has no key "speed"'],
     ['an unknown attacker', `- ${good}\n  run: { attackers: [bob] }`, 'a list of: one of silent'],
     ['an unknown fault', `- ${good}\n  run: { faults: { rain: 1 } }`, 'not "rain"'],
     [
-      'a size of two kinds',
+      'both nodes and members',
       `- ${good}\n  run: { nodes: 3, members: [{ id: a, weight: 1 }] }`,
       'both nodes and members',
     ],
-    ['a look that does not exist', `- ${good}\n  run: { check: hard }`, 'one of clone'],
+    ['an unknown state check', `- ${good}\n  run: { check: hard }`, 'one of clone'],
   ])('names what is wrong: %s', (_, text, message) => {
     expect(parse(text).join('\n')).toContain(message);
   });

@@ -33,22 +33,22 @@ function timeToAgree(cluster: Cluster<'convergent'>): Micros {
   return cluster.now - start;
 }
 
-describe('after a partition all agree', () => {
-  it.each([2, 3, 5, 9, 17, 33])('%i members in a number of rounds that grows like the logarithm', (members) => {
+describe('after a partition, replicas converge', () => {
+  it.each([2, 3, 5, 9, 17, 33])('among %i members in a logarithmic number of rounds', (members) => {
     const rounds = timeToAgree(healed(members, members, 1_000)) / ROUND;
     expect(rounds).toBeLessThan(2 + Math.log2(members));
   });
 
-  it.each([1, 10, 50, 100, 300])('over links of %i ms, in a round trip for each part of what they lack', (ms) => {
+  it.each([1, 10, 50, 100, 300])('over links of %i ms, with one round trip per missing chunk', (ms) => {
     const values = 30;
     const time = timeToAgree(healed(3, values, ms * 1_000));
     expect(time).toBeLessThan(5 * ROUND + 2 * values * 2 * ms * 1_000);
   });
 
   it.each([
-    ['starts again', true, 20],
+    ['restarts', true, 20],
     ['stays away, once it has been silent for twenty rounds', false, 30],
-  ])('although the one who was giving its state %s', (_what, comesBack, rounds) => {
+  ])('although the sender of the state %s', (_what, comesBack, rounds) => {
     const cluster = healed(3, 60, 10_000);
     const isPart = ({ text }: { readonly text: string }): boolean => text.startsWith('part');
     cluster.until(() => cluster.log.filter(isPart).length > 10);

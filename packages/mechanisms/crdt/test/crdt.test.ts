@@ -42,7 +42,7 @@ describe('replicas', () => {
     expect(values(c.read('b', 'r'))).toEqual([{ type: 'lww-register', value: bytes('from c') }]);
   });
 
-  it('give a restarted member what it missed, in parts where it is large', () => {
+  it('send a restarted member what it missed, in chunks if it is large', () => {
     const c = cluster(2, { maxPartBytes: 4_096 });
     c.propose('a', mutate('s', setAdd('first')));
     c.run();
@@ -60,7 +60,7 @@ describe('replicas', () => {
     expect(values(c.read('b', 's'))).toEqual([]);
   });
 
-  it('rest when all have all, with nothing left to give', () => {
+  it('stop sending once all have converged', () => {
     const c = cluster(3);
     for (let i = 0; i < 30; i++) c.propose(c.ids[i % 3]!, mutate('s', setAdd(`e${i}`)));
     c.elapse(5_000_000);
@@ -70,7 +70,7 @@ describe('replicas', () => {
     expect(messages).toBeLessThan(40); // a digest per member every two seconds
   });
 
-  it('come to rest although every message comes twice', () => {
+  it('stop sending although every message is duplicated', () => {
     const c = cluster(2, { maxPartBytes: 4_096 });
     const value = new Uint8Array(1_000);
     for (let i = 0; i < 100; i++) c.propose('a', mutate('m', { type: 'or-map', action: 'put', field: `${i}`, value }));
@@ -81,7 +81,7 @@ describe('replicas', () => {
     expect(root(c, 'b')).toBe(root(c, 'a'));
   });
 
-  it('count on after a restart and never use a dot twice', () => {
+  it('never reuse a dot after a restart', () => {
     const c = cluster(2);
     c.propose('a', mutate('n', add(5)));
     c.run();
@@ -128,7 +128,7 @@ describe('replicas', () => {
     expect(c.outcomes.get(third)).toMatchObject({ kind: 'rejected', reason: 'invalid' });
   });
 
-  it('refuse with a reason what they cannot take', () => {
+  it('reject invalid proposals with a reason', () => {
     const c = cluster(2, { maxStateBytes: 1_048_576 });
     const outcome = (op: ConvergentOp) => c.outcomes.get(c.propose('a', op));
     expect(outcome({ kind: 'put', key: 'k', value: new Uint8Array(0) })).toMatchObject({ reason: 'unsupported' });
@@ -156,7 +156,7 @@ describe('replicas', () => {
     expect(values(c.read('b', 'n'))).toEqual([{ type: 'pn-counter', total: 6 }]);
   });
 
-  it('neither answer nor send nor show what the disk may still lose', () => {
+  it('expose no mutation before it is durable', () => {
     const c = cluster(2);
     c.manualDisk.add('a');
     const ticket = c.propose('a', mutate('n', add(1)));

@@ -10,7 +10,7 @@ const add = (state: ReplicaState, self: number, element: string): Delta =>
   deltaOf(state, 's', { type: 'or-set', action: 'add', element }, self, 0)!;
 
 describe('the causal delta-merging condition', () => {
-  it('keeps a delta out until its base is there', () => {
+  it('defers a delta until its base has arrived', () => {
     const [a, b] = [new ReplicaState(2), new ReplicaState(2)];
     const first = add(a, 0, 'x');
     a.join(first);
@@ -25,7 +25,7 @@ describe('the causal delta-merging condition', () => {
     expect(encodeDelta(b.whole())).toEqual(encodeDelta(a.whole()));
   });
 
-  it('holds early deltas in bounded number and forgets what has become old', () => {
+  it('bounds the buffer of early deltas and drops obsolete ones', () => {
     const a = new ReplicaState(2);
     const deltas = ['x', 'y', 'z'].map((element) => {
       const delta = add(a, 0, element);
@@ -57,7 +57,7 @@ it.each([
 });
 
 describe('the delta log', () => {
-  it('gives a peer that is a little behind a little, and one that is far behind everything', () => {
+  it('sends a delta to a peer that is slightly behind, and the full state to one that is far behind', () => {
     const state = new ReplicaState(2);
     const log = new DeltaLog(state.vector, 8);
     for (let i = 0; i < 20; i++) log.record(state.join(add(state, 0, `e${i}`))!, state.vector);
@@ -92,7 +92,7 @@ describe('the delta log', () => {
   });
 });
 
-describe('a delta from outside', () => {
+describe('a received delta', () => {
   it('is refused when its parts contradict each other', () => {
     const state = new ReplicaState(2);
     state.join(add(state, 0, 'x'));
@@ -131,7 +131,7 @@ describe('the canonical form', () => {
   });
 });
 
-describe('a transfer in parts', () => {
+describe('a chunked transfer', () => {
   const whole = Uint8Array.from({ length: 25 }, (_, i) => i);
   const transfers = (maxBytes: number, firstId = 1) =>
     new Transfers({ partBytes: 10, maxBytes, retryInterval: 100, firstId });
@@ -149,7 +149,7 @@ describe('a transfer in parts', () => {
     expect(to.isReceiving(300)).toBe(false);
   });
 
-  it('is bounded, and gives its memory back when it rests', () => {
+  it('is bounded, and frees its memory when idle', () => {
     const [from, to] = [transfers(100), transfers(15)];
     const first = from.begin(0, 1, whole)!;
     expect(to.receive(0, 0, first)).toBe(1);
@@ -161,7 +161,7 @@ describe('a transfer in parts', () => {
     expect(from.part(0, 1, first.id, 1)).toMatchObject({ id: first.id, count: 0 });
   });
 
-  it('is asked for less and less often while nothing comes: a piece may take long on its way', () => {
+  it('backs off while no chunk arrives', () => {
     const [from, to] = [transfers(100), transfers(100)];
     to.receive(0, 0, from.begin(0, 1, whole)!);
     const asked = Array.from({ length: 2_000 }, (_, now) => (to.overdue(now) === null ? [] : [now])).flat();

@@ -22,7 +22,7 @@ function meet(a: CrdtDocument, b: CrdtDocument): void {
 }
 
 describe('a text', () => {
-  it('keeps what two write at one place apart, forwards and backwards', () => {
+  it('does not interleave concurrent insertions at one position, forwards or backwards', () => {
     const [a, b] = pair();
     b.apply(a.mutate('t', insert(0, '()')));
     for (const [i, unit] of ['a', 'b', 'c'].entries()) a.mutate('t', insert(1 + i, unit));
@@ -81,7 +81,7 @@ describe('a text', () => {
     );
   });
 
-  it('costs what is left of it, once all know of the deletions', () => {
+  it('drops tombstones once all members have seen the deletions', () => {
     const [a, b] = pair();
     for (let i = 0; i < 400; i++) {
       b.apply(a.mutate('t', insert((i * 7) % (10 * i + 1), `${i}`.padEnd(10, '.'))));
@@ -97,7 +97,7 @@ describe('a text', () => {
     expect(textOf(CrdtDocument.load(a.save(), 0, 2)!)).toBe(textOf(b));
   });
 
-  it('refuses places that are not there', () => {
+  it('rejects positions out of range', () => {
     const [a] = pair();
     a.mutate('t', insert(0, 'abc'));
     expect(() => a.mutate('t', insert(4, 'x'))).toThrow(RangeError);
@@ -106,10 +106,10 @@ describe('a text', () => {
   });
 });
 
-describe('maps in maps', () => {
+describe('nested maps', () => {
   const add = (element: string): Mutation => ({ type: 'or-set', action: 'add', element });
 
-  it('go with everything below, but for what was added meanwhile', () => {
+  it('are removed recursively, except for concurrent additions', () => {
     const [a, b] = pair();
     a.mutate('m', at('shop', at('fruit', add('apple'))));
     a.mutate('m', at('shop', at('note', insert(0, 'ripe'))));
@@ -141,8 +141,8 @@ describe('maps in maps', () => {
   });
 });
 
-describe('what one is sent', () => {
-  it('is early before what it builds on, and bad where it makes no sense', () => {
+describe('an incoming delta', () => {
+  it('is deferred if its base is missing, and rejected if it is malformed', () => {
     const [a, b] = pair();
     const first = a.mutate('t', insert(0, 'a'));
     const second = a.mutate('t', insert(1, 'b'));

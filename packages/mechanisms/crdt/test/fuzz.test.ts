@@ -26,8 +26,8 @@ const aWorld = aType
     return world;
   });
 
-describe('bytes from outside', () => {
-  it('are a delta in one way, or none, and never throw', () => {
+describe('untrusted bytes', () => {
+  it('decode canonically to a delta or are rejected, and never throw', () => {
     fc.assert(
       fc.property(aWorld, damage, (world, wound) => {
         const bytes = damaged(encodeDelta(world.replicas[0]!.state.whole()), wound);
@@ -47,7 +47,7 @@ describe('bytes from outside', () => {
     );
   });
 
-  it('cannot break a state that has something', () => {
+  it('cannot corrupt a non-empty state', () => {
     fc.assert(
       fc.property(aWorld, damage, (world, wound) => {
         const [victim, liar] = world.replicas;
@@ -62,7 +62,7 @@ describe('bytes from outside', () => {
     );
   });
 
-  it('are a message in one way, or none, and are described whatever they are', () => {
+  it('decode canonically to a message or are rejected, and can always be described', () => {
     const message = fc.oneof(
       fc.record({ type: fc.constant('deltas' as const), deltas: fc.array(noise, { maxLength: 3 }) }),
       fc.record({ type: fc.constant('repair' as const), delta: noise }),
@@ -86,7 +86,7 @@ describe('bytes from outside', () => {
     );
   });
 
-  it('are a mutation or a value in one way, or none', () => {
+  it('decode canonically to a mutation or a value, or are rejected', () => {
     fc.assert(
       fc.property(
         aType.chain((type) => DRAFTS[type]),

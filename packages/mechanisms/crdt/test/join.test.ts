@@ -58,7 +58,7 @@ describe.each(TYPES)('join of %s', (type) => {
     );
   });
 
-  it('survives a copy: clones are equal and go their own ways', () => {
+  it('has clones that are equal and independent', () => {
     fc.assert(
       fc.property(history(type, 30), (events) => {
         const [a, b] = statesAfter(events);

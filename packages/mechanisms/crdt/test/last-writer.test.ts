@@ -46,7 +46,7 @@ class Members extends Cluster<'convergent'> {
   }
 }
 
-describe('of writes that had not heard of each other', () => {
+describe('among concurrent writes', () => {
   it.each([
     ['a', 'c'],
     ['c', 'a'],
@@ -70,7 +70,7 @@ describe('of writes that had not heard of each other', () => {
 });
 
 describe('a write that replaced another', () => {
-  it('beats what that one had beaten, though its member’s clock was set back, or is late', () => {
+  it('wins over the writes that its predecessor won over, even if its clock is behind', () => {
     for (const [next, behind] of [
       ['a', HOUR],
       ['b', 10 * HOUR],
@@ -85,7 +85,7 @@ describe('a write that replaced another', () => {
     }
   });
 
-  it('takes the register back from a clock that is far ahead: there the last one wins again', () => {
+  it('overrides a timestamp from the far future, after which the last write wins again', () => {
     const members = new Members();
     members.ahead.set('b', YEAR);
     members.write('b', 'from next year');

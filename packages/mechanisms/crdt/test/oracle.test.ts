@@ -6,8 +6,8 @@ import { canonical, DRAFTS, history, World } from './world.ts';
 const TYPES = Object.keys(DRAFTS) as TypeName[];
 const RUNS = Number(process.env['HYPERSYNC_RUNS'] ?? 60);
 
-describe.each(TYPES)('%s, held against the replay of all operations', (type) => {
-  it('says the same at every replica at every moment, and all agree in the end', () => {
+describe.each(TYPES)('%s, compared with a replay of all operations', (type) => {
+  it('matches the model at every replica after every step, and converges', () => {
     fc.assert(
       fc.property(history(type), fc.integer({ min: 1, max: 12 }), (events, logDots) => {
         const world = new World(logDots);

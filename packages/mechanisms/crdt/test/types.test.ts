@@ -45,7 +45,7 @@ describe('the counter', () => {
     expect(pair.states[0].size).toBe(2); // one entry per member, however many additions
   });
 
-  it('refuses what its share cannot hold, and saturates where only the sum cannot be said', () => {
+  it('rejects an overflow of one share, and saturates when only the total overflows', () => {
     const pair = new Pair();
     pair.do(0, add(Number.MAX_SAFE_INTEGER));
     expect(deltaOf(pair.states[0], 'o', add(1), 0, 0)).toBeNull();
@@ -114,7 +114,7 @@ describe('the multi-value register', () => {
 describe('the set and the map', () => {
   const add = (element: string): Mutation => ({ type: 'or-set', action: 'add', element });
 
-  it('remove what they have seen and nothing else', () => {
+  it('remove only the elements that they have observed', () => {
     const pair = new Pair();
     pair.do(0, add('x'));
     pair.do(0, add('y'));
@@ -169,7 +169,7 @@ describe('the encodings', () => {
     fc.record({ type: fc.constant('or-map' as const), action: fc.constant('remove' as const), field: fc.string() }),
   );
 
-  it('of mutations come back as they went in, one encoding each', () => {
+  it('of mutations round-trip and are canonical', () => {
     fc.assert(
       fc.property(mutation, (each) => {
         expect(decodeMutation(encodeMutation(each))).toEqual(each);
@@ -199,7 +199,7 @@ describe('the encodings', () => {
     );
   });
 
-  it('of values come back as they went in, and nothing else is taken for one', () => {
+  it('of values round-trip, and other bytes are rejected', () => {
     const values: CrdtValue[] = [
       { type: 'pn-counter', total: -7 },
       { type: 'lww-register', value: null },

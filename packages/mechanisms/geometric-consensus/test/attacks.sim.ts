@@ -46,18 +46,21 @@ const CLUSTERS = [
 ] as const;
 
 describe.each(Object.entries(LIARS))('a member %s', (_name, liar) => {
-  it.each(CLUSTERS)('moves nobody out of the honest readings: $nodes members, $config', ({ nodes, config }) => {
-    const report = simulate({
-      plugin: simulation.plugin,
-      config: { ...simulation.config, ...config },
-      space: simulation.space!,
-      invariants: simulation.invariants!,
-      nodes,
-      seed: 5,
-      attackers: [liar],
-      duration: 400_000,
-      faults: { loss: 0.02 },
-    });
-    expect(report.decisions).toBeGreaterThan(3);
-  });
+  it.each(CLUSTERS)(
+    'cannot move an output outside the range of the honest readings: $nodes members, $config',
+    ({ nodes, config }) => {
+      const report = simulate({
+        plugin: simulation.plugin,
+        config: { ...simulation.config, ...config },
+        space: simulation.space!,
+        invariants: simulation.invariants!,
+        nodes,
+        seed: 5,
+        attackers: [liar],
+        duration: 400_000,
+        faults: { loss: 0.02 },
+      });
+      expect(report.decisions).toBeGreaterThan(3);
+    },
+  );
 });

@@ -24,7 +24,7 @@ describe('the configuration', () => {
     expect(mergeConfig({ dimension }, nodes)).toMatchObject({ validity, f });
   });
 
-  it('refuses what cannot be, naming the key', () => {
+  it('rejects invalid settings and names the key', () => {
     expect(keysOf({})).toEqual([]);
     expect(keysOf({ validity: 'hull' }, 4)).toEqual(['validity']);
     expect(keysOf({ validity: 'hull' }, 5)).toEqual([]);

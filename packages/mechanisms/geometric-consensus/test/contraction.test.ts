@@ -52,7 +52,7 @@ describe.each(CASES)('%s validity in %d dimensions, %d members', (validity, dime
     );
   });
 
-  it('knows from its own values how far apart the next values of all can be', () => {
+  it('bounds the spread of all next values from its own values', () => {
     fc.assert(
       fc.property(rounds(validity, dimension, n), ({ points, common, mine, others, round, f }) => {
         const bound = nextExtent(have(points, common, mine), n, f);
@@ -80,7 +80,7 @@ describe('the count of rounds', () => {
     );
   });
 
-  it('is none for what is close enough, and one coordinate a round for hulls', () => {
+  it('is zero within epsilon, and a hull sweep takes one round per coordinate', () => {
     expect(sweepsFor(100, 100)).toBe(0);
     expect(sweepsFor(101, 100)).toBe(1);
     expect([sweepLength('hull', 3), sweepLength('box', 3)]).toEqual([3, 1]);

@@ -10,7 +10,7 @@ const points = fc.array(fc.integer({ min: -grid.limit, max: grid.limit }), { min
 const bytes = fc.uint8Array({ maxLength: 60 });
 
 describe('statements', () => {
-  it('come back as they were, within the stated size', () => {
+  it('round-trip within the stated size', () => {
     fc.assert(
       fc.property(points, fc.boolean(), fc.nat(4000), fc.nat(8191), (point, final, slot, members) => {
         const payload = encodeValue(grid, { point, final });
@@ -28,7 +28,7 @@ describe('statements', () => {
     );
   });
 
-  it('are never made out of other bytes: whatever is read is written back the same', () => {
+  it('have a canonical encoding', () => {
     fc.assert(
       fc.property(bytes, (noise) => {
         const statement = decodeStatement(grid, noise);
@@ -79,7 +79,7 @@ describe('the values of a round', () => {
     expect(values.witnesses(0)).toBe(2);
   });
 
-  it('take no report of too few, of strangers, or of a round that cannot be', () => {
+  it('reject reports that are too small, name non-members or have an impossible round', () => {
     const values = new RoundValues(4, 9);
     expect([values.report(0, 0, 0b0011, 3), values.report(0, 0, 0b10111, 3), values.report(0, 10, 0b0111, 3)]).toEqual([
       false,

@@ -20,7 +20,7 @@ describe('rumours', () => {
     for (const id of c.ids) expect(order(c, id).toSorted()).toEqual(['r0', 'r1', 'r2', 'r3', 'r4']);
   });
 
-  it('reach by push-pull whom every push has missed', () => {
+  it('reach by push-pull the members that every push missed', () => {
     const c = cluster(5);
     c.elapse(100_000);
     c.propose('a', publish('lost'));
@@ -45,7 +45,7 @@ describe('rumours', () => {
     expect(c.node('b').status().position!.frontier).toEqual({ a: 3 });
   });
 
-  it('neither leave nor are answered before the disk has them', () => {
+  it('are neither sent nor acknowledged before they are durable', () => {
     const c = cluster(2);
     c.run();
     c.manualDisk.add('a');
@@ -57,7 +57,7 @@ describe('rumours', () => {
     expect(c.flights.some((flight) => plugin.describeMessage(flight.bytes).startsWith('gossip'))).toBe(true);
   });
 
-  it('come again to the application when a crash may have kept them from it', () => {
+  it('are redelivered after a crash that may have interrupted their delivery', () => {
     const c = cluster(2);
     c.manualDisk.add('b');
     c.propose('a', publish('x'));
@@ -71,7 +71,7 @@ describe('rumours', () => {
     expect(order(c, 'b')).toEqual(['x']);
   });
 
-  it('are refused with a reason where they cannot be taken', () => {
+  it('are rejected with a reason if invalid', () => {
     const c = cluster(2, { maxUnstableRumours: 16 });
     const outcome = (op: ConvergentOp) => c.outcomes.get(c.propose('a', op));
     expect(outcome({ kind: 'put', key: 'k', value: new Uint8Array(0) })).toMatchObject({ reason: 'unsupported' });
@@ -96,7 +96,7 @@ describe('rumours', () => {
     expect(order(c, 'b')).toEqual(['x']);
   });
 
-  it('leave the air quiet when all have them, but for probes', () => {
+  it('cause no more traffic once all members have them', () => {
     const c = cluster(3);
     for (let i = 0; i < 30; i++) c.propose(c.ids[i % 3]!, publish(`${i}`));
     c.elapse(30_000_000);
@@ -127,7 +127,7 @@ describe('rumours', () => {
     expect(here.node('a').status()).toMatchObject({ position: { frontier: {} }, detail: { malformed: 1 } });
   });
 
-  it('come to rest although every message comes twice', () => {
+  it('stop spreading although every message is duplicated', () => {
     const c = cluster(2, { maxBatchBytes: 4_096 });
     for (let i = 0; i < 100; i++) c.propose('a', publish('x'.repeat(1_000)));
     c.drop();

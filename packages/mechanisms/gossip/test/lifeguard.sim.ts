@@ -29,7 +29,7 @@ function falsePositives(seed: number, config: Readonly<Record<string, number>>):
   return lab.deaths.filter(({ of }) => healthy.includes(of)).length;
 }
 
-it('members that are starved of time accuse ten times fewer healthy ones than with plain SWIM', () => {
+it('slow members falsely suspect ten times fewer healthy ones than with plain SWIM', () => {
   const sum = (config: Readonly<Record<string, number>>): number =>
     [1, 2, 3, 4, 5].reduce((total, seed) => total + falsePositives(seed, config), 0);
   const [guarded, plain] = [sum(LIFEGUARD), sum(PLAIN_SWIM)];

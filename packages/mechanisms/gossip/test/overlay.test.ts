@@ -20,7 +20,7 @@ const rumour = (origin: number, counter: number, size = 1): Rumour => ({
 });
 
 describe('the mesh', () => {
-  it('takes up links to the degree when it has too few, and is content between the limits', () => {
+  it('grafts up to the target degree when below the lower limit, and changes nothing between the limits', () => {
     const mesh = new Mesh(PEERS, LIMITS);
     const { grafted } = mesh.maintain(0, good, new Prng(1));
     expect([grafted.length, mesh.links.length]).toEqual([6, 6]);
@@ -37,7 +37,7 @@ describe('the mesh', () => {
     expect(mesh.grafted(60_000, 14, good)).toBe(true);
   });
 
-  it('does not knock before the back-off is over', () => {
+  it('does not graft during backoff', () => {
     const mesh = new Mesh([1, 2, 3, 4], { ...LIMITS, degree: 4 });
     mesh.maintain(0, good, new Prng(1));
     mesh.pruned(0, 2, 1_000_000); // no longer than what it would ask for itself
@@ -55,7 +55,7 @@ describe('the mesh', () => {
     for (const best of [9, 10, 11, 12]) expect(mesh.links).toContain(best);
   });
 
-  it('lets go of the dead without a word, and of the bad with one', () => {
+  it('drops dead peers silently, and sends a prune to peers with a negative score', () => {
     const mesh = new Mesh(PEERS, LIMITS);
     for (let peer = 1; peer <= 6; peer++) mesh.grafted(0, peer, good);
     const peerInfo: PeerInfo = { isAlive: (peer) => peer !== 1, score: (peer) => (peer === 2 ? -1 : 0) };
@@ -163,7 +163,7 @@ describe('the overlay', () => {
     expect(ask().length).toBe(1);
   });
 
-  it('refuses a link with the back-off, holds knocking against the peer, and does not listen to the worst', () => {
+  it('answers a graft during backoff with a prune, penalizes it, and ignores peers with very low scores', () => {
     const { overlay, store, tick } = start();
     tick(0);
     const graft = () => overlay.handle(1, 25, { type: 'graft' }, store);

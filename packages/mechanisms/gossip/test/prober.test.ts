@@ -70,7 +70,7 @@ describe('probing', () => {
     expect(prober.doubt).toBe(8);
   });
 
-  it('does not doubt itself when all helpers say that they are there and the target is silent', () => {
+  it('keeps its local health multiplier when all helpers send a nack', () => {
     const { prober, tick } = start();
     const { target, sequence } = pinged(tick(1_000));
     for (const request of tick(1_300)) if ('through' in request) prober.refused(request.through, sequence);
@@ -115,7 +115,7 @@ describe('probing', () => {
     expect(tick(2_000).some((action) => action.kind === 'suspect')).toBe(false);
   });
 
-  it('takes an answer only from whom it asked, to the question it asked', () => {
+  it('accepts an ack only from the probed member and for the current probe', () => {
     const { prober, tick } = start();
     const { target, sequence } = pinged(tick(1_000));
     prober.answered(target === 1 ? 2 : 1, sequence);
@@ -142,8 +142,8 @@ describe('probing', () => {
   });
 });
 
-describe('what is said to a member', () => {
-  it('begins with what is held against it, so that it can refute', () => {
+describe('a message to a member', () => {
+  it('begins with any suspicion of that member, so that it can refute it', () => {
     const membership = new Membership(0, 0, 3, readConfig({}));
     membership.startIncarnation(1);
     const accusation = { member: 1, health: 'suspect' as const, incarnation: 4, accuser: 2 };

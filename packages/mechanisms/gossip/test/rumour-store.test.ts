@@ -91,7 +91,7 @@ describe('a queue of pushes', () => {
     expect([take(1_000), queues.size, queues.targets]).toEqual([[], 0, []]);
   });
 
-  it('lets go of what turns out to be there', () => {
+  it('drops a rumour that the target already has', () => {
     const queues = new PushQueues();
     for (const to of [7, 8]) queues.push(to, rumour(0, 1));
     queues.seenAt(7, rumour(0, 1));
@@ -101,7 +101,7 @@ describe('a queue of pushes', () => {
     expect([queues.size, queues.targets]).toEqual([0, []]);
   });
 
-  it('is bounded, and counts what finds it full', () => {
+  it('is bounded, and counts overflows', () => {
     const queues = new PushQueues();
     for (let counter = 1; counter <= 5; counter++) queues.push(7, rumour(0, counter, 1_000_000));
     expect([queues.size, queues.dropped]).toEqual([4, 1]);

@@ -66,7 +66,7 @@ const claim = fc.record({
 const message: fc.Arbitrary<Message> = fc.record({ claims: fc.array(claim, { maxLength: MEMBERS }), body });
 
 describe('messages', () => {
-  it('come out as they went in', () => {
+  it('round-trip', () => {
     fc.assert(
       fc.property(message, (original) => {
         const decoded = decodeMessage(encodeMessage(7, original), 7, MEMBERS);
@@ -82,7 +82,7 @@ describe('messages', () => {
     );
   });
 
-  it('of another epoch, with more behind them or cut short are none', () => {
+  it('are rejected if they are of another epoch, truncated or followed by extra bytes', () => {
     fc.assert(
       fc.property(message, fc.nat(), (original, at) => {
         const encoded = encodeMessage(7, original);
@@ -115,7 +115,7 @@ describe('messages', () => {
     );
   });
 
-  it('cost a decoder no more than they are long, whatever count they claim', () => {
+  it('cannot force a large allocation with a forged count', () => {
     const huge = [0xff, 0xff, 0xff, 0xff, 0x7f];
     for (let type = 0; type < 10; type++) {
       const forged = Uint8Array.of(1, 7, type, ...huge, ...huge, ...huge, ...huge);

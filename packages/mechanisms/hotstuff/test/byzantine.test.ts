@@ -257,7 +257,7 @@ describe('nobody votes for a block', () => {
 });
 
 describe('certificates', () => {
-  it('a TC that claims a QC nobody has shown moves nobody', () => {
+  it('a TC does not advance the round until the QC that it claims is shown', () => {
     const { cluster, liar, honest } = withLiar(4);
     const tc = tcFor(cluster, 7, { [honest[0]!]: 6, [honest[1]!]: 0, [liar]: 0 });
     cluster.inject(liar, honest[2]!, { t: 'sync', highQc: genesisQc(cluster.shape.genesis), tc });
@@ -269,7 +269,7 @@ describe('certificates', () => {
     expect(cluster.detail(honest[2]!, 'round')).toBe(8);
   });
 
-  it('with one bad signature, or the weight of only two thirds, they move nobody', () => {
+  it('are rejected with one bad signature, or with exactly two thirds of the weight', () => {
     const { cluster, liar, honest } = withLiar(4);
     const block = blockOn(cluster, 5, null, { height: 1 });
     const good = qcFor(cluster, block, honest);
@@ -355,7 +355,7 @@ describe('a bad peer', () => {
     expect(cluster.host(honest[0]!).outcomes.get(ticket)?.kind).toBe('committed');
   });
 
-  it('floods only drown the flooder: memory per peer stays bounded and others are served', () => {
+  it('a flood uses bounded memory and does not starve other peers', () => {
     const { cluster, liar, honest } = withLiar(4);
     for (let i = 1; i <= 1500; i++) {
       cluster.inject(liar, honest[0]!, { t: 'batch', bundles: [foreignBundle(cluster, liar, i, 'x'.repeat(9000))] });

@@ -152,7 +152,7 @@ describe('a testimony', () => {
     expect(cluster.detail('n1', 'quarantined')).toBe(1);
   });
 
-  it('of one history stops nobody: not what lost, nor a TC of those who really knew no more', () => {
+  it('that is consistent with one history halts nobody and accuses nobody', () => {
     const cluster = new Cluster(4);
     cluster.propose('n1', 'x');
     cluster.settle();

@@ -126,7 +126,7 @@ describe('a member that was unreachable', () => {
     expect(sentOf(cluster.sent, 'fetch').length).toBeLessThan(4);
   });
 
-  it('thousands of questions at once cost a few answers', () => {
+  it('rate-limits fetch replies', () => {
     const cluster = new Cluster(4);
     for (const text of ['a', 'b', 'c']) cluster.decide('n1', text.padEnd(2 ** 20));
     const { id } = cluster.stored('n1').at(-1)!.block;
@@ -179,7 +179,7 @@ describe('a member that was unreachable', () => {
     for (const id of alive) expect(Number(cluster.detail(id, 'logBlocks'))).toBeLessThan(6);
   });
 
-  it('finds one snapshot with all, however far each had come without another decision', () => {
+  it('all members agree on one snapshot, although they compacted at different heights', () => {
     const cluster = new Cluster(4);
     decideOne(cluster);
     const compact = (...ids: NodeId[]): void => {

@@ -83,7 +83,7 @@ describe('weights', () => {
   });
 });
 
-describe('rest', () => {
+describe('an idle cluster', () => {
   it('makes no blocks and sends only a few heartbeats per member while there is nothing to agree on', () => {
     const cluster = new Cluster(7);
     decideOne(cluster);
@@ -111,7 +111,7 @@ describe('batches', () => {
     expect(cluster.values('n3')).toEqual([text]);
   });
 
-  it('a member loses nothing of its clients, however much they want at once', () => {
+  it('a burst of client operations loses none', () => {
     const cluster = new Cluster(4);
     const values = Array.from({ length: 12 }, (_, i) => `${i} `.padEnd(2 ** 20, 'x'));
     const tickets = values.map((value) => cluster.propose('n1', value));

@@ -49,7 +49,7 @@ describe('safety rules', () => {
     expect(rules.record.lastVotedRound).toBe(2);
   });
 
-  it('a round is entered by the QC or by a TC of the round before, by nothing else', () => {
+  it('a block needs the QC or a TC of the previous round', () => {
     for (const length of [2, 3] as const) {
       const rules = new SafetyRules(length);
       expect(rules.allows(child(null, 2), null)).toBe(false);
@@ -75,7 +75,7 @@ describe('safety rules', () => {
     expect(rules.allows(child(chain[0]!, 5), tcOf(4, 0))).toBe(true);
   });
 
-  it('survive the disk', () => {
+  it('are restored from disk', () => {
     const rules = new SafetyRules(3);
     for (const block of chainOf([1, 2, 3])) rules.vote(block, null);
     rules.timeOut(7);
@@ -124,7 +124,7 @@ describe('the block tree', () => {
     expect(tree.pathTo(qcOf(chain[2]!))).toEqual({ missing: chain[1]!.key });
   });
 
-  it('forgets what lost, with everything on it, and calls a rival of the committed a conflict', () => {
+  it('prunes abandoned forks and reports a conflicting block', () => {
     const [first] = chainOf([1]);
     const [rival, onRival] = [child(null, 2), child(child(null, 2), 3)];
     const tree = treeOf([first!, rival, onRival]);
@@ -200,13 +200,13 @@ describe('the leader schedule', () => {
     return failed;
   };
 
-  it('goes round while nobody fails', () => {
+  it('is round-robin without failures', () => {
     const schedule = scheduleOf(even);
     expect(run(schedule, 1, 40, 'nobody')).toEqual([]);
     expect([41, 42, 43, 44].map((round) => schedule.leaderOf(round)).toSorted()).toEqual(['n1', 'n2', 'n3', 'n4']);
   });
 
-  it('leaves a dead leader out for ever longer, tries it again, and forgives once it succeeds', () => {
+  it('excludes a failed leader for increasing periods, and resets the penalty once it succeeds', () => {
     const schedule = scheduleOf(even);
     const failed = run(schedule, 1, 400, 'n2');
     expect(failed.length).toBeLessThan(20); // of a hundred in turn
@@ -273,7 +273,7 @@ describe('the leader schedule', () => {
   });
 });
 
-describe('the ballot box', () => {
+describe('the vote set', () => {
   const vote = (id: number, round = 1) => ({ round, parentRound: 0, lockRound: 0, id: new Uint8Array(32).fill(id) });
   const signature = new Uint8Array([1]);
 

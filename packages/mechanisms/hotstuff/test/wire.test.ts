@@ -103,8 +103,8 @@ const damaged = fc.tuple(message, fc.nat(), fc.nat(255), fc.nat(2)).map(([m, at,
   return new Uint8Array([...bytes.slice(0, place), byte, ...bytes.slice(place)]);
 });
 
-describe('what travels', () => {
-  it('comes back as it was', () => {
+describe('the wire format', () => {
+  it('round-trips', () => {
     fc.assert(
       fc.property(message, (m) => {
         expect(decodeMessage(encodeMessage(m, table), shape)).toEqual(m);
@@ -118,7 +118,7 @@ describe('what travels', () => {
     );
   });
 
-  it('has one form: what is read is written the same, or refused', () => {
+  it('is canonical', () => {
     fc.assert(
       fc.property(damaged, (bytes) => {
         const read = decodeMessage(bytes, shape);
@@ -196,7 +196,7 @@ describe('what travels', () => {
     });
   });
 
-  it('a forged count costs nothing', () => {
+  it('rejects a forged element count', () => {
     const bytes = new ByteWriter()
       .u8(0)
       .varint(2 ** 40)
@@ -207,7 +207,7 @@ describe('what travels', () => {
 });
 
 describe('the journal', () => {
-  it('gives back what it was given, and refuses what it was not', () => {
+  it('restores what was written, and rejects other records', () => {
     const journal = new Journal(shape);
     fc.assert(
       fc.property(fc.array(block, { maxLength: 3 }), qc, tc, (blocks, q, c) => {

@@ -5,7 +5,7 @@ import { inOrder } from '../src/key-order.ts';
 const sortedKeys = (keys: readonly string[]): string[] => inOrder(keys.map((key) => ({ key }))).map(({ key }) => key);
 const UNITS = ['\u0000', 'a', 'b', '\ud83d', '\uffff'];
 
-it('orders keys as the language does, with twins, and keys that begin others', () => {
+it('sorts keys like the built-in sort, including duplicates and prefixes', () => {
   const key = fc.string({ unit: fc.constantFrom(...UNITS), maxLength: 5 });
   fc.assert(
     fc.property(fc.string(), fc.array(key, { maxLength: 200, size: 'max' }), (prefix, ends) => {
@@ -15,14 +15,14 @@ it('orders keys as the language does, with twins, and keys that begin others', (
   );
 });
 
-it('and so many that it takes several units at once', () => {
+it('sorts 20,000 keys like the built-in sort', () => {
   const keys = Array.from({ length: 20_000 }, (_, i) =>
     ((i * 7919) % 20_011).toString(5).replaceAll(/\d/g, (digit) => UNITS[Number(digit)]!),
   );
   expect(sortedKeys(keys)).toEqual(keys.toSorted());
 });
 
-it('goes no deeper than a key may be long, though many are the same', () => {
+it('terminates on many equal keys', () => {
   const keys = Array.from({ length: 20 }, () => 'a');
   expect(sortedKeys(keys)).toEqual(keys);
 });

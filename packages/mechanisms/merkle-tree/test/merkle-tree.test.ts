@@ -69,7 +69,7 @@ describe('the keyed set', () => {
     expect(largest).toBeLessThan(6_000);
   });
 
-  it('rests when all have all', () => {
+  it('stops sending once all members have converged', () => {
     const c = cluster(3);
     for (let i = 0; i < 30; i++) c.propose(c.ids[i % 3]!, put(`k${i}`, 'x'));
     c.elapse(5_000_000);
@@ -78,7 +78,7 @@ describe('the keyed set', () => {
     expect(messages).toBeLessThan(40); // a digest per member every two seconds
   });
 
-  it('comes to rest although every message comes twice', () => {
+  it('stops sending although every message is duplicated', () => {
     const c = cluster(2, { maxPartBytes: 4_096 });
     for (let i = 0; i < 100; i++) c.propose('a', put(`k${i}`, 'x'.repeat(1_000)));
     c.drop();
@@ -126,7 +126,7 @@ describe('the keyed set', () => {
     for (const id of c.ids) expect(values(c.read(id, 'k'))).toEqual([]);
   });
 
-  it('goes on after a write with the last version that there is, which costs its key alone', () => {
+  it('rejects writes only to a key that has reached the maximum version', () => {
     const c = cluster();
     c.propose('a', put('k', 'x'));
     c.run();
@@ -216,7 +216,7 @@ describe('a member', () => {
     expect(c.node('b').status().detail).toMatchObject({ rows: 3, early: 0 });
   });
 
-  it('refuses with a reason what it cannot take', () => {
+  it('rejects invalid proposals with a reason', () => {
     const c = cluster(2, { maxStateBytes: 1_048_576 });
     const outcome = (op: ConvergentOp) => c.outcomes.get(c.propose('a', op));
     const big = (key: string): ConvergentOp => ({ kind: 'put', key, value: new Uint8Array(1_048_576) });

@@ -34,7 +34,7 @@ describe('an inclusion proof', () => {
     expect(proveInclusion(tree, 'absent')).toBeNull();
   });
 
-  it('convinces of nothing else', () => {
+  it('does not verify for any other row', () => {
     const proof = proveInclusion(tree, 'k7')!;
     for (const forged of [
       row('k7', 'other'),

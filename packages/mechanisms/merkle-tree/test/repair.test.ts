@@ -210,7 +210,7 @@ describe('both sides of a repair', () => {
 });
 
 describe('the keyed set', () => {
-  it('writes later than everything it has seen, however few rows that has left', () => {
+  it('gives a write a version above every version that it has seen', () => {
     const [a, b] = [new KeyedSet(MEMBERS), new KeyedSet(MEMBERS)];
     for (let i = 1; i <= 10; i++) a.join([a.next(0, 'k', 'value', new Uint8Array([i]))], [i, 0]);
     b.join(a.rows(), a.vector); // one row stands for ten writes

@@ -36,7 +36,7 @@ const sets = fc
   .map((rows) => rows.map(({ key, dead, size }) => row(key, 1, dead ? 'tombstone' : 'value', size)));
 
 describe('a range proof', () => {
-  it('convinces of exactly the rows in the range, for any set and any range', () => {
+  it('proves exactly the rows in the range, for any set and any range', () => {
     fc.assert(
       fc.property(sets, names, names, (rows, a, b) => {
         const [from, to] = a < b ? [a, b] : [b, a];
@@ -76,7 +76,7 @@ describe('a range proof', () => {
 });
 
 describe('an absence proof', () => {
-  it('convinces of every key that is not there, and of no other', () => {
+  it('verifies for absent keys only', () => {
     fc.assert(
       fc.property(sets, names, (rows, key) => {
         const tree = treeOf(rows);
@@ -106,7 +106,7 @@ function after(before: Tree, fresh: readonly string[], gone: readonly string[]):
 }
 
 describe('a consistency proof', () => {
-  it('convinces of exactly the changes between two sets', () => {
+  it('proves exactly the changes between two sets', () => {
     fc.assert(
       fc.property(histories, ({ before, fresh, gone }) => {
         const [old, young] = [treeOf(before), after(treeOf(before), fresh, gone)];
@@ -164,7 +164,7 @@ describe('untrusted bytes', () => {
   const young = after(tree, ['k5', 'new'], ['k3', 'k9']);
   const consistency = proveConsistency(tree, young);
 
-  it('convince of nothing when any one of them is another', () => {
+  it('fail verification when any byte is changed', () => {
     for (let at = 0; at < absence.length; at++) {
       const bytes = absence.with(at, absence[at]! ^ (1 << (at & 7)));
       expect(verifyAbsence(root, 'k7x', bytes)).toBe(false);

@@ -81,7 +81,7 @@ describe('what comes in a repair', () => {
       return at < 0 ? null : { answers: answers.with(at, change(page(answers[at]!)!)!), rows };
     });
 
-  it('is held against the root that was offered, down to each row', () => {
+  it('is verified against the offered root, down to each row', () => {
     const twists: Record<string, (reply: Reply) => Reply> = {
       'a row withheld': ofPage((answer) =>
         answer.summaries.length < 2 || answer.children.some((child) => child !== null)

@@ -84,7 +84,7 @@ describe('a message', () => {
     );
   });
 
-  it('that was bent on its way is another well-formed one or none, and never throws', () => {
+  it('that is mutated decodes to a well-formed one or is rejected, and never throws', () => {
     fc.assert(
       fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (sent, at, flip) => {
         const bent = encodeMessage(3, sent);

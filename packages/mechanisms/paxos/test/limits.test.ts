@@ -62,7 +62,7 @@ describe('a state larger than maxSnapshotBytes', () => {
     return { cluster, other: rest[0]!, behind };
   }
 
-  test('takes nothing from the log, which a leader that is behind takes over', () => {
+  test('does not compact the log, so a lagging leader can adopt it', () => {
     const { cluster, other, behind } = leaderless(THREE, { maxSnapshotBytes: 1024 });
     expect(cluster.site(other).mechanism.status().detail).toMatchObject({ base: 0, stateTooLarge: true });
     const ticket = cluster.propose(other, append('goes on'));

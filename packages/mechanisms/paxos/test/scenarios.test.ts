@@ -53,7 +53,7 @@ describe('a leader that is suspected', () => {
     cluster.step(who, [{ t: 'suspicion', node: leader, phi }]);
 
   test.each([{ ids: THREE }, { ids: FIVE }])(
-    'and dead has a successor within half a round of election: $ids',
+    'and has crashed is replaced within half an election round: $ids',
     ({ ids }) => {
       const { cluster, leader, rest } = elected(ids);
       cluster.crash(leader);
@@ -72,7 +72,7 @@ describe('a leader that is suspected', () => {
     expect(cluster.site(leader).mechanism.status()).toMatchObject({ role: 'leader', term });
   });
 
-  test('a little is waited for as ever', () => {
+  test('only weakly is replaced after the normal timeout', () => {
     const { cluster, leader, rest } = elected();
     cluster.crash(leader);
     for (const id of rest) suspect(cluster, id, leader, 7);
@@ -138,7 +138,7 @@ describe('a leader is ready', () => {
     }
   });
 
-  test('not while whom it reaches lacks its log', () => {
+  test('not while the acceptors that it reaches have not accepted its log', () => {
     const cluster = new Cluster(plugin, FIVE, { config: { writeQuorum: 2 } });
     cluster.passes = (letter) => !(letter.from === 'a' && isType('accepted')(letter));
     const leader = elect(cluster);
@@ -282,7 +282,7 @@ describe('what a new leader takes over', () => {
   });
 });
 
-describe('what an acceptor holds to', () => {
+describe('acceptor rules', () => {
   const high = { n: 9, pid: 'b' };
 
   test('nothing is accepted below the promise', () => {
@@ -448,7 +448,7 @@ describe('clients', () => {
     expect(indexOf(cluster.outcome(next, read))).toBe(1);
   });
 
-  test('the end of waiting is honest', () => {
+  test('a timed-out write is unknown, and a timed-out read is rejected', () => {
     const { cluster, leader } = elected(THREE, { config: { proposalTimeoutMs: 1000 } });
     cluster.passes = () => false;
     const [write, read] = [cluster.propose(leader, append('perhaps')), cluster.read(leader)];
@@ -629,7 +629,7 @@ describe('the wire, the disk, the configuration', () => {
     expect(paxosAt(cluster, leader).acceptor().promise).toEqual(before);
   });
 
-  test('messages are described in one line, garbage too', () => {
+  test('describes any message in one line, including a malformed one', () => {
     const bytes = encodeMessage(1, {
       type: 'nack',
       ballot: { n: 1, pid: 'a' },

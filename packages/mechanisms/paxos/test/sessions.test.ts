@@ -46,7 +46,7 @@ const isType =
     decodeMessage(1, bytes)?.type === type;
 
 describe('sessions: a retry is the operation that it repeats', () => {
-  test('through any node it gets the place of the first, and no log holds it twice', () => {
+  test('a retry through any node gets the index of the first attempt, and is logged once', () => {
     const { cluster } = elected();
     propose(cluster, 'a', 1001, 7, 1);
     propose(cluster, 'b', 1002, 7, 1);

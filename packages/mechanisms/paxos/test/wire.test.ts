@@ -67,7 +67,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('messages', () => {
-  it('come out as they went in, and only in their own epoch', () => {
+  it('round-trip, and decode only in their own epoch', () => {
     fc.assert(
       fc.property(message, (m) => {
         const wire = encodeMessage(EPOCH, m);
@@ -79,7 +79,7 @@ describe('messages', () => {
     );
   });
 
-  it('are nothing when a byte is missing or too many, and never throw, whatever the bytes', () => {
+  it('are rejected if truncated or extended, and never throw', () => {
     fc.assert(
       fc.property(message, fc.nat(), fc.nat({ max: 255 }), (m, place, byte) => {
         const wire = encodeMessage(EPOCH, m);

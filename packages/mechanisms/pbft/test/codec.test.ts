@@ -94,7 +94,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('messages', () => {
-  it('come out as they went in, with one encoding each', () => {
+  it('round-trip with a canonical encoding', () => {
     fc.assert(
       fc.property(message, (original) => {
         const bytes = encodeMessage(original, shape);
@@ -107,7 +107,7 @@ describe('messages', () => {
     );
   });
 
-  it('with one byte changed, cut or added are another message or none: nothing throws', () => {
+  it('that are mutated decode to another message or are rejected, and never throw', () => {
     const change = fc.record({ at: fc.nat(), byte: fc.nat({ max: 255 }), how: fc.constantFrom('set', 'cut', 'add') });
     fc.assert(
       fc.property(message, change, (original, { at, byte, how }) => {
@@ -154,7 +154,7 @@ const statement: fc.Arbitrary<Statement> = fc.oneof(
 );
 
 describe('statements', () => {
-  it('come out as they went in', () => {
+  it('round-trip', () => {
     fc.assert(
       fc.property(statement, (one) => {
         expect(readStatement(encodeStatement(one))).toEqual(one);

@@ -42,7 +42,7 @@ describe('the decision of a new primary', () => {
     expect(kept).toEqual({ stable: 0, fills: [7] });
   });
 
-  it('believes nobody alone: a prepared request that nobody else has heard of is ignored', () => {
+  it('ignores a prepared request that only one replica vouches for', () => {
     const forged = change('d', [[1, 3, 66]]);
     const honest = ['a', 'b', 'c'].map((id) => change(id, [[1, 0, 7]]));
     expect(decided(forged, ...honest)).toEqual({ stable: 0, fills: [7] });
@@ -102,13 +102,13 @@ describe('the choice of view changes', () => {
     chooseChanges(changes, table)?.changes.map(({ sender }) => sender);
   const honest = ['b', 'c', 'd'].map((id) => change(id, [[1, 0, 7]]));
 
-  it('falls on as few as suffice, the smallest first', () => {
+  it('uses as few as suffice, the smallest first', () => {
     const inventions: Row[] = [2, 3, 4].map((number) => [number, 0, 66]);
     expect(chosen(change('a', [], inventions), ...honest)).toEqual(['b', 'c', 'd']);
     expect(chosen(change('a', []), ...honest)).toEqual(['a', 'b', 'c']);
   });
 
-  it('waits for others while no message holds what there is', () => {
+  it('waits for more view changes while the available ones do not fit into one message', () => {
     const inventions = Array.from({ length: 150_000 }, (_, i): Row => [i + 2, 0, 66]);
     const liar = change('a', [], inventions);
     expect(chosen(liar, ...honest.slice(1))).toBeUndefined();

@@ -160,20 +160,20 @@ describe('a VIEW-CHANGE', () => {
     return details(cluster, 'view');
   }
 
-  it('of a backup moves nobody', () => {
+  it('of a backup does not start a view change', () => {
     const cluster = new Cluster();
     const change = cluster.viewChange('n2', 1);
     expect(viewsAfter(cluster, 'n2', { t: 'VIEW-CHANGE', change })).toEqual([0, 0, 0, 0]);
   });
 
-  it("that a backup signed in the primary's name moves nobody", () => {
+  it('forged by a backup in the name of the primary does not start a view change', () => {
     const cluster = new Cluster();
     const genuine = cluster.viewChange('n1', 1);
     const change = { ...genuine, signature: cluster.sign('n2', genuine.payload) };
     expect(viewsAfter(cluster, 'n2', { t: 'VIEW-CHANGE', change })).toEqual([0, 0, 0, 0]);
   });
 
-  it('that is replayed when its sender is the primary again moves nobody', () => {
+  it('that is replayed when its sender is the primary again does not start a view change', () => {
     const cluster = new Cluster();
     for (const id of cluster.ids) resign(cluster, id);
     expect(viewsAfter(cluster, 'n2', cluster.said('n1', 'VIEW-CHANGE')[0]!)).toEqual([4, 4, 4, 4]);

@@ -82,7 +82,7 @@ describe('the normal case', () => {
     expect(cluster.host('n7').verified - before).toBe(1 + 1 + 3 + 4);
   });
 
-  it('counts weight, not heads', () => {
+  it('counts voting weight instead of replicas', () => {
     const heavy = new Cluster({ n1: 5, n2: 4, n3: 1, n4: 1, n5: 1 });
     heavy.passes = ({ from }) => from === 'n1' || from === 'n2';
     heavy.decide('n1', 'x');
@@ -103,7 +103,7 @@ describe('the normal case', () => {
     expect(cluster.values('n1')).toEqual(['x']);
   });
 
-  it('a replica loses nothing of its clients, however much they want at once', () => {
+  it('a burst of client operations loses none', () => {
     const cluster = new Cluster(4);
     const values = Array.from({ length: 12 }, (_, i) => `${i} `.padEnd(2 ** 20, 'x'));
     const tickets = values.map((value) => cluster.propose('n1', value));
@@ -187,7 +187,7 @@ describe('the normal case', () => {
     expect(cluster.said('n3', 'PREPARE').length).toBe(3);
   });
 
-  it('messages of another epoch are worth nothing', () => {
+  it('ignores messages of another epoch', () => {
     const cluster = new Cluster();
     const shape = { ...cluster.setup.shape, epoch: 2 };
     const bytes = encodeMessage(cluster.prePrepare(0, 1, []), shape);

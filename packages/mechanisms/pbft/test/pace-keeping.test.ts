@@ -60,7 +60,7 @@ describe('flow control', () => {
   });
 });
 
-describe('what is expected of a primary', () => {
+describe('the latency limit of a primary', () => {
   const config = mergeConfig({ viewChangeTimeoutMs: 1000, slowPrimaryFactor: 4 });
   const bundles = Array.from({ length: 400 }, (_, i) =>
     makeSignedBatch('a', 1, i + 1, [{ kind: 'read', session: 0, sequence: 0, value: new Uint8Array(0) }]),
@@ -176,7 +176,7 @@ describe('what is expected of a primary', () => {
       expect(isDisappointed(Array.from({ length: 8 }, () => 950))).toBe(true);
     });
 
-    it('is not disappointed by one mishap', () => expect(isDisappointed([950])).toBe(false));
+    it('tolerates one slow request', () => expect(isDisappointed([950])).toBe(false));
   });
 
   it('follows the network also where a view never lasts for a whole window', () => {
@@ -196,7 +196,7 @@ describe('what is expected of a primary', () => {
     expect(isDisappointed()).toBe(false);
   });
 
-  it('is nothing with factor 0', () => {
+  it('is disabled with factor 0', () => {
     const expectation = new PrimaryMonitor(mergeConfig({ viewChangeTimeoutMs: 1000, slowPrimaryFactor: 0 }), 'a', 4);
     view(expectation, 0, 900 * MS);
     for (let i = 0; i < 100; i++) expectation.served('n2', 900 * MS);

@@ -108,7 +108,7 @@ describe('a replica that lags behind', () => {
     expect(cluster.detail('n4', 'stable')).toBe(8);
   });
 
-  it('is not led astray: digests that do not lead to the checkpoint, and bodies that are not of their digest, are worth nothing', () => {
+  it('rejects digests that do not lead to the checkpoint, and bodies that do not match their digest', () => {
     const cluster = new Cluster();
     withoutN4(cluster);
     decideMany(cluster, 10);

@@ -23,7 +23,7 @@ describe('a primary that fails', () => {
     expect(cluster.host('n2').mechanism.status()).toMatchObject({ role: 'primary', leader: 'n2', term: 1 });
   });
 
-  it('costs twice as long each time that the next one fails too, until one decides something', () => {
+  it('doubles the timeout for each successor that also fails, until one decides', () => {
     const cluster = new Cluster(7, { heartbeatMs: 100 });
     for (const id of ['n1', 'n2']) cluster.crash(id);
     const lost = new Set(['n3', 'n4']);
@@ -59,7 +59,7 @@ describe('a primary that fails', () => {
     expect(cluster.said('n2', 'NEW-VIEW').length).toBeGreaterThan(0);
   });
 
-  it('begins the new view only once the new primary holds what it begins with', () => {
+  it('starts the new view only once the new primary has fetched its batches', () => {
     const cluster = new Cluster();
     // all but n2 have prepared 'x', and n2 has never seen it
     const isBody = ({ to, message }: Flight): boolean => to === 'n2' && ['REQUEST', 'DATA'].includes(message.t);
@@ -110,7 +110,7 @@ describe('a primary that fails', () => {
     expect(cluster.values('n4').sort()).toEqual(['x', 'y', 'z']);
   });
 
-  it('more than a third that want a later view take the others along before their time', () => {
+  it('replicas join a view change that more than a third request, before their own timeout', () => {
     const cluster = new Cluster();
     cluster.propose('n1', 'x');
     cluster.settle();

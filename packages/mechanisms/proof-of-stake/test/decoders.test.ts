@@ -83,7 +83,7 @@ messageCodecTests<Message>({
   ],
 });
 
-describe('what is kept', () => {
+describe('stored and transmitted data', () => {
   const w = world(5);
 
   it('a changed byte of a chain state is found or gives another state, and never an exception', () => {

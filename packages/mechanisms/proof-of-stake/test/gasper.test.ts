@@ -277,7 +277,7 @@ describe('slashing', () => {
     expect(offenceOf(proposalStatement(7, a!), attestationStatement(data(1, 2)))).toBeNull();
   });
 
-  it('whatever the guard lets through in whatever order can never be held against the node', () => {
+  it('slashing protection never allows a slashable pair, in any order', () => {
     const random = new Prng(3);
     let allowed = 0;
     for (let run = 0; run < 50; run++) {
@@ -314,7 +314,7 @@ describe('slashing', () => {
     expect(guard.allowsProposal(8)).toBe(true);
   });
 
-  it('the watch finds what contradicts itself, and forgets no more than it must', () => {
+  it('the slasher detects contradictory attestations within its history window', () => {
     const watch = new Slasher();
     const offence = (pair: Contradiction | null) => pair && offenceOf(pair[0].payload, pair[1].payload);
     const seen = (validator: string, one: AttestationData) =>

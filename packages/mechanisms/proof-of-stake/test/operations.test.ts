@@ -5,7 +5,7 @@ import { Cluster, EPOCH } from './cluster.ts';
 const FINAL = 5 * EPOCH;
 
 describe('what clients ask for', () => {
-  it('a node loses nothing of its clients, however much they want at once', () => {
+  it('a burst of client operations loses none', () => {
     const cluster = new Cluster(4);
     const values = Array.from({ length: 12 }, (_, i) => `${i} `.padEnd(2 ** 20, 'x'));
     const tickets = values.map((value) => cluster.propose('n1', value));
@@ -45,7 +45,7 @@ describe('what clients ask for', () => {
     expect(cluster.detail('n3', 'quarantined')).toBe('');
   });
 
-  it('thousands of questions at once cost a few answers', () => {
+  it('rate-limits fetch replies', () => {
     const cluster = new Cluster(4);
     for (const text of ['a', 'b', 'c']) cluster.propose('n1', text.padEnd(2 ** 20));
     cluster.advance(3 * FINAL);

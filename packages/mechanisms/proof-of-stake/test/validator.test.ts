@@ -99,7 +99,7 @@ describe('a healthy cluster', () => {
   });
 });
 
-describe('rest', () => {
+describe('an idle cluster', () => {
   it('no blocks and no votes while everything is final; heartbeats only', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
@@ -409,7 +409,7 @@ describe('Byzantine peers', () => {
     expect(cluster.host('n1').evidence).toEqual([]);
   });
 
-  it('blocks out of turn, from the future, unsigned, or with a forged bundle find no place', () => {
+  it('rejects blocks that are out of turn, from the future, unsigned or contain a forged bundle', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     const tip = cluster.blocks('n1').at(-1)!;
@@ -574,7 +574,7 @@ describe('Byzantine peers', () => {
     expect(asked.length).toBeLessThanOrEqual(5);
   });
 
-  it('floods only drown the flooder', () => {
+  it('a flood does not starve other peers', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     cluster.crash(liar);

@@ -51,7 +51,7 @@ describe('weights of stake, reputation and uptime', () => {
     expect(reputation.scoreOf('n10')).toBeLessThan(reputation.scoreOf('n1')!);
   });
 
-  it('nothing that is not final weighs, however long it lasts', () => {
+  it('unfinalized blocks do not affect weights', () => {
     const w = capped(10);
     const state = epochsWith(w, w.genesis, [2, 3, 4, 5, 6, 7], w.ids.slice(0, 6));
     expect(state.standing.scored).toBeGreaterThan(3);

@@ -229,7 +229,7 @@ describe('a Byzantine replica', () => {
     expect(FOUR.map((id) => cluster.site(id).sealed?.sign.nextEpoch)).toEqual([2, 2, 2, 2]);
   });
 
-  test('a wish that too few members heard does not stand in the way of a later one', () => {
+  test('a stop request with too few votes does not block a later one', () => {
     const cluster = start();
     cluster.stop('a', 2);
     cluster.run(50_000);
@@ -273,7 +273,7 @@ describe('dissemination quorums (Malkhi, Reiter 1998)', () => {
     [[1, 1, 1, 1, 1], 1],
     [[2, 1, 1, 1, 1, 1], 1],
     [[1, 1, 1, 1, 1, 1, 1], 2],
-  ])('of weights %j with %i that lie: a correct member is in every overlap, and in every seal', (weights, f) => {
+  ])('of weights %j with %i Byzantine: every intersection and every seal contains a correct member', (weights, f) => {
     const members = weights.map((weight, i) => ({ id: `n${i}`, weight }));
     const table = new WeightTable(members);
     const quorums = quorumsOf(table, readSettings({ faultyStores: f }));

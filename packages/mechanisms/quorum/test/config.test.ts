@@ -13,7 +13,7 @@ describe('weighted quorums (Gifford 1979)', () => {
     expect(quorums.isWrite(['a', 'a', 'a'])).toBe(false);
   });
 
-  test('weights decide, not heads', () => {
+  test('count weight instead of members', () => {
     const table = new WeightTable([
       { id: 'a', weight: 3 },
       { id: 'b', weight: 1 },

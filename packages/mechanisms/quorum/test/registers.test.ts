@@ -236,7 +236,7 @@ describe('what makes it atomic', () => {
     expect(text(cluster.outcome('a', read))).toBe('v');
   });
 
-  test('an answer to an earlier incarnation counts for nothing', () => {
+  test('ignores a reply to an earlier incarnation', () => {
     const cluster = start();
     const replies: Letter[] = [];
     cluster.passes = (letter) => {
@@ -460,7 +460,7 @@ describe('the wire and the disk', () => {
     expect(tagAt(cluster, 'a')).toBe('5.b');
   });
 
-  test('a tag beyond all use is no message, and one at the edge cannot be written over', () => {
+  test('rejects a tag above the maximum, and cannot overwrite the maximum tag', () => {
     const store = (ts: number) =>
       encodeMessage(1, {
         type: 'store',
@@ -485,7 +485,7 @@ describe('the wire and the disk', () => {
     expect(outcome('k'.repeat(240))).toBeUndefined();
   });
 
-  test('messages are described in one line, garbage too', () => {
+  test('describes any message in one line, including a malformed one', () => {
     const bytes = encodeMessage(1, { type: 'store', boot: 2, id: 3, key: 'x', register });
     expect(describeMessage(bytes)).toBe('quorum store epoch=1 boot=2 id=3 key="x" tag=5.b 1B');
     expect(describeMessage(new Uint8Array(3))).toContain('malformed message');

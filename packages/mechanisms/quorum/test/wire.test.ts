@@ -32,7 +32,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('messages', () => {
-  it('come out as they went in, and only in their own epoch', () => {
+  it('round-trip, and decode only in their own epoch', () => {
     fc.assert(
       fc.property(message, (m) => {
         const wire = encodeMessage(EPOCH, m);
@@ -44,7 +44,7 @@ describe('messages', () => {
     );
   });
 
-  it('are nothing when a byte is missing or too many, and never throw, whatever the bytes', () => {
+  it('are rejected if truncated or extended, and never throw', () => {
     fc.assert(
       fc.property(message, fc.nat(), fc.nat({ max: 255 }), (m, place, byte) => {
         const wire = encodeMessage(EPOCH, m);
@@ -59,7 +59,7 @@ describe('messages', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (noise) => void decodeMessage(EPOCH, noise)));
   });
 
-  it('what is signed says key, tag and value: another of any of them is another statement', () => {
+  it('signatures cover the key, the tag and the value', () => {
     fc.assert(
       fc.property(key, written, key, written, (k, one, l, other) => {
         const [a, b] = [

@@ -34,7 +34,7 @@ it('compaction keeps the newest entries that fit, whatever was appended and cut 
   assert(run, { numRuns: 300 });
 });
 
-it('a log that packs what was delivered answers as one that does not', () => {
+it('packing delivered entries does not change what the log returns', () => {
   const round = record({ count: nat(100), size: nat(2500), later: nat(1), open: nat(40), retained: nat(200_000) });
   const seen = (log: RaftLog): unknown => {
     const state = new StateWriter();

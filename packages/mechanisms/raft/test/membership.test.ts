@@ -83,7 +83,7 @@ describe('joining and leaving', () => {
     expect(isCommitted(cluster, leader, again)).toBe(true);
   });
 
-  test('learners are given everything and counted nowhere', () => {
+  test('learners receive the log but count towards no quorum', () => {
     const cluster = start();
     const leader = elect(cluster);
     const ticket = cluster.reconfigure(leader, ['a', 'b', 'c'], ['d']);
@@ -263,7 +263,7 @@ describe('joint consensus', () => {
   });
 });
 
-describe('restarts, snapshots and nonsense', () => {
+describe('restarts, snapshots and invalid input', () => {
   test('the members survive restarts and snapshots', () => {
     const cluster = start({ config: { retainedBytes: 0 } });
     const leader = elect(cluster);

@@ -116,7 +116,7 @@ describe('linearizable reads (ReadIndex)', () => {
     expect(values(cluster, other)).toEqual(['x']);
   });
 
-  test('an answer to a read of an earlier incarnation counts for nothing', () => {
+  test('ignores a read reply to an earlier incarnation', () => {
     const { cluster, leader, rest } = elected();
     const [reader] = rest;
     cluster.passes = (letter) => !isType('read-reply')(letter);
@@ -183,7 +183,7 @@ describe('snapshots', () => {
     expect(cluster.site(behind).decisions.map(({ position }) => position.index)).toEqual([9, 10]);
   });
 
-  test('chunks that are lost, doubled or late do not spoil it', () => {
+  test('tolerates lost, duplicated and late chunks', () => {
     const { cluster, behind } = compacted();
     let n = 0;
     cluster.passes = (letter) => !isType('snapshot')(letter) || n++ % 3 !== 0;
@@ -433,7 +433,7 @@ describe('the wire and the disk', () => {
     expect(decodeMessage(1, message([4]))).toBeNull();
   });
 
-  test('messages are described in one line, garbage too', () => {
+  test('describes any message in one line, including a malformed one', () => {
     const bytes = encodeMessage(1, { type: 'vote', pre: true, transfer: false, term: 4, lastIndex: 2, lastTerm: 3 });
     expect(describeMessage(bytes)).toBe('raft vote epoch=1 term=4 pre=true transfer=false lastIndex=2 lastTerm=3');
     expect(describeMessage(new Uint8Array([9, 9, 9]))).toContain('malformed message');

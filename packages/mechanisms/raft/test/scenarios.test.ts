@@ -75,7 +75,7 @@ describe('a leader that is suspected', () => {
     expect(cluster.site(leader).mechanism.status()).toMatchObject({ role: 'leader', term });
   });
 
-  test('a little is waited for as ever', () => {
+  test('only weakly is replaced after the normal timeout', () => {
     const cluster = start();
     const leader = elect(cluster);
     cluster.crash(leader);
@@ -385,7 +385,7 @@ describe('commitment', () => {
     expect(values(cluster, s2)).toEqual(['old']);
   });
 
-  test('an uncommitted entry of a deposed leader gives way', () => {
+  test('an uncommitted entry of a deposed leader is overwritten', () => {
     const cluster = start();
     const old = elect(cluster);
     const rest = followers(cluster, old);

@@ -99,7 +99,7 @@ describe('leases in the log (LeaseGuard)', () => {
     expect(reads(cluster)).toBe(0);
   });
 
-  test('a run-out lease is renewed by an entry of no value; that read goes the long way', () => {
+  test('an expired lease is renewed by a no-op entry, and that read uses ReadIndex', () => {
     const cluster = start(LEASE);
     const leader = elect(cluster);
     cluster.run(2_000_000);
@@ -169,7 +169,7 @@ describe('leases in the log (LeaseGuard)', () => {
       cluster.until(() => cluster.outcome(next, write)?.kind === 'committed', 2_300_000);
     });
 
-    test('nobody has a lease on what the future wrote', () => {
+    test('an entry with a future timestamp grants no lease', () => {
       const { cluster, next } = succeeded(20_000);
       const read = cluster.read(next, '', 'lease');
       cluster.run(100_000);

@@ -114,7 +114,7 @@ const nearly = (whole: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> =>
   fc.oneof(fc.uint8Array({ maxLength: 200 }), damaged(whole), whole);
 
 describe('messages', () => {
-  it('come out as they went in, and only in their own epoch', () => {
+  it('round-trip, and decode only in their own epoch', () => {
     fc.assert(
       fc.property(message, (m) => {
         const wire = encodeMessage(EPOCH, m);
@@ -128,7 +128,7 @@ describe('messages', () => {
     );
   });
 
-  it('have one form: whatever is read is written the same, and nothing throws', () => {
+  it('have a canonical encoding, and decoding never throws', () => {
     fc.assert(
       fc.property(nearly(message.map((m) => encodeMessage(EPOCH, m))), (wire) => {
         const read = decodeMessage(EPOCH, wire);
@@ -139,7 +139,7 @@ describe('messages', () => {
     );
   });
 
-  it('a forged count or length costs nothing', () => {
+  it('cannot force a large allocation with a forged count or length', () => {
     const head = (kind: number): ByteWriter => new ByteWriter().u8(1).varint(EPOCH).u8(kind).varint(1);
     const [appendKind, snapshotKind, forwardKind] = [2, 7, 9];
     const forged = [

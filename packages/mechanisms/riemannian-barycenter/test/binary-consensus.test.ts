@@ -100,7 +100,7 @@ describe('binary consensus', () => {
     expect([one.decision, one.round, one.deadline]).toEqual([1, 4, null]);
   });
 
-  it('says nothing again that it recalls, and takes no coordinate from others than the coordinator', () => {
+  it('does not repeat restored statements, and accepts coordinator messages only from the coordinator', () => {
     const member = new BinaryConsensus({ n: 4, f: 1, self: 0 }, DELTA, 0);
     member.recall({ kind: 'estimate', round: 1, bit: 1 });
     member.propose(0, 1);

@@ -28,7 +28,7 @@ describe('the configuration', () => {
     expect(mergeConfig({ maxRounds: 1 }, 4).centre).toEqual(mergeConfig({}, 4).centre);
   });
 
-  it('refuses what cannot be, naming the key', () => {
+  it('rejects invalid settings and names the key', () => {
     expect(keysOf({})).toEqual([]);
     expect(keysOf({}, 64)).toEqual([]);
     expect(keysOf({}, 65)).toEqual(['nodes']);
@@ -89,7 +89,7 @@ describe('the ball', () => {
     expect(ball.decode(new Uint8Array(0))).toBeNull();
   });
 
-  it('puts out whole multiples of the fineness, and no negative zero', () => {
+  it('quantizes outputs, and never produces negative zero', () => {
     const bytes = ball.quantise([1 / 3, -1e-12, 0.942809]);
     const view = new DataView(bytes.buffer);
     const values = [0, 8, 16].map((at) => view.getFloat64(at));

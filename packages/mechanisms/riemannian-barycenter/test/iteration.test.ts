@@ -79,7 +79,7 @@ describe.each(Object.keys(MANIFOLDS) as ManifoldId[])('iteration on %s', (manifo
 });
 
 describe('steps', () => {
-  it('are the inverse of twice the degree, and shorter where space bends apart', () => {
+  it('are the inverse of twice the degree, and shorter under negative curvature', () => {
     expect([stepSize(3, 0, 5), stepSize(1, 0, 5), stepSize(0, 0, 5)]).toEqual([1 / 6, 1 / 2, 1 / 2]);
     expect(stepSize(3, 1, 4) * 6).toBeCloseTo(Math.tanh(4) / 4, 12);
   });

@@ -39,7 +39,7 @@ describe.each(CASES)('%s %d', (id, dimension, radius) => {
   const point = velocities(manifold, radius).map((v) => manifold.fromTangent(v)!);
   const scale = (p: Point): number => Math.max(1, ...p.map((value) => Math.abs(value)));
 
-  it('goes there by log and exp, from anywhere to anywhere in the ball', () => {
+  it('exp inverts log between any two points of the ball', () => {
     fc.assert(
       fc.property(point, point, (p, q) => {
         const chart = manifold.at(p);
@@ -51,7 +51,7 @@ describe.each(CASES)('%s %d', (id, dimension, radius) => {
     );
   });
 
-  it('comes back by exp and log, also for the shortest ways', () => {
+  it('log inverts exp, also for very short distances', () => {
     fc.assert(
       fc.property(velocities(manifold, radius), (velocity) => {
         const p = manifold.fromTangent(velocity)!;
@@ -77,7 +77,7 @@ describe.each(CASES)('%s %d', (id, dimension, radius) => {
     );
   });
 
-  it('has a distance: symmetric, none to itself, never longer than a detour', () => {
+  it('has a distance that satisfies the metric axioms', () => {
     fc.assert(
       fc.property(point, point, point, (p, q, r) => {
         expect(manifold.distance(p, q)).toBeCloseTo(manifold.distance(q, p), 9);
@@ -121,7 +121,7 @@ describe.each([
   });
 });
 
-describe('where digits get lost', () => {
+describe('numerical edge cases', () => {
   it('angles are right at 0 and at half a turn', () => {
     expect(angle([1, 0], [1, 1e-12])).toBeCloseTo(1e-12, 24);
     expect(Math.PI - angle([1, 0], [-1, 1e-9])).toBeCloseTo(1e-9, 14);

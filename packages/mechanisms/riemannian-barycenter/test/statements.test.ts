@@ -34,7 +34,7 @@ const statements: fc.Arbitrary<Statement> = fc.oneof(
 );
 
 describe('statements', () => {
-  it('come back as they were, within the stated size', () => {
+  it('round-trip within the stated size', () => {
     fc.assert(
       fc.property(statements, (statement) => {
         const encoded = encodeStatement(statement);
@@ -44,7 +44,7 @@ describe('statements', () => {
     );
   });
 
-  it('are never made out of other bytes: whatever is read is written back the same', () => {
+  it('have a canonical encoding', () => {
     const noise = fc.oneof(
       fc.uint8Array({ maxLength: 60 }),
       fc.tuple(fc.nat(9), fc.uint8Array({ maxLength: 30 })).map(([tag, rest]) => Uint8Array.of(tag, ...rest)),

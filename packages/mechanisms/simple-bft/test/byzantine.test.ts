@@ -78,7 +78,7 @@ describe('Byzantine peers', () => {
     expect(votes(cluster.sent, 'n1').filter((vote) => vote.kind === 'notarize').length).toBeGreaterThan(0);
   });
 
-  it('a certificate with one bad signature moves nobody', () => {
+  it('a certificate with one bad signature is rejected', () => {
     const cluster = new Cluster(4);
     const good = certificate(cluster, { kind: 'dummy', height: 1, hash: NO_HASH }, ['n1', 'n2', 'n3']);
     const signatures = good.signatures.map((one, i) => (i === 1 ? { ...one, signature: new Uint8Array(32) } : one));
@@ -215,7 +215,7 @@ describe('Byzantine peers', () => {
     expect(heard(200)).toBe(50);
   });
 
-  it('floods only drown the flooder: memory per peer stays bounded and others are served', () => {
+  it('a flood uses bounded memory and does not starve other peers', () => {
     const cluster = new Cluster(4);
     cluster.crash(byzantine);
     for (let i = 1; i <= 3000; i++) {

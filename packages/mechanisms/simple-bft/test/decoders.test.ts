@@ -51,7 +51,7 @@ messageCodecTests<Message>({
 });
 
 describe('proofs', () => {
-  it('two votes are evidence one way or the other, whatever they are', () => {
+  it('whether two votes are evidence does not depend on their order', () => {
     fc.assert(
       fc.property(vote, vote, (a, b) => {
         const [one, two] = [a, { ...b, height: a.height }].map(voteStatement);

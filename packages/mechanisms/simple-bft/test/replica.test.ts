@@ -66,7 +66,7 @@ describe('a healthy cluster', () => {
   });
 });
 
-describe('rest', () => {
+describe('an idle cluster', () => {
   it('makes no blocks and sends only heartbeats while there is nothing to agree on', () => {
     const cluster = new Cluster(4);
     cluster.propose('n1', 'x');
@@ -325,7 +325,7 @@ describe('catching up', () => {
     expect(cluster.values('n4')).toEqual(['x']);
   });
 
-  it('thousands of questions at once cost a few answers', () => {
+  it('rate-limits fetch replies', () => {
     const cluster = new Cluster(4);
     for (const text of ['a', 'b', 'c']) cluster.decide('n1', text.padEnd(2 ** 20));
     const { height, hash } = cluster.blocks('n1').at(-1)!;
@@ -520,7 +520,7 @@ describe('clients', () => {
     expect(outcomes.get(fresh)).toMatchObject({ kind: 'values', position: { index: 2 } });
   });
 
-  it('a node loses nothing of its clients, however much they want at once', () => {
+  it('a burst of client operations loses none', () => {
     const cluster = new Cluster(4);
     const values = Array.from({ length: 12 }, (_, i) => `${i} `.padEnd(2 ** 20, 'x'));
     const tickets = values.map((value) => cluster.propose('n1', value));

@@ -49,7 +49,7 @@ describe('the normal case', () => {
     expect(cluster.detail('n4', 'decidedHeight')).toBeLessThanOrEqual(2);
   });
 
-  it('a node loses nothing of its clients, however much they want at once', () => {
+  it('a burst of client operations loses none', () => {
     const cluster = new Cluster(FOUR);
     const values = Array.from({ length: 12 }, (_, i) => `${i} `.padEnd(2 ** 20, 'x'));
     const tickets = values.map((value) => cluster.propose('n1', value));
@@ -238,7 +238,7 @@ describe('a decision may come late', () => {
     expect(decidedBy(cluster, 'n4')).toHaveLength(decidedBy(cluster, 'n1').length);
   });
 
-  it('thousands of questions at once cost a few answers', () => {
+  it('rate-limits fetch replies', () => {
     const cluster = new Cluster(FOUR);
     for (const text of ['a', 'b', 'c']) cluster.decide('n1', text.padEnd(2 ** 20));
     expect(cluster.flood('n4', 'n1', { t: 'fetch', height: 1, id: cluster.genesis.id })).toEqual({ made: 4, sent: 3 });

@@ -89,7 +89,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   }),
 );
 
-describe('what is written is read again, and has one form', () => {
+describe('encodings round-trip and are canonical', () => {
   it('statements', () => {
     fc.assert(
       fc.property(vote, (one) => {
@@ -129,7 +129,7 @@ describe('what is written is read again, and has one form', () => {
   });
 });
 
-describe('what was not written by us', () => {
+describe('untrusted bytes', () => {
   const decoders: readonly ((bytes: Uint8Array) => unknown)[] = [
     (bytes) => decodeMessage(bytes, shape),
     readStatement,

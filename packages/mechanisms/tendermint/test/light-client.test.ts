@@ -79,7 +79,7 @@ describe('a light client', () => {
     expect(light.trusted(12)).toBeUndefined();
   });
 
-  it('halves the way where too few of them have', () => {
+  it('bisects when too few trusted validators have signed', () => {
     const strict = { trustLevel: { numerator: 17, denominator: 20 } };
     const { asked, verdict } = follow(client(strict), 24);
     expect(verdict).toBe('trusted');

@@ -274,7 +274,7 @@ describe('proposer-based timestamps', () => {
   });
 });
 
-describe('early mail', () => {
+describe('the buffer of future messages', () => {
   it('is bounded per peer, and given out for its height alone', () => {
     const mail = new FutureMessages();
     for (let k = 0; k < 100; k++) mail.keep('a', 2, new Uint8Array([k]), 1);

@@ -46,7 +46,7 @@ function bound(events: VectorClock['events']) {
 }
 
 describe('where authors sign', () => {
-  it('all promises hold through crashes and losses, to the end of the epoch', () => {
+  it('all guarantees hold through crashes and losses until the epoch ends', () => {
     for (const seed of [1, 2, 3, 4, 5, 6]) {
       const faults = seed % 2 === 0 ? 'swarm' : { 'power-cut': 6, 'slow-disk': 4, loss: 0.1 };
       const report = simulate({ plugin, nodes: 4, seed, config, seal: true, faults, duration: 2_000_000 });
@@ -54,16 +54,13 @@ describe('where authors sign', () => {
     }
   });
 
-  it.each(Object.keys(ATTACKERS) as AttackerName[])(
-    'a member that is %s invents nothing in the name of others',
-    (name) => {
-      for (const seed of [1, 2]) {
-        const run = { plugin, nodes: 5, seed, config, attackers: [ATTACKERS[name]], duration: 1_000_000 };
-        const ignore = WRITERS.includes(name) ? VIOLATION_KINDS.filter((kind) => kind !== 'invariant') : [];
-        const report = runSimulation({ ...run, invariants: [authorsMadeTheirEvents], ignore });
-        expect(report.violation).toBeNull();
-        expect(report.acknowledged).toBeGreaterThan(10);
-      }
-    },
-  );
+  it.each(Object.keys(ATTACKERS) as AttackerName[])('a member that is %s cannot forge events of others', (name) => {
+    for (const seed of [1, 2]) {
+      const run = { plugin, nodes: 5, seed, config, attackers: [ATTACKERS[name]], duration: 1_000_000 };
+      const ignore = WRITERS.includes(name) ? VIOLATION_KINDS.filter((kind) => kind !== 'invariant') : [];
+      const report = runSimulation({ ...run, invariants: [authorsMadeTheirEvents], ignore });
+      expect(report.violation).toBeNull();
+      expect(report.acknowledged).toBeGreaterThan(10);
+    }
+  });
 });

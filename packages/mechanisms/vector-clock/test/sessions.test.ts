@@ -72,7 +72,7 @@ describe('a session that moves', () => {
     expect(values(client.last)).toEqual(['mine']);
   });
 
-  it('never reads backwards', () => {
+  it('has monotonic reads', () => {
     const c = cluster();
     c.propose('a', put('k', 'old'));
     c.run();
@@ -85,7 +85,7 @@ describe('a session that moves', () => {
     expect(values(client.last)).toEqual(['new']);
   });
 
-  it('writes in its own order, at whatever nodes', () => {
+  it('has monotonic writes', () => {
     const c = cluster();
     const client = new Client(c);
     client.put('a', put('k', 'first'));
@@ -131,7 +131,7 @@ describe('a session that moves', () => {
     for (const ticket of [1, 2]) expect(c.outcomes.get(ticket)).toMatchObject({ kind: 'rejected', reason: 'invalid' });
   });
 
-  it('waits in bounded company: so many requests, and so many bytes of puts', () => {
+  it('has bounds on the number and bytes of waiting requests', () => {
     const c = cluster();
     const client = new Client(c);
     client.put('a', put('k', 'mine'));

@@ -49,7 +49,7 @@ describe('causal broadcast', () => {
     expect(order(c, 'b')).toEqual(['1', '2', '3', '4']);
   });
 
-  it('rests when all have all, with nothing left to give', () => {
+  it('stops sending once all members have every event', () => {
     const c = cluster(3);
     for (let i = 0; i < 30; i++) c.propose(c.ids[i % 3]!, put(`k${i}`, 'x'));
     c.elapse(5_000_000);
@@ -59,7 +59,7 @@ describe('causal broadcast', () => {
     expect(messages).toBeLessThan(40); // a digest per member every two seconds
   });
 
-  it('comes to rest although every message comes twice', () => {
+  it('stops sending although every message is duplicated', () => {
     const c = cluster(2, { maxBatchBytes: 4_096 });
     for (let i = 0; i < 100; i++) c.propose('a', put(`k${i}`, 'x'.repeat(1_000)));
     c.drop();
@@ -284,7 +284,7 @@ describe('stop', () => {
     expect(c.sealed.get('a')?.position.context).toEqual({ c: 1 });
   });
 
-  it('ends two wishes at once with one sign', () => {
+  it('resolves two concurrent stop requests with one stop sign', () => {
     const c = cluster(3);
     const [three, two] = [c.stop('a', 3), c.stop('b', 2)];
     c.elapse(5_000_000);

@@ -22,7 +22,7 @@ const events = (changes: Partial<CausalEvent> = {}): Message => ({
 });
 
 describe('messages', () => {
-  it('come back as they went in', () => {
+  it('round-trip', () => {
     const cut = new FrontierCut(2);
     cut.freeze(1, [0, 9], { nextEpoch: 2, metadata: new Uint8Array([5]) });
     const digest: Message = {
@@ -40,7 +40,7 @@ describe('messages', () => {
     }
   });
 
-  it('of another epoch or another cluster say nothing here', () => {
+  it('of another epoch or cluster are rejected', () => {
     expect(decodeMessage(encodeMessage(4, events()), 5, 2)).toBeNull();
     expect(decodeMessage(encodeMessage(5, events()), 5, 3)).toBeNull();
     expect(decodeMessage(encodeMessage(5, events({ author: 2, past: [0, 0, 2] })), 5, 2)).toBeNull();
@@ -55,7 +55,7 @@ describe('messages', () => {
     expect(describeMessage(new Uint8Array([9]))).toContain('not a vector-clock message');
   });
 
-  it('bent on their way, or of any bytes, are well-formed or nothing, and never throw', () => {
+  it('that are mutated or random decode to a well-formed message or are rejected, and never throw', () => {
     const check = (bytes: Uint8Array): void => {
       const got = decodeMessage(bytes, 5, 2);
       if (got !== null) expect(encodeMessage(5, got)).toEqual(bytes); // one encoding per message

@@ -61,14 +61,17 @@ describe('reliable broadcast', () => {
     [4, 1],
     [5, 1],
     [7, 2],
-  ])('among %d with %d liars: all correct members deliver the same, and what correct ones sent', (n, f) => {
-    for (let seed = 1; seed <= 40; seed++) {
-      const [first, ...others] = run(n, f, seed);
-      for (const other of others) expect(other, `seed ${seed}`).toEqual(first);
-      for (let slot = f; slot < n; slot++) expect(first![slot]).toBe(`value ${slot}`);
-      for (let slot = 0; slot < f; slot++) expect(['A', 'B', null]).toContain(first![slot]);
-    }
-  });
+  ])(
+    'among %d with %d Byzantine: all correct members deliver the same values, including those of correct senders',
+    (n, f) => {
+      for (let seed = 1; seed <= 40; seed++) {
+        const [first, ...others] = run(n, f, seed);
+        for (const other of others) expect(other, `seed ${seed}`).toEqual(first);
+        for (let slot = f; slot < n; slot++) expect(first![slot]).toBe(`value ${slot}`);
+        for (let slot = 0; slot < f; slot++) expect(['A', 'B', null]).toContain(first![slot]);
+      }
+    },
+  );
 
   it('requires n > 3f', () => {
     expect(() => new ReliableBroadcast({ n: 3, f: 1, self: 0 }, 3, accepts)).toThrow(RangeError);

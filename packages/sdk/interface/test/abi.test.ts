@@ -263,7 +263,7 @@ describe('one value has one form', () => {
     );
   });
 
-  it('refuses a longer form of an integer, a second truth, a second key and trailing bytes', () => {
+  it('rejects an overlong integer, a non-canonical boolean, a duplicate key and trailing bytes', () => {
     expect(attempt(() => new AbiReader(Uint8Array.of(0x80, 0), true).uint())).toBeNull();
     expect(new AbiReader(Uint8Array.of(0x7f), true).uint()).toBe(127);
     expect(attempt(() => new AbiReader(Uint8Array.of(2), true).flag())).toBeNull();

@@ -121,7 +121,7 @@ describe('a driver holds a mechanism to its contract', () => {
       }),
     ],
     [
-      'a message to a stranger',
+      'a message to a non-member',
       'contract',
       /sent a message to "nobody"/,
       (effects) => ({

@@ -426,7 +426,7 @@ describe('hypersync-lincheck', () => {
     });
   });
 
-  it('helps', () => {
+  it('prints its help', () => {
     expect(run(['--help'])).toMatchObject({
       code: 0,
       err: '',
