@@ -230,20 +230,33 @@ describe('round trips are exact', () => {
   });
 });
 
-describe('one value has one form', () => {
+describe('encodings are canonical', () => {
   it('`__proto__` is no key: an object with it does not arrive', () => {
     const value = JSON.parse('{"__proto__":{"polluted":true}}') as Record<string, never>;
     expect(() => decodeValue(encoded((w) => encodeValue(w, value)))).toThrow(RangeError);
   });
 
-  it('whatever a decoder accepts, the encoder writes again byte for byte', () => {
+  it('a mutated encoding is either rejected or the canonical encoding of what it decodes to', () => {
+    const numRuns = 2000;
+    let acceptedCount = 0;
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 40 }), (garbage) => {
-        const accepted = attempt(() => decodeInputs(garbage));
-        if (accepted !== null) expect(encoded((w) => encodeInputs(w, accepted))).toStrictEqual(garbage);
-      }),
-      { numRuns: 5000 },
+      fc.property(
+        uint,
+        fc.array(input, { maxLength: 6 }),
+        fc.nat(),
+        fc.integer({ min: 1, max: 255 }),
+        (now, inputs, offset, mask) => {
+          const original = encoded((w) => encodeInputs(w, { now, inputs }));
+          const mutated = original.map((byte, i) => (i === offset % original.length ? byte ^ mask : byte));
+          const accepted = attempt(() => decodeInputs(mutated));
+          if (accepted === null) return;
+          acceptedCount++;
+          expect(encoded((w) => encodeInputs(w, accepted))).toStrictEqual(mutated);
+        },
+      ),
+      { numRuns, seed: 1 },
     );
+    expect(acceptedCount).toBeGreaterThan(numRuns / 10);
   });
 
   it('no decoder throws anything but RangeError, on garbage and on every truncation', () => {
