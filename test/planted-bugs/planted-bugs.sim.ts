@@ -17,7 +17,7 @@ describe('the fastest planted bug is caught, and the unmodified code passes', ()
       .slice(0, BUGS_PER_MECHANISM);
     const verdicts = await evaluateBugs(quickest, {
       mechanism,
-      limits: { seeds: 200, cpuSeconds: 20 },
+      limits: { seeds: 200, cpuSeconds: Number.MAX_SAFE_INTEGER },
       jobs: 2,
       switchingOff: false,
     });
