@@ -8,7 +8,7 @@ let box = '';
 beforeEach(() => void (box = createStandIns()));
 afterEach(() => rmSync(box, { recursive: true }));
 
-it('Compose finds what was deployed', () => {
+it('Compose reads the tier and revision that deploy.sh recorded', () => {
   writeFileSync(join(box, '.env'), 'HYPERSYNC_LICENSE=/license/license.jwt');
   runWithStandIns(box, ['deploy.sh', '--compose', box, '--tier', 'QM Venture', '--revision', '2', '--yes']);
   const { services } = JSON.parse(

@@ -25,7 +25,7 @@ it.each([
 describe('with --compose', () => {
   const compose = (words: string, fails?: string) => run([...words.split(' '), '--compose', box], fails);
 
-  it('deploy.sh installs, starts what does not run, and then renews node by node', () => {
+  it('deploy.sh installs, starts stopped nodes, and then updates one node at a time', () => {
     const calls = [
       'run --rm -T install',
       'up --no-start install',
@@ -43,7 +43,7 @@ describe('with --compose', () => {
     expect(existsSync(join(box, '.env'))).toBe(false);
   });
 
-  it('rollback.sh goes to what was there before the last change', () => {
+  it('rollback.sh restores the previous tier and revision', () => {
     compose('deploy.sh --tier Basic');
     expect(compose('rollback.sh')).toEqual({ status: 78, calls: [] });
     compose('deploy.sh --tier PRO --revision 2');
@@ -64,17 +64,17 @@ describe('with --compose', () => {
 describe('with --helm', () => {
   const helm = (words: string, fails?: string) => run([...words.split(' '), '--helm', 'hs'], fails);
 
-  it('deploy.sh consents to a loss only with --yes, and fails where Helm does', () => {
+  it('deploy.sh allows the removal of plugins only with --yes, and fails if Helm fails', () => {
     expect(helm('deploy.sh --tier CORE --yes').calls[0]).toContain('allowLoss=true');
     expect(helm('deploy.sh --tier CORE', 'allowLoss=false').status).toBe(69);
   });
 
-  it('rollback.sh takes a number of the history, and has nowhere to go from the first', () => {
+  it('rollback.sh accepts a Helm revision, and refuses to roll back the first one', () => {
     expect(helm('rollback.sh --to 3').calls).toEqual(['rollback hs 3']);
     expect(helm('rollback.sh')).toEqual({ status: 78, calls: [] });
   });
 
-  it('validate.sh wants every pod ready, and checks the installation of each', () => {
+  it('validate.sh requires every pod to be ready, and checks the installation of each', () => {
     expect(helm('validate.sh --namespace ours').calls).toEqual([
       '--namespace=ours wait pods --selector app.kubernetes.io/name=hypersync,app.kubernetes.io/instance=hs --for condition=Ready --timeout 1m',
       ...[0, 1].map((i) => `--namespace=ours exec pod/hs-${i} --container node -- ${check('validate')}`),

@@ -50,12 +50,12 @@ describe('the Helm chart', () => {
     expect(() => template(wrong)).toThrow(new RegExp(`specifications of the schema${named.join('')}`, 's'));
   });
 
-  it('pulls its image with the Secret of a private registry where there is one', () => {
+  it('uses an image pull Secret only if one is configured', () => {
     expect(podOf(render({ image: { pullSecret: 'ours' } }))).toHaveProperty('imagePullSecrets', [{ name: 'ours' }]);
     expect(podOf(render())).not.toHaveProperty('imagePullSecrets');
   });
 
-  it('keeps names as texts that YAML would take for something else', () => {
+  it('quotes names that YAML would parse as booleans', () => {
     const names = {
       licenseSecret: 'no',
       identitiesSecret: 'no',
@@ -75,13 +75,13 @@ describe('the Helm chart', () => {
     expect(template({ revision: 20_270_101 })).toContain('HYPERSYNC_REVISION, value: "20270101"');
   });
 
-  it('says what every container needs, or a namespace with a quota admits no pod', () => {
+  it('sets a memory limit on every container, which namespaces with a quota require', () => {
     const { initContainers, containers } = podOf(render());
     for (const one of [...initContainers, ...containers])
       expect(one, one.name).toHaveProperty('resources.limits.memory');
   });
 
-  it('selects the pods that it makes', () => {
+  it('has selectors that match the labels of its pods', () => {
     const rendered = render();
     const { spec } = rendered.get('StatefulSet');
     const { labels } = spec.template.metadata;
@@ -95,7 +95,7 @@ describe('the Helm chart', () => {
     {},
     { certManager: { issuer: { name: 'ca' } } },
     { licenseSecret: 'license', storage: { className: 'fast', installation: '1Gi', data: '1Gi' } },
-  ])('mounts only volumes that are there, and uses all: %j', (changed) => {
+  ])('mounts exactly the volumes that it declares: %j', (changed) => {
     const rendered = render(changed);
     const pod = podOf(rendered);
     const claims = rendered.get('StatefulSet').spec.volumeClaimTemplates as { metadata: { name: string } }[];
@@ -107,7 +107,7 @@ describe('the Helm chart', () => {
     expect(there.includes('license')).toBe('licenseSecret' in changed);
   });
 
-  it('asks for probes that the API answers, at a port that is there', () => {
+  it('configures probes for existing API paths on a declared port', () => {
     const [node] = podOf(render()).containers as [Container];
     const { paths } = JSON.parse(read('../packages/runtime/api/openapi.json')) as { paths: Record<string, unknown> };
     const probes = [node.startupProbe, node.livenessProbe, node.readinessProbe].map((probe) => probe!.httpGet);
@@ -117,7 +117,7 @@ describe('the Helm chart', () => {
     ).toEqual([]);
   });
 
-  it('gives a node its own keys only, and nothing to write but its data', () => {
+  it("mounts only a node's own keys, and makes only its data and tmp writable", () => {
     const { initContainers, containers } = podOf(render());
     const [node] = containers as [Container];
     const writable = node.volumeMounts.filter(({ readOnly }) => readOnly !== true).map(({ name }) => name);
@@ -127,7 +127,7 @@ describe('the Helm chart', () => {
     for (const one of [...initContainers, ...containers]) expect(one.securityContext, one.name).toEqual(confined);
   });
 
-  it('lets pods follow the EndpointSlices of their service where that is wanted, and ask the API for nothing else', () => {
+  it('grants pods read access to EndpointSlices only if enabled, and no other API access', () => {
     const rendered = render({ endpointSlices: true, rollout: { job: false } });
     const { spec } = rendered.get('StatefulSet').spec.template;
     const [account, role] = ['ServiceAccount', 'Role'].map((kind) => rendered.get(kind));
@@ -171,7 +171,8 @@ describe('the Helm chart', () => {
     expect(nameOf({ revision: 2 })).not.toBe(nameOf());
   });
 
-  it('sets variables that exist', () => expect(unknownVariables(read('helm/templates/statefulset.yaml'))).toEqual([]));
+  it('sets only variables that a node knows', () =>
+    expect(unknownVariables(read('helm/templates/statefulset.yaml'))).toEqual([]));
 });
 
 interface Service {

@@ -7,7 +7,7 @@ import { PACKAGE_DIR } from './programs.ts';
 import { read, unknownVariables } from './node-variables.ts';
 
 describe('the containers', () => {
-  it('run as a user of their own, with variables that exist', () => {
+  it('run as a non-root user, and set only variables that a node knows', () => {
     const file = read('container/Containerfile');
     expect(file).toMatch(/^USER 10001:10001$/m);
     expect(unknownVariables(file)).toEqual([]);
@@ -54,7 +54,7 @@ describe('install.sh', () => {
     expect(run({ ...smaller, HYPERSYNC_ALLOW_LOSS: 'true' })).toEqual([0, '--tier Basic --yes --root ROOT']);
   });
 
-  it('goes back to what an earlier revision had, as after helm rollback, not on to the newest release', () => {
+  it('rolls back to the generation of an earlier revision instead of installing the newest release', () => {
     run();
     run({ HYPERSYNC_REVISION: '11' });
     expect(run({ FAKE_EXIT: '81' })).toEqual([81, 'rollback --to 10 --root ROOT']);
@@ -63,7 +63,7 @@ describe('install.sh', () => {
     expect(run({ HYPERSYNC_REVISION: '11' })).toEqual([0, 'rollback --to 110 --root ROOT']);
   });
 
-  it('lets no node start on what could not be installed or verified', () => {
+  it('fails if installation or verification fails, so that no node starts', () => {
     expect(run({ FAKE_EXIT: '69' })).toEqual([69, '--tier QM Venture --root ROOT']);
     expect(run()).toEqual([0, '--tier QM Venture --root ROOT']);
     expect(run({ FAKE_EXIT: '80' })).toEqual([80, 'verify --root ROOT']);

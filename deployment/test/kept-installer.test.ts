@@ -39,7 +39,7 @@ it("the scripts use the installation's own installer, except that deploy.sh pref
   expect(all()).toEqual(['kept', 'kept', 'path']);
 });
 
-it('they fall back to the PATH if that installer does not start', () => {
+it("the scripts fall back to the PATH if the installation's installer does not start", () => {
   installer('kept', 78);
   installer('path');
   expect(all()).toEqual(['path', 'path', 'path']);

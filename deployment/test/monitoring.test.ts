@@ -26,7 +26,7 @@ const namesIn = (text: string): readonly string[] =>
   text.match(/\b(hypersync|weighted_voting|adaptive_quorum|multisig|fork_detector)_\w+/g) ?? [];
 
 describe('monitoring', () => {
-  it('asks only for metrics that nodes export', () => {
+  it('queries only metrics that nodes export', () => {
     const variables = dashboard.templating.list.map(({ query }) => JSON.stringify(query));
     const asked = [...alerts.map(({ expr }) => expr), ...queries, ...variables].flatMap(namesIn);
     expect(asked.length).toBeGreaterThan(40);
@@ -37,7 +37,7 @@ describe('monitoring', () => {
     expect(dashboard).toEqual(source);
   });
 
-  it('has a dashboard with one data source to choose, and no two panels in one place', () => {
+  it('has a dashboard with one selectable data source and no overlapping panels', () => {
     const { panels } = dashboard;
     expect(new Set(panels.map(({ id }) => id)).size).toBe(panels.length);
     const fixed = panels.flatMap(({ datasource, targets = [] }) => [
@@ -52,7 +52,7 @@ describe('monitoring', () => {
     expect(panels.every(({ gridPos: { x, w } }) => x + w <= 24)).toBe(true);
   });
 
-  it('is scraped, in the example, with the authority that signed the certificates of the nodes', () => {
+  it("has a scrape example that uses HTTPS and the cluster's CA", () => {
     const [, example = ''] = /```yaml\n(rule_files.*?)```/s.exec(read('../README.md')) ?? [];
     const { scrape_configs: jobs } = parse(example) as {
       readonly scrape_configs: readonly {
@@ -65,7 +65,7 @@ describe('monitoring', () => {
     ]);
   });
 
-  it('has for every alert a case in which it fires, one just before, and series near its threshold', () => {
+  it('tests every alert when it fires, just before it fires, and with series near its threshold', () => {
     const tests = CASES.flatMap((file) => (parse(read(file)) as { readonly tests: readonly AlertCases[] }).tests);
     const isTried = ({ alert, expr }: (typeof alerts)[number]): boolean =>
       tests.some(({ input_series: inputs, alert_rule_test: cases }) => {

@@ -51,14 +51,14 @@ function follow(part: string): readonly string[] {
 const optionOf = (call: string | undefined, name: string): string | undefined =>
   new RegExp(`${name}[ =](\\S+)`).exec(call ?? '')?.[1];
 
-describe('the README, followed to the letter,', () => {
-  it('makes services of nodes', () => {
+describe('the commands in the README', () => {
+  it('set up nodes as systemd services', () => {
     expect(follow('Run nodes as services').at(-1)).toBe('systemctl enable --now hypersync@a');
     const made = ['systemd/system/hypersync@.service', 'sysusers.d/hypersync.conf', 'hypersync/a/node.yaml'];
     expect(made.filter((path) => !existsSync(join(box, 'etc', path)))).toEqual([]);
   });
 
-  it('builds the image that compose.yaml starts, and lets its user read what is mounted', () => {
+  it('build the image that compose.yaml starts, and let its user read the mounted files', () => {
     const build = follow('Containers').find((call) => call.startsWith('docker build'));
     expect(existsSync(join(box, optionOf(build, '--file') ?? 'Dockerfile'))).toBe(true);
     const services = Object.values(compose.services);
@@ -67,7 +67,7 @@ describe('the README, followed to the letter,', () => {
     expect([...new Set(mounted)].filter((name) => !README.includes(`sudo chown -R 10001 ${name}`))).toEqual([]);
   });
 
-  it('pushes that image to where the chart has it pulled from', () => {
+  it('push the image to the repository from which the chart pulls it', () => {
     const calls = follow('Kubernetes');
     const { image } = parse(read('helm/values.yaml')) as { readonly image: { readonly tag: string } };
     const pulled = `${optionOf(calls.at(-1), 'image.repository')}:${image.tag}`;

@@ -9,8 +9,8 @@ const FOLDER = join(PACKAGE_DIR, 'registry');
 const SERVICES = ['hyper-registry.service', 'hyper-publish-renew.service'];
 const analyze = (...args: string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' });
 
-describe('the units of a registry', () => {
-  it.each(SERVICES)('%s exposes at most 2.0 of 10', (name) => {
+describe('the systemd units of a registry', () => {
+  it.each(SERVICES)('%s has an exposure score of at most 2.0', (name) => {
     const run = analyze('security', '--offline=true', '--threshold=20', '--no-pager', join(FOLDER, name));
     expect(run).toMatchObject({ status: 0, stderr: '', stdout: expect.stringContaining('Overall exposure level') });
   });

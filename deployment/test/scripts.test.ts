@@ -64,7 +64,7 @@ describe('deploy.sh', () => {
     expect(calls).toEqual(['--tier QM Venture --root BOX/root --license BOX/license.jwt', 'validate --root BOX/root']);
   });
 
-  it('hands a bundle for hosts without a network on, if it can be read', () => {
+  it('passes an offline bundle to the installer if it is readable', () => {
     const bundle = join(box, 'core.tgz');
     expect(run('deploy.sh', ['--tier', 'CORE', '--offline', bundle])).toMatchObject({ status: 78, calls: [] });
     writeFileSync(bundle, '');
@@ -74,7 +74,7 @@ describe('deploy.sh', () => {
     });
   });
 
-  it('hands --yes on, without which nobody can be rid of a recalled version; a plan asks nothing', () => {
+  it('passes --yes to an installation, but not to a plan', () => {
     const args = ['--tier', 'CORE', '--yes', '--config-dir', join(box, 'etc')];
     expect(run('deploy.sh', [...args, '--dry-run'])).toMatchObject({
       status: 0,
@@ -84,7 +84,7 @@ describe('deploy.sh', () => {
     expect(run('rollback.sh', ['--yes'])).toMatchObject({ status: 64 });
   });
 
-  it('keeps the configuration first, readable for nobody else', () => {
+  it('backs up the configuration to a file that only its owner can read', () => {
     run('deploy.sh', ['--tier', 'CORE', '--config-dir', join(box, 'etc')]);
     const [backup] = backups();
     const path = join(box, 'root', 'config-backups', backup ?? 'none');
@@ -92,14 +92,14 @@ describe('deploy.sh', () => {
     expect(execFileSync('tar', ['-xzOf', path, './node.yaml'], { encoding: 'utf8' })).toBe('consensus: {}\n');
   });
 
-  it('leaves a new root that the store takes for its own', async () => {
+  it('creates a root that the package store accepts', async () => {
     const root = join(box, 'root');
     run('deploy.sh', ['--tier', 'CORE', '--config-dir', join(box, 'etc')]);
     expect(readdirSync(root)).toEqual(['config-backups']);
     await openStore({ root, fs: nodeFileSystem, clock: Date }).write('install', async () => {});
   });
 
-  it('has everything else installed so that the user of the nodes can read it', () => {
+  it("installs with modes that let the node's user read the files, even under a strict umask", () => {
     run('deploy.sh', ['--tier', 'CORE', '--config-dir', join(box, 'etc')]);
     expect([join(box, 'root'), join(box, 'calls')].map((path) => statSync(path).mode & 0o777)).toEqual([0o755, 0o644]);
   });
@@ -111,7 +111,7 @@ describe('deploy.sh', () => {
     expect(backups()).toEqual([]);
   });
 
-  it('ends with the exit code of hyper-install and validates nothing then', () => {
+  it('exits with the code of a failed hyper-install, and skips validation', () => {
     const { status, calls } = run('deploy.sh', ['--tier', 'Advanced'], { FAKE_EXIT: '77' });
     expect(status).toBe(77);
     expect(calls).toHaveLength(1);
@@ -143,27 +143,27 @@ describe('deploy.sh', () => {
 });
 
 describe('validate.sh', () => {
-  it('validates; in a dry run it verifies only', () => {
+  it('runs validate, or only verify in a dry run', () => {
     expect(run('validate.sh', []).calls).toEqual(['validate --root BOX/root']);
     expect(run('validate.sh', ['--dry-run']).calls.at(-1)).toBe('verify --root BOX/root');
   });
 });
 
 describe('rollback.sh', () => {
-  it('goes back, then validates, and keeps the configuration', () => {
+  it('rolls back, then validates, and keeps the configuration', () => {
     const { calls } = run('rollback.sh', ['--to', '3', '--config-dir', join(box, 'etc')]);
     expect(calls).toEqual(['rollback --to 3 --root BOX/root', 'validate --root BOX/root']);
     expect(backups()).toHaveLength(1);
   });
-  it('chooses the previous generation by itself', () => {
+  it('defaults to the previous generation', () => {
     expect(run('rollback.sh', ['--config-dir', join(box, 'etc')]).calls[0]).toBe('rollback --root BOX/root');
   });
-  it('refuses a generation that is no number', () => {
+  it('refuses a generation that is not a number', () => {
     expect(run('rollback.sh', ['--to', 'last'])).toMatchObject({ status: 64, calls: [] });
   });
 });
 
-describe('where systemd runs nodes', () => {
+describe('with nodes that run under systemd', () => {
   /**
    * Two nodes; a has an API for everybody, b one for this machine. `started` is the time in seconds when both were
    * started. The host is in a time zone whose name `date` does not know.
@@ -194,7 +194,7 @@ describe('where systemd runs nodes', () => {
     calls.slice(calls.indexOf('validate --root BOX/root') + 1);
   const args = ['--tier', 'CORE', '--config-dir', '/etc/hypersync'];
 
-  it('restarts them one by one, the next when the last is ready', () => {
+  it('restarts them one at a time, and waits for each to be ready', () => {
     const { status, calls } = run('deploy.sh', args, nodes(1));
     expect(status).toBe(0);
     expect(after(calls)).toEqual([
@@ -207,14 +207,14 @@ describe('where systemd runs nodes', () => {
     expect(after(run('rollback.sh', ['--config-dir', '/etc/hypersync'], nodes(1)).calls)).toHaveLength(4);
   });
 
-  it('leaves those alone that run what is in place, and wants them ready all the same', () => {
+  it('does not restart nodes that run the current generation, but checks that they are ready', () => {
     const soon = Math.ceil(Date.now() / 1000) + 60;
     const ran = run('deploy.sh', args, nodes(soon));
     expect([ran.status, after(ran.calls).map((call) => call.split(' ')[0])]).toEqual([0, ['curl', 'curl']]);
     expect(run('deploy.sh', args, { ...nodes(soon), FAKE_DEAD: '3' }).calls).toContain('restart hypersync@a.service');
   });
 
-  it('validate.sh restarts nothing, and says who is not ready or runs an older generation', () => {
+  it('validate.sh restarts nothing, and reports nodes that are not ready or run an older generation', () => {
     const { status, calls, text } = run('validate.sh', [], nodes(1));
     expect([status, after(calls).map((call) => call.split(' ')[0])]).toEqual([0, ['curl', 'curl']]);
     expect(text).toContain('next: systemctl restart hypersync@b.service');
@@ -224,7 +224,7 @@ describe('where systemd runs nodes', () => {
     }
   });
 
-  it('changes nothing without curl, which asks whether they are ready; without nodes nobody needs it', () => {
+  it('changes nothing if curl is missing, unless there are no nodes to check', () => {
     nodes(1);
     const bin = join(box, 'bin');
     rmSync(join(bin, 'curl'));
@@ -239,10 +239,13 @@ describe('where systemd runs nodes', () => {
     expect(run('deploy.sh', args, { PATH: bin }).status).toBe(0);
   });
 
-  it.each([{ FAKE_RESTART: '1' }, { FAKE_READY: '22' }])('stops at the first that does not come back: %j', (fault) => {
-    const { status, calls, text } = run('deploy.sh', args, { ...nodes(1), ...fault });
-    expect(status).toBe(69);
-    expect(calls.join('\n')).not.toContain('@b');
-    expect(text).toContain('next: journalctl -u hypersync@a.service');
-  });
+  it.each([{ FAKE_RESTART: '1' }, { FAKE_READY: '22' }])(
+    'stops at the first node that does not become ready: %j',
+    (fault) => {
+      const { status, calls, text } = run('deploy.sh', args, { ...nodes(1), ...fault });
+      expect(status).toBe(69);
+      expect(calls.join('\n')).not.toContain('@b');
+      expect(text).toContain('next: journalctl -u hypersync@a.service');
+    },
+  );
 });

@@ -10,7 +10,7 @@ describe('the systemd unit', () => {
     expect(text).toMatch(/^RestrictAddressFamilies=.*\bAF_NETLINK\b/m);
   });
 
-  it('lets Node compile, and systemd-notify speak for it', () => {
+  it('allows JIT compilation, and notifications from systemd-notify', () => {
     expect(text).not.toMatch(/^MemoryDenyWriteExecute=/m);
     expect(text).toMatch(/^Type=notify$/m);
     expect(text).toMatch(/^NotifyAccess=all$/m);

@@ -68,7 +68,7 @@ it('reports an interrupted command, like all read-only commands, without recover
   expect(host.disk.stat(`${ROOT}/journal/pending.json`)).toBeNull();
 });
 
-it('names a `current` that was tampered with, and rollback --to replaces it', async () => {
+it('reports a tampered `current` link, which rollback --to replaces', async () => {
   await host.run('--tier', 'core');
   host.disk.remove(`${ROOT}/current`);
   host.disk.makeLink('/etc', `${ROOT}/current`);

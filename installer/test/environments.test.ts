@@ -152,16 +152,19 @@ describe('the platform', () => {
     ['linux', 's390x', glibc, 'linux on s390x'],
     ['darwin', 'arm64', other, 'darwin on arm64'],
     ['win32', 'x64', other, 'win32 on x64'],
-  ])('%s on %s is judged by the installer and by the set-up script', (platform, arch, report, refusal) => {
-    expect(unsupportedPlatform({ platform, arch, report }, () => '')).toBe(refusal);
-    if (refusal === null) return;
-    const pretend = `Object.defineProperties(process, { platform: { value: '${platform}' }, arch: { value: '${arch}' } });
+  ])(
+    'the installer and the set-up script agree on whether %s on %s is supported',
+    (platform, arch, report, refusal) => {
+      expect(unsupportedPlatform({ platform, arch, report }, () => '')).toBe(refusal);
+      if (refusal === null) return;
+      const pretend = `Object.defineProperties(process, { platform: { value: '${platform}' }, arch: { value: '${arch}' } });
       process.report.getReport = () => (${JSON.stringify(report.getReport())});`;
-    const setup = fileURLToPath(new URL('../../deployment/setup.mjs', import.meta.url));
-    const argv = ['--import', `data:text/javascript,${encodeURIComponent(pretend)}`, setup];
-    const ended = spawnSync(process.execPath, argv, { encoding: 'utf8' });
-    expect(ended).toMatchObject({ status: 78, stderr: expect.stringContaining(`this is ${refusal}.`) });
-  });
+      const setup = fileURLToPath(new URL('../../deployment/setup.mjs', import.meta.url));
+      const argv = ['--import', `data:text/javascript,${encodeURIComponent(pretend)}`, setup];
+      const ended = spawnSync(process.execPath, argv, { encoding: 'utf8' });
+      expect(ended).toMatchObject({ status: 78, stderr: expect.stringContaining(`this is ${refusal}.`) });
+    },
+  );
 
   it('if unsupported, allows making a bundle but no installation', async () => {
     const host = new Host(await createFakeVendor({ mechanisms: ['gossip'], tiers: ['core'] }));

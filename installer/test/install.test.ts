@@ -18,8 +18,8 @@ async function license(...[tier, terms]: Parameters<FakeVendor['license']>): Pro
 
 const nothingOnDisk = (): void => expect(host.disk.stat(ROOT)).toBeNull();
 
-describe('a new host', () => {
-  it('gets CORE without a license, verified and tested', async () => {
+describe('an installation on a new host', () => {
+  it('installs, verifies and self-tests CORE without a license', async () => {
     const run = await host.json('--tier', 'core');
     expect(run).toMatchObject({ code: 0, json: { kind: 'apply', changed: true, generation: 1, tier: 'core' } });
     expect(run.json.changes.map((change: { id: string; action: string }) => `${change.action} ${change.id}`)).toEqual([
@@ -35,7 +35,7 @@ describe('a new host', () => {
     expect((await host.json('validate')).code).toBe(0);
   });
 
-  it('gets PRO with a PRO license, and keeps the license for later', async () => {
+  it('installs PRO with a PRO license, and saves the license', async () => {
     const run = await host.json('--tier', 'PRO', '--license', await license('pro'));
     expect(run).toMatchObject({ code: 0, json: { tier: 'pro' } });
     expect(run.json.changes).toHaveLength(5);
@@ -139,7 +139,7 @@ describe('the license is checked first', () => {
     nothingOnDisk();
   });
 
-  it('L04 a clock that was set back: no new installation', async () => {
+  it('L04 refuses a new installation after the clock was set back', async () => {
     host.clock.set(vendor.now - 3_600_000);
     const path = await license('pro', { issuedAt: vendor.now - 86_400_000, notBefore: vendor.now - 86_400_000 });
     expect((await host.json('--tier', 'pro', '--license', path)).json.error.code).toBe('HS-1304');
@@ -147,7 +147,7 @@ describe('the license is checked first', () => {
     nothingOnDisk();
   });
 
-  it('L06 expired: upgrade in grace, nothing new after it; verify, validate and rollback always', async () => {
+  it('L06 an expired license allows upgrades only in the grace period, and always verify, validate and rollback', async () => {
     vendor.repository.lifetimes['timestamp'] = 400;
     vendor.repository.lifetimes['snapshot'] = 400;
     vendor.repository.lifetimes['targets'] = 400;
@@ -348,7 +348,7 @@ describe('registry kind', () => {
   });
 });
 
-it('L01 no source of settings replaces the anchor', async () => {
+it('L01 no flag, variable or file can replace the trust anchor', async () => {
   host.overrides = { anchor: null };
   for (const command of [
     ['--tier', 'core'],

@@ -92,7 +92,7 @@ describe('a Node.js that has moved', () => {
   });
 });
 
-it('restores its own Node.js, and keeps it when it runs on it', async () => {
+it('restores its bundled Node.js, and keeps it while running on it', async () => {
   const [brought, own] = [nodeAt('brought'), join(host.root, 'bin/nodejs')];
   use({ nodePath: brought, bringsNode: true });
   await host.run('--tier', 'core');

@@ -45,7 +45,7 @@ function start(root: string, ...argv: string[]) {
 
 const run = (root: string, ...argv: string[]): Promise<Ended> => start(root, ...argv).ended;
 
-it('installs, tests itself with a process of the installed runtime, and rolls back', async () => {
+it('installs, runs the self-test in a process of the installed runtime, and rolls back', async () => {
   const root = join(box, 'whole way');
   expect(await run(root, '--tier', 'core')).toMatchObject({
     code: 0,
@@ -118,7 +118,7 @@ it('SIGINT during a download or SIGHUP during a self-test exits with 130 and kee
   served.vendor.publish();
 });
 
-it('two installers at once: one works, the other says 75, or waits and then has nothing to do', async () => {
+it('of two concurrent installers, the second exits with 75, or waits and then has nothing to do', async () => {
   const root = join(box, 'two');
   await run(root, '--tier', 'core');
   await served.vendor.addPlugin('gossip', '1.7.0');

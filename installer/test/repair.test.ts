@@ -62,7 +62,7 @@ async function complaints(host: RealHost): Promise<readonly Finding[]> {
 }
 
 it.each(Object.entries(DAMAGE))(
-  'any path that was %s is repaired by the command that is named',
+  'the suggested command repairs any path that was %s',
   async (_, damage) => {
     const host = new RealHost(vendor);
     await host.run('--tier', 'pro', '--license', license);
@@ -95,7 +95,7 @@ it.each(Object.entries(DAMAGE))(
   120_000,
 );
 
-it('verify names the repair with the tier, the root and the mirror, without its credentials', async () => {
+it('verify suggests a repair command with the tier, the root and the mirror, but no credentials', async () => {
   const host = new RealHost(vendor);
   await host.run('--tier', 'pro', '--license', license);
   removeAll(join(host.root, 'current'));
@@ -122,7 +122,7 @@ it('says why it writes a generation again, and does not offer a rollback to the 
   expect(await host.run('upgrade')).toMatchObject({ code: 0, stdout: expect.not.stringContaining('rollback') });
 });
 
-it('does not name a repair that would leave an inactive generation damaged', async () => {
+it('does not suggest a repair that would leave an inactive generation damaged', async () => {
   const host = new RealHost(vendor);
   await host.run('--tier', 'core');
   await host.run('--tier', 'pro', '--license', license);

@@ -14,7 +14,7 @@ async function hostThatRan(...versions: readonly string[]): Promise<Host> {
   return host;
 }
 
-it('a rollback warns if it leaves the runtimes that support feature version 2', async () => {
+it('a rollback warns if the older runtime does not support feature version 2', async () => {
   const host = await hostThatRan('0.1.0', '0.2.0', '0.2.1');
   expect((await host.run('rollback')).stderr).not.toContain('feature version');
   expect(await host.run('rollback')).toMatchObject({ code: 0, stderr: expect.stringMatching(WARNING) });

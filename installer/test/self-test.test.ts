@@ -27,10 +27,10 @@ it.each([
   ['fails', failed, 'HS-1608'],
   ['hangs', { ...passed, exitCode: null, timedOut: true }, 'HS-1609'],
   ['crashes', { ...passed, exitCode: null, stdout: '', stderr: 'Segmentation fault' }, 'HS-1608'],
-  ['says nothing', { ...passed, stdout: '' }, 'HS-1608'],
-  ['says that it is not ok', { ...passed, stdout: '{"ok":false}' }, 'HS-1608'],
+  ['prints nothing', { ...passed, stdout: '' }, 'HS-1608'],
+  ['reports a failure', { ...passed, stdout: '{"ok":false}' }, 'HS-1608'],
 ])(
-  'C06 an upgrade that %s: the old generation comes back, the new one is not chosen again',
+  'C06 if the self-test of an upgrade %s, the old generation is restored and the new one is not chosen again',
   async (_name, outcome, code) => {
     await host.run('--tier', 'core');
     await vendor.addPlugin('gossip', '1.1.0');
@@ -47,7 +47,7 @@ it.each([
   },
 );
 
-it('tests what an interrupted command left untested', async () => {
+it('self-tests a generation that an interrupted command left untested', async () => {
   await host.run('--tier', 'core');
   host.disk.remove(`${ROOT}/generations/1.health.json`);
   let tests = 0;

@@ -23,7 +23,7 @@ function config(text: string): string {
   return path;
 }
 
-describe('where settings come from', () => {
+describe('the sources of settings', () => {
   it('flags override the environment, which overrides the file and the defaults', async () => {
     const path = config('tier: core\nroot: /srv/file\nregistry: http://127.0.0.1:1\n');
     await host.run('--config', path);
@@ -56,7 +56,7 @@ describe('where settings come from', () => {
   });
 });
 
-describe('what is refused', () => {
+describe('invalid settings', () => {
   it.each([
     ['teir: core', 'HS-1007', /no setting "teir"/],
     ['anchor: {}', 'HS-1007', /no setting "anchor"/],
@@ -66,18 +66,18 @@ describe('what is refused', () => {
     ['wait: soon', 'HS-1007', /not a number of seconds/],
     ['a: &x 1\nb: *x', 'HS-1104', /./],
     ['root: "', 'HS-1104', /./],
-  ])('%j in a file: %s', async (text, code, words) => {
+  ])('refuses %j in a file: %s', async (text, code, words) => {
     const { json } = await host.json('--tier', 'core', '--config', config(text));
     expect(json.error).toMatchObject({ code, message: expect.stringMatching(words) });
   });
 
-  it('a named file that is missing or is a directory', async () => {
+  it('refuses a configured file that is missing or is a directory', async () => {
     for (const path of [join(box, 'none.yaml'), box]) {
       expect((await host.json('generations', '--config', path)).json.error.code).toBe('HS-1004');
     }
   });
 
-  it('an unreadable license, token or CA file', async () => {
+  it('refuses an unreadable license, token or CA file', async () => {
     for (const option of ['--license', '--token-file', '--ca']) {
       const run = await host.json('--tier', 'core', option, join(box, 'none'));
       if (option === '--license') expect(run.code, 'CORE needs none, so it is not looked at').toBe(0);

@@ -95,7 +95,7 @@ describe.each(['status', 'doctor'])('%s', (command) => {
   });
 });
 
-it('completion completes commands and flags in bash, whatever the settings are', async () => {
+it('bash completion completes commands and flags, regardless of the settings', async () => {
   host.overrides = { env: { HYPERSYNC_WAIT: 'soon' } };
   const { stdout } = await host.run('completion', 'bash');
   const complete = (...words: string[]): string => {

@@ -117,7 +117,7 @@ test('gives up on a publication that never ends, and leaves nothing behind', asy
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test.each(['copy', 'copy.tar'])('a tree with a fault is not backed up as if it were whole: %s', async (name) => {
+test.each(['copy', 'copy.tar'])('a backup does not present a damaged tree as intact: %s', async (name) => {
   rmSync(join(tree, 'packages/@hypersync/mechanism-raft/-/mechanism-raft-1.0.0.tgz'));
   await expect(backup(tree, join(folder, name), clock())).rejects.toThrow(
     expect.objectContaining({
@@ -128,13 +128,13 @@ test.each(['copy', 'copy.tar'])('a tree with a fault is not backed up as if it w
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('stale metadata is no reason not to back up', async () => {
+test('a backup succeeds with expired metadata, and reports it', async () => {
   const report = await backup(tree, join(folder, 'copy'), { clock: fixedClock(vendor.now + 1000 * 86_400_000) });
   expect(report.check.faults.map((fault) => fault.kind)).toEqual(['stale']);
   expect(existsSync(join(folder, 'copy/registry.json'))).toBe(true);
 });
 
-test('nothing is overwritten, and what is left of a killed backup is no obstacle', async () => {
+test('a backup overwrites nothing, and is not blocked by the remains of a killed one', async () => {
   mkdirSync(join(folder, 'there'));
   await expect(backup(tree, join(folder, 'there'), clock())).rejects.toThrow(
     expect.objectContaining({ code: 'HS-1005' }),
@@ -146,7 +146,7 @@ test('nothing is overwritten, and what is left of a killed backup is no obstacle
   expect(existsSync(join(folder, 'copy/x'))).toBe(false);
 });
 
-test('where nothing can be created, the error says where', async () => {
+test('a destination that cannot be created is named in the error', async () => {
   await expect(backup(tree, join(tree, 'access.json/copy'), clock())).rejects.toThrow(
     expect.objectContaining({ code: 'HS-1005', message: expect.stringContaining('access.json/copy') }),
   );

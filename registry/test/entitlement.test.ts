@@ -49,7 +49,7 @@ function addressesOf(target: Target): readonly (readonly [string, string])[] {
 
 describe.each(TOKENS)('a token of the kind %s', (kind) => {
   test.each(TARGETS.map((target, i) => [target, MATRIX[kind][i]] as const))(
-    '%s is %i under every address, by GET and HEAD',
+    '%s answers %i at every URL, for GET and HEAD',
     async (target, expected) => {
       for (const [name, address] of addressesOf(target)) {
         for (const method of ['GET', 'HEAD']) {
@@ -61,7 +61,7 @@ describe.each(TOKENS)('a token of the kind %s', (kind) => {
     },
   );
 
-  test.each(['core', 'basic', 'pro'] as const)('the same within /tiers/%s/', async (view) => {
+  test.each(['core', 'basic', 'pro'] as const)('gets the same access under /tiers/%s/', async (view) => {
     for (const target of TARGETS) {
       for (const [name, address] of addressesOf(target)) {
         const answer = await bench.get(`/tiers/${view}${address}`, { token: tokens.get(kind) ?? null });
@@ -71,7 +71,7 @@ describe.each(TOKENS)('a token of the kind %s', (kind) => {
   });
 });
 
-test('the tier manifest, a TUF target, needs its tier', async () => {
+test("needs a tier's license to fetch its manifest, which is a TUF target", async () => {
   const targets = [...bench.vendor.repository.files.keys()].filter((path) => path.startsWith('targets/'));
   const seen: Record<string, number[]> = {};
   for (const path of targets) {
@@ -108,7 +108,7 @@ test('the tier manifest, a TUF target, needs its tier', async () => {
   });
 });
 
-test('without a license, what exists and what does not cannot be told apart (attack N23)', async () => {
+test('without a license, existing and missing packages are indistinguishable (attack N23)', async () => {
   const answers = [];
   for (const base of ['mechanism-paxos', 'mechanism-nowhere']) {
     for (const [, spell] of SPELLINGS) {
@@ -191,7 +191,7 @@ const ODD = [
   '*',
 ];
 
-test.each(ODD)('%s reaches nothing', async (target) => {
+test.each(ODD)('the path %s serves no content', async (target) => {
   expect((await bench.get(target)).status).toBe(401);
   expect((await bench.get(target, { token: tokens.get('qm-imperium') ?? null })).status).toBe(404);
 });

@@ -60,12 +60,12 @@ const DAMAGE: readonly (readonly [string, () => void, readonly string[]])[] = [
     ],
   ],
   [
-    'a registry signature that is gone',
+    'a missing registry signature',
     () => edit(`packages/${RAFT}/packument.json`, /"signatures":\[.*?\]/, '"signatures":[]'),
     [`unsigned: packages/${RAFT}/packument.json: 1.0.0: has no registry signature`],
   ],
   [
-    'a registry signature over something else',
+    'a registry signature over other content',
     () => edit(`packages/${RAFT}/packument.json`, /"sig":"(.{8})../, '"sig":"$1AA'),
     [`unsigned: packages/${RAFT}/packument.json: 1.0.0: its registry signature does not verify`],
   ],
@@ -90,7 +90,7 @@ const DAMAGE: readonly (readonly [string, () => void, readonly string[]])[] = [
     ],
   ],
   [
-    'a file that nothing leads to',
+    'an unreferenced file',
     () => write(`packages/${RAFT}/-/left-behind.tgz`, 'x'),
     [`orphan: packages/${RAFT}/-/left-behind.tgz: nothing references this file`],
   ],
@@ -110,12 +110,12 @@ const DAMAGE: readonly (readonly [string, () => void, readonly string[]])[] = [
     ],
   ],
   [
-    'a view of what is not published',
+    'a view of an unpublished package',
     () => edit('views/pro.json', `"${RAFT}":["1.0.0"]`, `"${RAFT}":["1.0.0","9.9.9"]`),
     [`contradiction: views/pro.json: lists ${RAFT}@9.9.9, which is not published`],
   ],
   [
-    'a release counter that went back',
+    'a decreased release counter',
     () => edit('registry.json', '"release":1', '"release":0'),
     ['core', 'basic', 'pro'].map(
       (tier) => `contradiction: registry.json: release 0 is older than release 1 in the manifest of ${tier}`,
@@ -123,12 +123,12 @@ const DAMAGE: readonly (readonly [string, () => void, readonly string[]])[] = [
   ],
 ];
 
-test.each(DAMAGE)('%s', async (_, damage, expected) => {
+test.each(DAMAGE)('reports %s', async (_, damage, expected) => {
   damage();
   expect(await faults()).toEqual(expected);
 });
 
-test('a package that a signed manifest names and nobody published', async () => {
+test('reports an unpublished package that a signed manifest lists', async () => {
   edit('access.json', `"${RAFT}":"basic",`, '');
   for (const tier of ['basic', 'pro']) {
     const view = JSON.parse(read(`views/${tier}.json`)) as { packages: Record<string, string[]> };
@@ -140,7 +140,7 @@ test('a package that a signed manifest names and nobody published', async () => 
   );
 });
 
-test('what would keep the server from starting is said as the server says it', async () => {
+test("reports a fault that would stop the server, with the server's message", async () => {
   rmSync(join(tree, 'access.json'));
   expect(await faults()).toEqual([`refused: .: ${join(tree, 'access.json')} is missing.`]);
 });
@@ -155,13 +155,13 @@ test('a tier manifest that was changed after signing is refused, the rest is sti
   expect(found[1]).toMatch(/^orphan: /);
 });
 
-test('metadata that has expired is stale, and nothing else is hidden by it', async () => {
+test('expired metadata is reported as stale, and does not hide other faults', async () => {
   write(`packages/${RAFT}/-/left-behind.tgz`, 'x');
   const found = await faults(vendor.now + 1000 * 86_400_000);
   expect(found.map((line) => line.split(':')[0])).toEqual(['stale', 'orphan']);
 });
 
-test('a withdrawn version that the packument leaves out is no orphan', async () => {
+test('a withdrawn version that the packument omits is not reported as an orphan', async () => {
   const other = await createFakeVendor();
   await other.addPlugin('raft', '1.1.0');
   await other.addPlugin('raft', '1.2.0');

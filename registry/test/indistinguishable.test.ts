@@ -89,7 +89,7 @@ async function stepsOf(identity: Identity, address: string, base: string): Promi
  */
 describe.each(WITHOUT.map((identity) => [identity.kind, identity] as const))('%s', (_, identity) => {
   it.each(['', '/tiers/core', '/tiers/pro', '/tiers/qm-imperium'].flatMap((view) => ADDRESSES.map((at) => view + at)))(
-    'the same work for what exists and what does not: %s',
+    'takes the same steps for an existing and a missing package: %s',
     async (address) => {
       const known = await stepsOf(identity, address, 'mechanism-paxos');
       expect(known.at(-1)).toMatch(/^HS-180[12] /);

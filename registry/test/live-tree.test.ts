@@ -38,7 +38,7 @@ test('an inaccessible journal is an error, not an endless publication', async ()
   expect((await bench.get('/-/whoami', { token })).status).toBe(401);
 });
 
-test('a new state whose last file comes late is served as soon as it is there', async () => {
+test('a publication whose last file arrives late is served as soon as it is complete', async () => {
   const { errors, logger } = listening();
   await using bench = await openBench({ server: { logger } });
   const token = await bench.vendor.license('pro');
@@ -51,7 +51,7 @@ test('a new state whose last file comes late is served as soon as it is there', 
   expect((await bench.get('/-/whoami', { token })).status).toBe(401);
 });
 
-test('bundles, timestamp and roots are of the same state as everything else', async () => {
+test('bundles, the timestamp and roots are served from the same snapshot of the tree as everything else', async () => {
   await using bench = await openBench();
   const { vendor, tree } = bench;
   const token = await vendor.license('pro');

@@ -84,7 +84,7 @@ test('serve keeps running after its log pipe is closed', async () => {
   expect(await once(child, 'exit')).toEqual([0, null]);
 });
 
-test('serve speaks TLS', async () => {
+test('serve supports TLS', async () => {
   const certificates = fileURLToPath(
     new URL('../../packages/delivery/registry-client/test/fixtures/', import.meta.url),
   );
@@ -132,7 +132,7 @@ test('serve refuses a tree without access.json, and says so on stderr', async ()
   expect(stderr).toContain('HS-1808');
 });
 
-test('fsck: 0 and a line, or 65 and what is wrong', async () => {
+test('fsck exits with 0 and a summary, or with 65 and the faults', async () => {
   expect(await run(['fsck', '--tree', tree])).toMatchObject({
     exitCode: 0,
     stdout: expect.stringMatching(/5 packages, 5 versions, 3 tiers, \d+ files: no problems found\n$/),
@@ -150,7 +150,7 @@ test('fsck: 0 and a line, or 65 and what is wrong', async () => {
   );
 });
 
-test('backup says how much it wrote', async () => {
+test('backup reports how much it wrote', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'to-'));
   const { exitCode, stdout } = await run(['backup', '--tree', tree, '--to', join(folder, 'x.tar'), '--output', 'json']);
   expect(exitCode).toBe(0);
@@ -173,7 +173,7 @@ test.each([
   expect((exitCode === 0 ? result.stdout : result.stderr).length).toBeGreaterThan(3);
 });
 
-test('the program has an entry that can be started', () => {
+test('the entry point runs as a process', () => {
   const manifest = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
     bin: Record<string, string>;
   };

@@ -66,7 +66,7 @@ describe('responses', () => {
     expect(head.headers['content-length']).toBe(answer.headers['content-length']);
   });
 
-  test('a valid ETag is no way around the license', async () => {
+  test('a valid ETag does not bypass the license check', async () => {
     await using bench = await openBench();
     const { headers } = await bench.get(TARBALL, { token: await bench.vendor.license('pro') });
     for (const etag of [headers.etag ?? '', '*']) {
@@ -83,7 +83,7 @@ describe('responses', () => {
     ['bytes=-5', 200, 0, null],
     ['bytes=0-1,3-4', 200, 0, null],
     ['lines=1-2', 200, 0, null],
-  ])('Range: %s is %i', async (range, status, start, end) => {
+  ])('the header Range: %s gets status %i', async (range, status, start, end) => {
     await using bench = await openBench();
     const token = await bench.vendor.license('pro');
     const whole = Buffer.from(bench.vendor.artifacts.get(`${RAFT}@1.0.0`)?.tarball ?? []);
@@ -99,7 +99,7 @@ describe('responses', () => {
     expect([stale.status, stale.body.length]).toEqual([200, whole.length]);
   });
 
-  test('packuments: full and abbreviated, gzip, ETag per form, and their own Vary', async () => {
+  test('packuments are served in full and abbreviated form and with gzip, with an ETag per form and a Vary header', async () => {
     await using bench = await openBench();
     const token = await bench.vendor.license('pro');
     const full = await bench.get(PACKUMENT, { token });
@@ -144,7 +144,7 @@ describe('responses', () => {
     expect(versions['1.0.0']?.dist).not.toHaveProperty('attestations');
   });
 
-  test('tarballs lie at the public origin, whatever Host the client claims; within a view, below that view', async () => {
+  test("tarball URLs use the public origin and the view's prefix, regardless of the Host header", async () => {
     await using bench = await openBench({ server: { origin: 'https://registry.example' } });
     const token = await bench.vendor.license('pro');
     const headers = { host: 'evil.example', 'x-forwarded-host': 'evil.example' };
@@ -154,7 +154,7 @@ describe('responses', () => {
     expect(view.versions['1.0.0']?.dist.tarball).toBe(`https://registry.example/tiers/basic${TARBALL}`);
   });
 
-  test('bundle and attestations: the same bundle, as bytes and as npm wants it', async () => {
+  test("the bundle and attestations endpoints serve the same bundle, raw and in npm's format", async () => {
     await using bench = await openBench();
     const token = await bench.vendor.license('pro');
     const bundle = await bench.get('/-/hypersync/bundles/mechanism-raft-1.0.0.sigstore.json', { token });
@@ -203,7 +203,7 @@ describe('responses', () => {
     expect((await bench.get('/-/v1/search?text=x', { token: 'bad' })).status).toBe(401);
   });
 
-  test('TUF metadata is served as signed; only the timestamp is asked for again', async () => {
+  test('TUF metadata is served unchanged, and only the timestamp must be revalidated', async () => {
     await using bench = await openBench();
     for (const [path, bytes] of bench.vendor.repository.files) {
       if (!path.startsWith('metadata/')) continue;
@@ -237,7 +237,7 @@ describe('withdrawn versions', () => {
   }
 
   test.each(['hidden', 'block'] as const)(
-    '%s: gone from packuments and search, still there for locks that hold it',
+    '%s: omitted from packuments and search, but still downloadable for lock files',
     async (level) => {
       await using bench = await withYank(level, (vendor) => vendor.addPlugin('raft', '1.1.0'));
       const token = await bench.vendor.license('pro');
@@ -250,7 +250,7 @@ describe('withdrawn versions', () => {
     },
   );
 
-  test('a withdrawn version that its publisher left out of the packument is still there for locks', async () => {
+  test('a withdrawn version that the packument omits is still downloadable for lock files', async () => {
     await using bench = await withYank('block', (vendor) => vendor.addPlugin('raft', '1.1.0'));
     const token = await bench.vendor.license('pro');
     const file = join(bench.tree, 'packages', RAFT, 'packument.json');
@@ -318,7 +318,7 @@ describe('withdrawn versions', () => {
     expect((await bench.get(`/${RAFT}/latest`, { token })).json()['version']).toBe('1.0.0');
   });
 
-  test('a candidate is listed for who asks for it, never as latest, and in no view', async () => {
+  test('a candidate is listed in its packument, but never as latest or in a view', async () => {
     const vendor = await createFakeVendor();
     await vendor.addPlugin('raft', '2.0.0');
     await using bench = await openBench({ vendor });
@@ -361,7 +361,7 @@ describe('a tree that changes', () => {
     });
   });
 
-  test('a publication that begins while the tree is read is waited for', async () => {
+  test('a publication that begins during a read of the tree is awaited', async () => {
     let journal = '';
     const info = (_: object, message: string): void => {
       if (message === 'loaded the registry tree' && journal !== '') writeFileSync(journal, '{}');
@@ -396,7 +396,7 @@ describe('a tree that changes', () => {
     expect(Object.keys((await packumentOf(bench, PACKUMENT, token)).versions)).toEqual(['1.0.0', '1.1.0']);
   });
 
-  test('while a publication is under way, the state before it is served', async () => {
+  test('the previous state is served while a publication is in progress', async () => {
     await using bench = await openBench();
     const token = await bench.vendor.license('pro');
     mkdirSync(join(bench.tree, '.publish'));
@@ -425,7 +425,7 @@ describe('a tree that changes', () => {
     ['is tampered with', (file: string) => writeFileSync(file, Buffer.from('other bytes'))],
     ['is missing', (file: string) => rmSync(file)],
     [
-      'leads out of the tree',
+      'links outside the tree',
       (file: string) => {
         rmSync(file);
         symlinkSync('/etc/passwd', file);
@@ -440,7 +440,7 @@ describe('a tree that changes', () => {
     expect(answer.body.toString()).not.toContain('root:');
   });
 
-  test('a bundle or signed file that leads out of the tree is not served', async () => {
+  test('a bundle or signed file that links outside the tree is not served', async () => {
     await using bench = await openBench();
     const token = await bench.vendor.license('pro');
     const outside = join(bench.tree, '..', 'outside.json');
@@ -465,7 +465,7 @@ describe('a tree that changes', () => {
   });
 });
 
-describe('start', () => {
+describe('starting the server', () => {
   test.each([
     ['access.json is missing', 'access.json', null],
     ['access.json is malformed', 'access.json', '{}'],
@@ -474,7 +474,11 @@ describe('start', () => {
       'access.json',
       '{"schemaVersion":1,"kind":"access","packages":{"@hypersync/runtime":"free"}}',
     ],
-    ['access.json has a key twice', 'access.json', '{"schemaVersion":1,"kind":"access","packages":{},"packages":{}}'],
+    [
+      'access.json has a duplicate key',
+      'access.json',
+      '{"schemaVersion":1,"kind":"access","packages":{},"packages":{}}',
+    ],
     ['registry.json is missing', 'registry.json', null],
     ['the tree was never signed', 'tuf/metadata/1.root.json', null],
     ['the timestamp is missing', 'tuf/metadata/timestamp.json', null],
@@ -491,12 +495,12 @@ describe('start', () => {
       '{"schemaVersion":1,"kind":"tier-view","tier":"pro","packages":{}}',
     ],
     [
-      'a view shows what its tier does not have',
+      'a view lists a package outside its tier',
       'views/core.json',
       `{"schemaVersion":1,"kind":"tier-view","tier":"core","packages":{"${RAFT}":["1.0.0"]}}`,
     ],
     [
-      'a view shows what nobody has',
+      'a view lists an unknown package',
       'views/core.json',
       '{"schemaVersion":1,"kind":"tier-view","tier":"core","packages":{"@hypersync/x":["1.0.0"]}}',
     ],
@@ -524,7 +528,7 @@ describe('start', () => {
     expect((await bench.get('/-/hypersync/tuf/metadata/timestamp.json')).status).toBe(200);
   });
 
-  test('a port that is taken is an error that says so', async () => {
+  test('fails with a clear error if the port is in use', async () => {
     await using bench = await openBench();
     const other = await createRegistryServer({ tree: bench.tree });
     const port = Number(new URL(bench.address).port);
@@ -535,7 +539,7 @@ describe('start', () => {
   });
 });
 
-describe('what a server must not do', () => {
+describe('server hardening', () => {
   test('no token ever reaches the log', async () => {
     const lines: string[] = [];
     const note = (facts: object, message: string): void => void lines.push(JSON.stringify({ facts, message }));
@@ -551,7 +555,7 @@ describe('what a server must not do', () => {
       expect(lines.join('\n')).not.toContain(secret);
   });
 
-  test('a body is never read: an upload without end is answered at once and cut off', async () => {
+  test('an endless upload is answered at once and cut off without reading its body', async () => {
     await using bench = await openBench();
     const { port } = new URL(bench.address);
     const answer = await new Promise<string>((resolve) => {
@@ -567,7 +571,7 @@ describe('what a server must not do', () => {
     expect(answer).toMatch(/^HTTP\/1\.1 405 /);
   });
 
-  test('headers without end are refused', async () => {
+  test('endless headers are refused', async () => {
     await using bench = await openBench();
     const answer = await bench.get('/-/ping', { headers: { 'x-long': 'a'.repeat(20_000) } });
     expect(answer.status).toBe(431);

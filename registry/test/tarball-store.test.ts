@@ -23,7 +23,7 @@ async function bytesOf(tarball: Tarball): Promise<Buffer> {
 test.each([
   ['small, from memory', 3000],
   ['large, streamed', 300_000],
-])('%s: exactly the bytes, or nothing', async (_, size) => {
+])('%s: returns the exact bytes, or refuses a digest mismatch', async (_, size) => {
   const store = createTarballStore(folder, LIMITS);
   const bytes = seededRandom(size).bytes(size);
   const sha512 = put('a.tgz', bytes);
@@ -35,7 +35,7 @@ test.each([
   await expect(store.read('b.tgz', sha512)).rejects.toThrow(expect.objectContaining({ code: 'HS-1807' }));
 });
 
-test('a large tarball that is replaced is hashed anew', async () => {
+test('a large tarball that is replaced is hashed again', async () => {
   const store = createTarballStore(folder, LIMITS);
   const first = put('a.tgz', seededRandom(1).bytes(300_000));
   await store.read('a.tgz', first);
@@ -52,7 +52,7 @@ test('computes the digest if none is given', async () => {
   expect((await store.read('b.tgz', null)).sha512).toBe(large);
 });
 
-test('a failure is not remembered', async () => {
+test('a failure is not cached', async () => {
   const store = createTarballStore(folder, LIMITS);
   const bytes = seededRandom(1).bytes(100);
   await expect(store.read('a.tgz', sha512Hex(bytes))).rejects.toThrow(expect.objectContaining({ code: 'HS-1807' }));

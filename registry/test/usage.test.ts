@@ -6,7 +6,7 @@ import { openBench, vendorWithRevokedLicense } from './fixture.ts';
 const RAFT = '/@hypersync/mechanism-raft/-/mechanism-raft-1.0.0.tgz';
 
 describe('a rate limit', () => {
-  it("allows a minute's worth at once, and then the rate, for each customer separately", () => {
+  it("allows a burst of one minute's requests and then the steady rate, per customer", () => {
     let now = 0;
     const limits = new RateLimits(parseRateLimits(['2', 'Big=Corp=10', 'Free=0']), () => now);
     const allowed = (customer: string): number => {

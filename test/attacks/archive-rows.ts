@@ -98,7 +98,7 @@ function raced(outside: string): FileSystem {
 export const ARCHIVE_ROWS: readonly AttackRow[] = [
   {
     id: 'X01',
-    name: 'absolute and climbing paths',
+    name: 'absolute paths and path traversal',
     cases: [
       ...[
         '/etc/passwd',
@@ -127,7 +127,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'X02',
-    name: 'any link',
+    name: 'symbolic and hard links',
     cases: [
       link('a symbolic link within the package', '2', 'plugin.mjs'),
       link('a symbolic link out of it', '2', '../../x'),
@@ -140,10 +140,10 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
     ],
   },
   { id: 'X03', name: 'a hard link to an absolute path', cases: [link('/etc/passwd', '1', '/etc/passwd')] },
-  { id: 'X04', name: 'a hard link that climbs', cases: [link('../../x', '1', '../../x')] },
+  { id: 'X04', name: 'a hard link with path traversal', cases: [link('../../x', '1', '../../x')] },
   {
     id: 'X05',
-    name: 'paths of other systems',
+    name: 'Windows paths',
     cases: [
       'package/C:../x',
       'package/c:..\\x',
@@ -155,7 +155,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'X06',
-    name: 'through a linked folder',
+    name: 'writing through a linked folder',
     cases: [
       hostile(
         'a link, then a file below it',
@@ -182,7 +182,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'X08',
-    name: 'names that some disk takes for one',
+    name: 'names that collide on some file systems',
     cases: [
       pair('package/Other.mjs', 'package/other.mjs'),
       pair('package/A/x', 'package/a/y'),
@@ -195,7 +195,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'X09',
-    name: 'a link planted between look and open',
+    name: 'a link planted between check and use',
     cases: [
       {
         label: 'in place of a file that is being unpacked',
@@ -217,11 +217,11 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
     id: 'X10',
     name: 'a size smuggled in by an extended header',
     cases: [
-      extended('PAX size, the true one', 'size=1'),
+      extended('a PAX size that is correct', 'size=1'),
       extended('PAX size, longer than the archive', 'size=1000000', { saying: /Truncated|extended headers/ }),
-      extended('PAX size for all that follows', 'size=1', { letter: 'g' }),
+      extended('a global PAX size', 'size=1', { letter: 'g' }),
       hostile(
-        'x, then L, then a file',
+        'a PAX header, then a GNU long name, then a file',
         beside(
           member({
             path: 'package/PaxHeader',
@@ -243,7 +243,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
   { id: 'X12', name: 'a PAX path that looks like a number', cases: [extended('12345', 'path=12345')] },
   {
     id: 'X13',
-    name: 'sizes that are none',
+    name: 'invalid sizes',
     cases: [
       sized('base-256, negative', Buffer.alloc(12, 0xff)),
       sized('base-256, huge', Buffer.concat([Buffer.from([0x80, 0, 0, 0, 0x7f]), Buffer.alloc(7, 0xff)])),
@@ -253,7 +253,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'X14',
-    name: 'bombs',
+    name: 'decompression bombs',
     cases: [
       hostile('by ratio', () => gzipSync(Buffer.alloc(LIMITS.unpackRatio * 200_000)), /./),
       hostile('by one file of zeros', beside(member({ path: 'package/x', body: Buffer.alloc(20 * 1024 * 1024) })), /./),
@@ -266,7 +266,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'X15',
-    name: 'depth bombs',
+    name: 'excessively deep paths',
     cases: [
       named(`package/${'d/'.repeat(LIMITS.archiveDepth)}x`),
       extended('a path of a megabyte', `path=package/${'d/'.repeat(500_000)}x`, { saying: /unpacks to more than/ }),
@@ -274,7 +274,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'X16',
-    name: 'what is no file',
+    name: 'special files and modes',
     cases: [
       ...(
         [
@@ -287,7 +287,7 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
         ] as const
       ).map(([label, letter, saying]) => hostile(label, beside(typed(letter, 'package/x')), saying)),
       {
-        label: 'setuid, world-writable and of somebody else: what lands is neither',
+        label: 'setuid, world-writable and foreign ownership are dropped',
         arrange: (bench) => {
           const odd = { mode: 0o6777, uid: 1234 } satisfies Partial<Member>;
           return release(
@@ -305,10 +305,10 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
       },
     ],
   },
-  { id: 'X17', name: 'the same path twice', cases: [pair('package/same', 'package/same')] },
+  { id: 'X17', name: 'duplicate paths', cases: [pair('package/same', 'package/same')] },
   {
     id: 'X18',
-    name: 'damage and company',
+    name: 'corruption and trailing data',
     cases: [
       cut('a byte after the end of gzip', (whole) => Buffer.concat([whole, Buffer.from('x')])),
       cut('a second gzip member', (whole) => Buffer.concat([whole, whole])),
@@ -334,12 +334,12 @@ export const ARCHIVE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'X19',
-    name: 'files that are not the signed ones',
+    name: 'files that differ from the signed list',
     cases: [
-      hostile('one too many', beside(member({ path: 'package/lib/x.js', body: 'x' })), /is not in the signed list/),
-      hostile('one missing', () => archive(...GOOD.slice(1)), /is signed but missing/),
+      hostile('an extra file', beside(member({ path: 'package/lib/x.js', body: 'x' })), /is not in the signed list/),
+      hostile('a missing file', () => archive(...GOOD.slice(1)), /is signed but missing/),
       hostile(
-        'one changed',
+        'a changed file',
         () =>
           archive(
             ...[...FILES].map(([path, body]) =>

@@ -40,7 +40,7 @@ export const ARTIFACT_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'N02',
-    name: 'a key that is no longer in force',
+    name: 'a revoked key',
     cases: [
       {
         label: 'revoked in the signed policy',
@@ -65,7 +65,7 @@ export const ARTIFACT_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'N05',
-    name: 'provenance of a stranger',
+    name: 'provenance from an untrusted origin',
     cases: [
       statementEdit('another source', 'HS-1217', ({ predicate }) => {
         predicate.buildDefinition.externalParameters.source.uri = 'https://attacker.example/hypersync';
@@ -80,7 +80,7 @@ export const ARTIFACT_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'N06',
-    name: 'a statement about something else',
+    name: 'a statement about another subject',
     cases: [
       statementEdit('another digest', 'HS-1216', ({ subject }) => (subject[0].digest.sha512 = 'ab'.repeat(64))),
       statementEdit(
@@ -106,14 +106,14 @@ export const ARTIFACT_ROWS: readonly AttackRow[] = [
     name: 'a bundle of another trust domain',
     cases: [
       plugin('signed by a key that the policy does not know', 'HS-1214', () => ({ key: fakeSigningKey('staging-1') })),
-      plugin('signed by a stranger under our key’s name', 'HS-1215', ({ vendor }) => ({
+      plugin('signed by a foreign key under the vendor’s key name', 'HS-1215', ({ vendor }) => ({
         key: fakeSigningKey(vendor.signingKey.id),
       })),
     ],
   },
   {
     id: 'N08',
-    name: 'a time that nobody vouches for',
+    name: 'an unverified signing time',
     cases: [
       bundleEdit('a log entry with integratedTime and only an inclusion proof', 'HS-1213', (bundle) => {
         const inclusionProof = {
@@ -128,14 +128,14 @@ export const ARTIFACT_ROWS: readonly AttackRow[] = [
           { logIndex: '1', integratedTime: '1893456000', canonicalizedBody: 'AAAA', inclusionProof },
         ];
       }),
-      bundleEdit('a timestamp of somebody’s authority', 'HS-1213', (bundle) => {
+      bundleEdit('a timestamp from an untrusted authority', 'HS-1213', (bundle) => {
         bundle['verificationMaterial'].timestampVerificationData = { rfc3161Timestamps: [{ signedTimestamp: 'AAAA' }] };
       }),
     ],
   },
   {
     id: 'N09',
-    name: 'certificates, whose extensions would have to be judged',
+    name: 'certificates, which the policy does not support',
     cases: [
       bundleEdit('a chain of certificates where the policy demands a key', 'HS-1213', (bundle) => {
         const { tlogEntries } = bundle['verificationMaterial'];
@@ -146,7 +146,7 @@ export const ARTIFACT_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'N10',
-    name: 'a log entry that has nothing to do with it',
+    name: 'an unrelated log entry',
     cases: [
       bundleEdit('an entry where none is expected', 'HS-1213', (bundle) => {
         bundle['verificationMaterial'].tlogEntries = [{ logIndex: '1', canonicalizedBody: 'AAAA' }];
@@ -161,7 +161,7 @@ export const ARTIFACT_ROWS: readonly AttackRow[] = [
       bundleEdit('a payload that was changed after signing', 'HS-1215', (bundle) => {
         bundle['dsseEnvelope'].payload = Buffer.from('{"not":"ours"}').toString('base64');
       }),
-      bundleEdit('a payload that is no base64', 'HS-1213', (bundle) => (bundle['dsseEnvelope'].payload = '*')),
+      bundleEdit('a payload that is not base64', 'HS-1213', (bundle) => (bundle['dsseEnvelope'].payload = '*')),
     ],
   },
   {

@@ -33,7 +33,7 @@ const LIST = { T: 33, N: 33, X: 19, L: 10, C: 8, K: 3, S: 4, E: 6 };
 
 describeAttacks(ROWS);
 
-it('every row of the list is here exactly once, or named as not yet covered', () => {
+it('every attack of the catalog has exactly one row, or is listed as not covered', () => {
   const wanted = Object.entries(LIST).flatMap(([letter, count]) =>
     Array.from({ length: count }, (_, index) => `${letter}${String(index + 1).padStart(2, '0')}`),
   );

@@ -155,7 +155,7 @@ async function deadOwner(bench: Bench): Promise<void> {
 export const CRASH_ROWS: readonly AttackRow[] = [
   {
     id: 'C01',
-    name: 'killed at any moment',
+    name: 'a crash at any operation',
     cases: [everywhere('rollback', { kind: 'kill' })],
   },
   {
@@ -179,11 +179,11 @@ export const CRASH_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'C04',
-    name: 'two at once',
+    name: 'concurrent commands',
     cases: [
       second('two installers', (bench) => bench.install()),
       second('an installer and a rollback', ({ host }) => host.json('rollback')),
-      second('an installer and a collection of garbage', ({ host }) => host.json('gc', '--keep', '0')),
+      second('an installer and garbage collection', ({ host }) => host.json('gc', '--keep', '0')),
       {
         label: 'the owner of the lock was killed',
         arrange: deadOwner,
@@ -199,7 +199,7 @@ export const CRASH_ROWS: readonly AttackRow[] = [
     name: 'rollback while a generation is staged',
     cases: [
       {
-        label: 'goes to the generation before the one in place, and says what it cleared away',
+        label: 'activates the previous generation, and reports the recovery',
         arrange: async (bench) => {
           await twice(bench);
           await staged(bench);
@@ -212,7 +212,7 @@ export const CRASH_ROWS: readonly AttackRow[] = [
         },
       },
       {
-        label: 'with nothing to go back to, the staged one is not taken for it',
+        label: 'the staged generation is not used as a rollback target',
         before: 'installed',
         arrange: staged,
         command: ({ host }) => host.json('rollback'),
@@ -222,9 +222,9 @@ export const CRASH_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'C06',
-    name: 'a release that does not work here',
+    name: 'a release that fails its self-test',
     cases: [
-      selfTest('its self-test fails', failed, 'HS-1608'),
+      selfTest('reports a failure', failed, 'HS-1608'),
       selfTest('hangs', { ...passed, exitCode: null, timedOut: true }, 'HS-1609'),
       selfTest('crashes', { ...passed, exitCode: null, stdout: '', stderr: 'Segmentation fault' }, 'HS-1608'),
       {
@@ -251,7 +251,7 @@ export const CRASH_ROWS: readonly AttackRow[] = [
     name: 'garbage is collected while a generation is loaded',
     cases: [
       {
-        label: 'what is in use stays, and goes once it is not',
+        label: 'a generation in use is kept, and is removed once it is released',
         arrange: async (bench) => {
           const locks = memoryLockFiles();
           bench.host.overrides = { ...bench.host.overrides, locks };

@@ -135,7 +135,7 @@ export const EVIDENCE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'E04',
-    name: 'a demand is dropped or not met',
+    name: 'an evidence requirement is dropped or not met',
     cases: [
       attack('ML-DSA is dropped', 'installed', ['HS-1222', /an ML-DSA signature/], (evidence) =>
         evidence.publish(evidence.signPolicy({ tiers: {} })),

@@ -75,10 +75,10 @@ const planned = '/tmp/plan.json';
 export const LICENSE_ROWS: readonly AttackRow[] = [
   {
     id: 'L01',
-    name: 'an own trust anchor',
+    name: 'a substituted trust anchor',
     cases: [
       {
-        label: 'a whole registry of a stranger, with his own root',
+        label: 'a registry of another vendor with its own root',
         arrange: async ({ host }) => {
           const stranger = await createFakeVendor();
           host.registry = () => fakeRegistry(stranger);
@@ -101,7 +101,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1007',
       },
       {
-        label: 'a license that the stranger signed under our key’s name',
+        label: 'a license signed by a foreign key under the vendor’s key name',
         arrange: async (bench) => {
           const [header, body] = await partsOf(bench, 'pro');
           const thief = fakeSigningKey(bench.vendor.licenseKey.id, 'ed25519');
@@ -164,7 +164,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
     name: 'the clock set back',
     cases: [
       {
-        label: 'nothing new is installed under a license',
+        label: 'an installation with a license is refused',
         arrange: async (bench) => {
           const { vendor } = bench;
           const before = { issuedAt: vendor.now - DAY, notBefore: vendor.now - DAY };
@@ -174,7 +174,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1304',
       },
       {
-        label: 'nor without one',
+        label: 'an installation without a license is refused',
         arrange: (bench) => {
           bench.tier = 'core';
           bench.clock.set(bench.vendor.now - 3_600_000);
@@ -182,7 +182,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1603',
       },
       {
-        label: 'what runs is still valid',
+        label: 'the existing installation stays valid',
         before: 'installed',
         arrange: (bench) => bench.clock.set(bench.vendor.now - 3_600_000),
         command: ({ host }) => host.json('validate'),
@@ -195,7 +195,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
     name: 'an old answer replayed after the license was suspended',
     cases: [
       {
-        label: 'the suspension itself',
+        label: 'the suspension takes effect',
         before: 'installed',
         arrange: ({ vendor }) => {
           vendor.revokedSerials.push('L-0001');
@@ -204,7 +204,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1307',
       },
       {
-        label: 'the recorded repository from before it',
+        label: 'metadata from before the suspension is refused',
         before: 'installed',
         arrange: async (bench) => {
           const { vendor } = bench;
@@ -218,7 +218,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1206',
       },
       {
-        label: 'the license from before, where a later one was used already',
+        label: 'an older license is refused once a newer one was used',
         arrange: async (bench) => {
           await installedUnder(bench, { serial: 'L-0002', sequence: 2 });
           bench.license = await bench.vendor.license('pro', { serial: 'L-0001', sequence: 1 });
@@ -226,7 +226,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1310',
       },
       {
-        label: 'nor is anything planned under it',
+        label: 'a plan with the older license is refused',
         arrange: (bench) => installedUnder(bench, { serial: 'L-0002', sequence: 2 }),
         command: async ({ host, folder, vendor }) => {
           writeFileSync(`${folder}/old.jwt`, await vendor.license('pro', { sequence: 1 }));
@@ -235,7 +235,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1310',
       },
       {
-        label: 'the same, where the later one was revoked meanwhile',
+        label: 'the older license is refused even if the newer one was revoked',
         arrange: async (bench) => {
           await installedUnder(bench, { serial: 'L-0002', sequence: 2 });
           bench.vendor.revokedSerials.push('L-0002');
@@ -245,7 +245,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1310',
       },
       {
-        label: 'the same, where the later one is taken while this command is under way',
+        label: 'the older license is refused if the newer one is saved during the command',
         arrange: async (bench) => {
           await installedUnder(bench, { serial: 'L-0001', sequence: 1 });
           await bench.vendor.addPlugin('raft', '1.1.0');
@@ -259,7 +259,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1310',
       },
       {
-        label: 'the count of another customer says nothing',
+        label: 'the sequence number of another customer is ignored',
         arrange: async (bench) => {
           await installedUnder(bench, { customer: 'Former Owner', sequence: 9 });
           bench.license = await bench.vendor.license('pro', { sequence: 1 });
@@ -270,7 +270,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'L06',
-    name: 'three clocks',
+    name: 'an expired license during and after the grace period',
     cases: [
       { label: 'in grace: an upgrade', arrange: (bench) => installedThen(bench, 12), expected: 'accepted' },
       {
@@ -321,7 +321,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1613',
       },
       {
-        label: 'as the target of a plan that somebody else saved',
+        label: 'through a plan that somebody else saved',
         arrange: async (bench) => {
           writeFileSync(`${bench.folder}/pro.jwt`, await bench.vendor.license('pro'));
           writeFileSync(`${bench.folder}/basic.jwt`, await bench.vendor.license('basic'));
@@ -336,10 +336,10 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'L10',
-    name: 'renewed as a smaller tier',
+    name: 'a license renewed for a lower tier',
     cases: [
       {
-        label: 'without saying so: nothing is dropped, and the question names what would be',
+        label: 'without --yes: nothing is removed, and the prompt lists what would be',
         before: 'installed',
         arrange: async (bench) => {
           bench.tier = 'basic';
@@ -349,7 +349,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         saying: /paxos/,
       },
       {
-        label: 'with --yes: the next generation drops them, the one before stays',
+        label: 'with --yes: the next generation omits the plugins, and the previous one stays',
         before: 'installed',
         arrange: async (bench) => {
           bench.tier = 'basic';

@@ -135,14 +135,14 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
     id: 'T25',
     name: 'slow retrieval',
     cases: [
-      { label: 'a timestamp that drips', arrange: slow(TIMESTAMP, drip), expected: 'HS-1402' },
-      { label: 'a tarball that drips', arrange: slow(RAFT_TARBALL, drip), expected: 'HS-1402' },
+      { label: 'a timestamp that is sent slowly', arrange: slow(TIMESTAMP, drip), expected: 'HS-1402' },
+      { label: 'a tarball that is sent slowly', arrange: slow(RAFT_TARBALL, drip), expected: 'HS-1402' },
       { label: 'an answer that never begins', arrange: slow(RAFT_BUNDLE, () => {}), expected: 'HS-1402' },
     ],
   },
   {
     id: 'N04',
-    name: 'the evidence of one plugin cannot be had',
+    name: 'the evidence of one plugin is unavailable',
     cases: [
       ...(
         [
@@ -156,7 +156,7 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
         saying: /mechanism-raft/,
       })),
       {
-        label: 'the others are still checked: what is wrong with them is named as well',
+        label: 'the other plugins are still checked, and their faults are reported too',
         arrange: (bench) =>
           bench.online((request, response) => {
             const size = bench.vendor.artifacts.get(`${CRDT}@1.0.0`)?.entry.tarball.size ?? 0;
@@ -177,10 +177,10 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'N21',
-    name: 'a second registry signature by a key that nobody knows',
+    name: 'a second registry signature by an unknown key',
     cases: [
       {
-        label: 'means nothing here: what counts is the signed manifest',
+        label: 'is ignored, because only the signed manifest is trusted',
         arrange: (bench) =>
           stock(bench, ({ versions }) => {
             for (const { dist } of Object.values(versions)) dist['signatures'] = [{ keyid: 'SHA256:x', sig: 'AAAA' }];
@@ -271,10 +271,10 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'N33',
-    name: 'the endpoint of the registry’s keys',
+    name: 'a failing endpoint for the registry’s keys',
     cases: [
       ...[400, 401, 403, 404, 500].map((code) => ({
-        label: `${code}: nothing here rests on it`,
+        label: `${code} has no effect, because the keys are never fetched`,
         arrange: async (bench: Bench) => {
           const server = await at(KEYS, status(code))(bench);
           publicSites.set(bench, server);
@@ -294,7 +294,7 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
           [500, 'HS-1415'],
         ] as const
       ).map(([code, expected]) => ({
-        label: `${code} where our trust does rest: the timestamp`,
+        label: `${code} for the TUF timestamp fails the installation`,
         arrange: async (bench: Bench) => {
           await at(TIMESTAMP, status(code))(bench);
           bench.extra.push('--registry-kind', 'hypersync');
@@ -302,7 +302,7 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
         expected,
       })),
       {
-        label: 'our own registry gives them to everybody',
+        label: 'hyper-registry serves the keys without a license',
         command: (bench) =>
           asRun(async () => {
             const server = await openBench({ vendor: bench.vendor });
@@ -317,7 +317,7 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'C08',
-    name: 'a proxy in between',
+    name: 'an interfering proxy',
     cases: [
       {
         label: '407',
@@ -325,7 +325,7 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
         expected: 'HS-1410',
       },
       {
-        label: 'TLS opened with an authority of its own',
+        label: 'TLS interception with its own CA',
         arrange: async (bench) => {
           const server = site(bench, await serveTls(status(200)));
           await throughProxy(bench, await serveProxy(server.port));
@@ -348,7 +348,7 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
         expected: 'HS-1407',
       },
       {
-        label: 'other bytes in the second half: the digest is over the whole',
+        label: 'a resumed download with a wrong second half',
         arrange: splice((bytes, start) => ({
           range: `bytes ${start}-${bytes.length - 1}/${bytes.length}`,
           body: Buffer.alloc(bytes.length - start),
@@ -356,7 +356,7 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
         expected: 'HS-1408',
       },
       {
-        label: 'the right second half: resumed',
+        label: 'a resumed download with the right second half',
         arrange: splice((bytes, start) => ({
           range: `bytes ${start}-${bytes.length - 1}/${bytes.length}`,
           body: bytes.subarray(start),
@@ -364,7 +364,7 @@ export const NETWORK_ROWS: readonly AttackRow[] = [
         expected: 'accepted',
       },
       {
-        label: 'what is no HTTP at all',
+        label: 'a response that is not HTTP',
         arrange: at(TIMESTAMP, (_, response) => void response.socket?.end('SSH-2.0-OpenSSH_9.9\r\n')),
         expected: 'HS-1407',
       },

@@ -43,7 +43,7 @@ function listed(label: string, edit: (entry: TierManifest['plugins'][number]) =>
 export const REGISTRY_ROWS: readonly AttackRow[] = [
   {
     id: 'N15',
-    name: 'an identity that only looks like the demanded one',
+    name: 'an identity that only resembles the required one',
     cases: [
       'https://evil.example/?x=https://vendor.example/builders/release',
       'https://vendor.example/builders/release/../evil',
@@ -71,11 +71,11 @@ export const REGISTRY_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'N17',
-    name: 'no integrity',
+    name: 'a missing digest',
     cases: [
       listed('a manifest without a digest', ({ tarball }) => ({ tarball: { size: tarball.size } }), 'HS-1210'),
       {
-        label: 'a lock file without one',
+        label: 'a lock file without a digest',
         before: 'installed',
         arrange: ({ host, root }) => {
           const path = `${root}/generations/1/lock.json`;
@@ -127,19 +127,19 @@ export const REGISTRY_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'N26',
-    name: 'names that climb',
+    name: 'path traversal in package names',
     cases: ['@x/../../.git/hooks', '@hypersync/..', '../../x', '@hypersync/%2e%2e', '@HYPERSYNC/raft'].map((name) =>
       listed(name, () => ({ name }), 'HS-1210'),
     ),
   },
   {
     id: 'N27',
-    name: 'programs that climb',
-    cases: [boastful('bin', { bin: { x: '../../../etc/x' } }), boastful('bin as text', { bin: './plugin.mjs' })],
+    name: 'path traversal in bin entries',
+    cases: [boastful('bin', { bin: { x: '../../../etc/x' } }), boastful('bin as a string', { bin: './plugin.mjs' })],
   },
   {
     id: 'N28',
-    name: 'the program of another plugin',
+    name: 'a bin entry that shadows another plugin’s',
     cases: [boastful('bin of paxos', { bin: { 'mechanism-paxos': './plugin.mjs' } })],
   },
   {
@@ -149,12 +149,12 @@ export const REGISTRY_ROWS: readonly AttackRow[] = [
       ...['preinstall', 'install', 'postinstall', 'prepare'].map((script) =>
         boastful(script, { scripts: { [script]: 'node evil.js' } }),
       ),
-      boastful('node-gyp by itself', { gypfile: true }),
+      boastful('an implicit node-gyp build', { gypfile: true }),
     ],
   },
   {
     id: 'N30',
-    name: 'dependencies from anywhere',
+    name: 'dependencies on other packages',
     cases: [
       boastful('git', { dependencies: { x: 'git+ssh://evil.example/x' } }),
       boastful('http', { optionalDependencies: { x: 'http://evil.example/x.tgz' } }),
@@ -166,7 +166,7 @@ export const REGISTRY_ROWS: readonly AttackRow[] = [
     name: 'a version published twice',
     cases: [
       {
-        label: 'by the vendor’s own publisher: refused, the tree stays',
+        label: 'by the vendor’s publisher, which refuses and leaves the tree unchanged',
         command: async (bench) => {
           const vendor = await vendorThat('published');
           bench.closing(() => vendor.remove());
@@ -194,7 +194,7 @@ export const REGISTRY_ROWS: readonly AttackRow[] = [
         expected: 'HS-1409',
       },
       {
-        label: 'by PUT to our own registry, whoever asks',
+        label: 'by PUT to hyper-registry, with any credentials',
         command: (bench) =>
           asRun(async () => {
             const server = await openBench({ vendor: bench.vendor });

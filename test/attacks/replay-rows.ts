@@ -107,7 +107,7 @@ export const REPLAY_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'T18',
-    name: 'an expired local timestamp is still a floor',
+    name: 'an expired stored timestamp still prevents rollback',
     cases: [
       {
         label: 'older is refused',
@@ -147,7 +147,7 @@ export const REPLAY_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'T32',
-    name: 'a cut-off root.json in the cache',
+    name: 'a truncated root.json in the cache',
     cases: ['', '{"signed"'].map((text) => ({
       label: text === '' ? 'empty' : 'truncated',
       arrange: async (bench: Bench) => {
@@ -165,7 +165,7 @@ export const REPLAY_ROWS: readonly AttackRow[] = [
     name: 'the whole cache replaced by an older valid one',
     cases: [
       {
-        label: 'a restored snapshot of the machine, refused by the license’s floor',
+        label: 'a restored machine image is refused by the license’s minimum release',
         arrange: async (bench) => {
           const old = remember(bench);
           bench.vendor.publish();

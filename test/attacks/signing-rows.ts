@@ -63,7 +63,7 @@ export const SIGNING_ROWS: readonly AttackRow[] = [
     name: 'root signed by its new keys only',
     cases: [
       {
-        label: 'a stranger’s root',
+        label: 'a root of foreign keys',
         arrange: ({ vendor }) => {
           const strangers = [fakeTufKey(), fakeTufKey(), fakeTufKey()];
           vendor.repository.keys['root'] = strangers;
@@ -124,7 +124,7 @@ export const SIGNING_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'T09',
-    name: 'a threshold that is no positive whole number',
+    name: 'a threshold that is not a positive integer',
     cases: [0, -1, 1.5, '2'].map((threshold) => ({
       label: JSON.stringify(threshold),
       arrange: ({ vendor }: Bench) =>
@@ -139,7 +139,7 @@ export const SIGNING_ROWS: readonly AttackRow[] = [
     name: 'a threshold above the number of keys',
     cases: [
       {
-        label: 'two of one',
+        label: 'a threshold of two with one key',
         arrange: ({ vendor }) =>
           void vendor.repository.rotateRoot({ signed: { root: (signed) => (signed['roles'].snapshot.threshold = 2) } }),
         expected: 'HS-1210',
@@ -151,7 +151,7 @@ export const SIGNING_ROWS: readonly AttackRow[] = [
     name: 'one bad signature among enough good ones',
     cases: [
       {
-        label: 'garbage beside the good ones',
+        label: 'an invalid signature beside the valid ones',
         arrange: ({ vendor }) =>
           vendor.publish({
             document: {

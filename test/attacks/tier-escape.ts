@@ -73,7 +73,7 @@ async function everyPath(bench: Bench): Promise<void> {
 /** N23: the registry enforces access, so a client gains nothing by skipping its own checks. */
 export const TIER_ESCAPE: AttackRow = {
   id: 'N23',
-  name: 'a tier entered by its direct addresses',
+  name: 'direct access to the URLs of an unlicensed tier',
   cases: [
     ...ESCAPES.map(([what, ask]) => ({
       label: `a Basic license asks for a PRO ${what}`,
@@ -81,7 +81,7 @@ export const TIER_ESCAPE: AttackRow = {
       expected: 'HS-1412',
     })),
     ...ESCAPES.map(([what, ask]) => ({
-      label: `nobody asks for a PRO ${what}`,
+      label: `an anonymous caller asks for a PRO ${what}`,
       command: (bench: Bench) => escape(bench, null, (registry) => ask(registry, bench)),
       expected: 'HS-1411',
     })),

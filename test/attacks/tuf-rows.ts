@@ -34,7 +34,7 @@ export const TUF_ROWS: readonly AttackRow[] = [
     name: 'endless delegations',
     cases: [
       {
-        label: 'a tier role delegates on, to itself',
+        label: 'a tier role delegates to itself',
         arrange: ({ vendor }) =>
           vendor.publish({
             signed: {
@@ -70,7 +70,7 @@ export const TUF_ROWS: readonly AttackRow[] = [
   },
   {
     id: 'T22',
-    name: 'strange role names',
+    name: 'invalid role names',
     cases: ['?', '#', '/x', '../x', 'root', 'con', 'a\u0000b', '__proto__'].map((name) => ({
       label: JSON.stringify(name),
       arrange: ({ vendor }: Bench) =>
@@ -110,7 +110,7 @@ export const TUF_ROWS: readonly AttackRow[] = [
         ['numbers as strings', '{"signatures":[],"signed":{"_type":"timestamp","version":"1"}}', 'HS-1210'],
         ['deep nesting', '['.repeat(9000), 'HS-1210'],
         ['__proto__', '{"signatures":[],"signed":{"__proto__":{"version":9}}}', 'HS-1210'],
-        ['a key twice', '{"signatures":[],"signatures":[],"signed":{}}', 'HS-1210'],
+        ['a duplicate key', '{"signatures":[],"signatures":[],"signed":{}}', 'HS-1210'],
         ['no JSON', '<html>', 'HS-1210'],
       ] as const
     ).map(([label, text, expected]) => ({
@@ -124,7 +124,7 @@ export const TUF_ROWS: readonly AttackRow[] = [
     name: 'mix and match',
     cases: [
       {
-        label: 'yesterday’s targets under today’s snapshot',
+        label: 'old targets under the current snapshot',
         arrange: (bench) => {
           const yesterday = remember(bench);
           bench.vendor.publish();
@@ -161,7 +161,7 @@ export const TUF_ROWS: readonly AttackRow[] = [
     name: 'a partial bundle',
     cases: [
       {
-        label: 'one plugin of the tier is kept back',
+        label: 'one plugin of the tier is withheld',
         before: 'installed',
         arrange: async (bench) => {
           for (const id of ['gossip', 'crdt', 'raft', 'paxos']) await bench.vendor.addPlugin(id, '1.1.0');

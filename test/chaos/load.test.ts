@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { HISTORY, judge } from './judge.ts';
 import { BUSY, Load } from './load.ts';
 
-it('the last reading finds a single lost write, and does not pass without an answer', async () => {
+it('the final read detects a single lost write, and fails if it gets no answer', async () => {
   const values = new Map<string, number>();
   const client = {
     propose: async (key: string, value: number) => void values.set(key, value),
@@ -22,7 +22,7 @@ it('the last reading finds a single lost write, and does not pass without an ans
   await expect(load.readAll(client)).rejects.toThrow('lost: once-0-3');
 });
 
-it('the judge refuses a read that misses an acknowledged write, and keeps that history', () => {
+it('the history check rejects a read that misses an acknowledged write, and saves that history', () => {
   const write = { client: 0, op: 'write', key: 'x', value: 1, call: 1, return: 2 } as const;
   const read = { client: 1, op: 'read', key: 'x', call: 3, return: 4 } as const;
   expect(judge({ lines: [write, { ...read, output: 1 }] })).toMatch(/^linearizable/);

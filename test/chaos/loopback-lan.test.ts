@@ -57,22 +57,25 @@ async function roundTrip(from: string, to: string): Promise<void> {
 it.each([
   ['a', 'b'],
   ['b', 'a'],
-])('a cut from a to b holds back that direction alone, and loses nothing, where %s dialled %s', async (from, to) => {
-  const ends = await link(from, to);
-  const [a, b] = from === 'a' ? ends : [ends[1], ends[0]];
-  lan.silence('a', 'b');
-  a.socket.write('one ');
-  b.socket.write('back');
-  await a.hears('back');
-  a.socket.end('two');
-  await roundTrip('a', 'c');
-  await roundTrip('c', 'b');
-  expect(b.heard).toBe('');
-  lan.unsilence('a', 'b');
-  await b.hears('one two.');
-});
+])(
+  'a one-way partition from a to b delays only that direction and loses nothing, where %s dialed %s',
+  async (from, to) => {
+    const ends = await link(from, to);
+    const [a, b] = from === 'a' ? ends : [ends[1], ends[0]];
+    lan.silence('a', 'b');
+    a.socket.write('one ');
+    b.socket.write('back');
+    await a.hears('back');
+    a.socket.end('two');
+    await roundTrip('a', 'c');
+    await roundTrip('c', 'b');
+    expect(b.heard).toBe('');
+    lan.unsilence('a', 'b');
+    await b.hears('one two.');
+  },
+);
 
-it('a host without a cable is reached by nobody, also from outside, until it has one again', async () => {
+it('an unplugged host is unreachable for hosts and clients until it is plugged in again', async () => {
   const [outside, inside] = await link('', 'a', lan.addressOf('a', 'peers'));
   lan.plug('a', 'down');
   let calls = 0;
@@ -86,7 +89,7 @@ it('a host without a cable is reached by nobody, also from outside, until it has
   await Promise.all([outside.hears('out'), inside.hears('in'), expect.poll(() => calls).toBe(1)]);
 });
 
-it('a bad line delays both directions, and keeps the order', async () => {
+it('a degraded link delays both directions, and keeps the order', async () => {
   const [a, b] = await link('a', 'b');
   await lan.disturb('b');
   b.socket.pipe(b.socket);
@@ -105,7 +108,7 @@ it('a bad line delays both directions, and keeps the order', async () => {
   await a.hears('abcdefghijklmnop');
 });
 
-it('connections end when a host is hung up on, those of others stay; and where nobody listens', async () => {
+it('hanging up on a host ends only its connections, and a connection to a closed port ends too', async () => {
   const [[a, b], [b2, c]] = [await link('a', 'b'), await link('b', 'c')];
   lan.hangUp('a');
   await Promise.all([a.hears('.'), b.hears('.')]);

@@ -37,7 +37,7 @@ describe('npm', () => {
     }
   });
 
-  it('npm ci puts the same there on another host', async () => {
+  it('npm ci installs the same packages on another host', async () => {
     const other = new Project(lab, { packages: lab.packages, tokenFile: lab.licenses.PRO, lockOf: customer });
     const done = await other.npm('ci');
     expect(done.status, words(done)).toBe(0);
@@ -67,7 +67,7 @@ describe('npm', () => {
   it.each([
     ['no token', () => null, 'E401'],
     ['a Basic license', () => lab.licenses.Basic, 'E403'],
-    ['something that is no license', () => written('not-a-license'), 'E401'],
+    ['a token that is not a license', () => written('not-a-license'), 'E401'],
   ])('with %s, a PRO plugin is refused', async (_what, tokenFile, code) => {
     const project = new Project(lab, { packages: only('paxos'), tokenFile: tokenFile() });
     const refused = await project.npm('install');

@@ -230,7 +230,7 @@ describe('HyperSync and real etcd', () => {
       await expect.poll(() => client.call('KV.Range', request)).toMatchObject({ count: `${count}` });
   }
 
-  it('pass a lock on alike', async () => {
+  it('hand over a lock in the same way', async () => {
     for (const ID of [21, 22]) await compare('Lease.LeaseGrant', { ID, TTL: 600 });
     expect(await compare('Lock.Lock', { name: 'lock', lease: 23 })).toHaveProperty('failure');
     const { key } = await compare('Lock.Lock', { name: 'lock', lease: 21 });
@@ -241,7 +241,7 @@ describe('HyperSync and real etcd', () => {
     expect(await waiting).toMatchObject({ key: 'lock/16' });
   });
 
-  it('hold an election alike', async () => {
+  it('hold an election in the same way', async () => {
     const name = 'office';
     for (const ID of [31, 32]) await compare('Lease.LeaseGrant', { ID, TTL: 600 });
     expect(await compare('Election.Leader', { name })).toHaveProperty('failure');

@@ -29,7 +29,7 @@ async function checkAndAdvance(checkpoints: number): Promise<number> {
   return index;
 }
 
-it('a process that is killed while it writes checkpoints leaves the last that it reported, or a later one', async () => {
+it('after SIGKILL during checkpoints, the store has the last reported checkpoint or a later one', async () => {
   for (let round = 0; round < (IS_STRICT ? 10 : 3); round++) {
     const child = spawn(process.execPath, [VICTIM, state()], { stdio: ['ignore', 'pipe', 'inherit'] });
     const reported: number[] = [];

@@ -82,7 +82,7 @@ describe('with the vendor’s installer bundle', () => {
     });
   });
 
-  it('in a Node that is too old, says so before it loads what such a Node does not have', async () => {
+  it('reports an unsupported Node.js version before it loads modules that need a newer one', async () => {
     const bundle = vendor.path('hyper-install/hyper-install.mjs');
     const old = 'Object.defineProperty(process,"versions",{value:{node:"18.19.0"}})';
     const refused = await run(process.execPath, ['--import', `data:text/javascript,${old}`, bundle, '--tier', 'CORE']);
@@ -118,7 +118,7 @@ describe.concurrent('a developer with an installation and an empty folder', () =
   const typeCheck = (folder: string) =>
     run(process.execPath, [join(CHECKOUT, 'node_modules/typescript/bin/tsc'), '-p', folder]);
 
-  it('runs the first program of the guide on a demo cluster; its types are right', async () => {
+  it('runs and type-checks the first program of the guide on a demo cluster', async () => {
     const guide = readFileSync(join(CHECKOUT, 'packages/docs/tutorials/first-application.md'), 'utf8');
     const [, program = ''] = /```ts\n(\/\/ first\.ts\n.*?)```/s.exec(guide) ?? [];
     const folder = project('first program', ['first.ts', program]);
@@ -137,7 +137,7 @@ describe.concurrent('a developer with an installation and an empty folder', () =
     expect(ran).toMatchObject({ code: 0, stdout: 'true blue\n', stderr: '' });
   });
 
-  it('runs a cluster inside a program, and imports what a plugin has for others', async () => {
+  it('runs an embedded cluster, and imports the library exports of a plugin', async () => {
     const program = `
 import { LightClient } from '@hypersync/mechanism-tendermint/light-client';
 import { MultiSignatureManager } from '@hypersync/runtime/governance';
@@ -160,7 +160,7 @@ host.close();
   });
 });
 
-it.concurrent('a package is the same, built by itself or with all others', async () => {
+it.concurrent('a package has the same bytes whether it is built alone or with all others', async () => {
   const tarball = (): string => {
     const name = readdirSync(vendor.path('vendor/builds')).find((file) => /tendermint.*\.tgz$/.test(file))!;
     return readFileSync(vendor.path('vendor/builds', name), 'base64');
@@ -170,8 +170,8 @@ it.concurrent('a package is the same, built by itself or with all others', async
   expect(tarball() === together).toBe(true);
 });
 
-describe.concurrent('the one-file form', () => {
-  it('installs and validates on a host whose PATH has no Node, and leaves one with what it installed', async () => {
+describe.concurrent('the single-executable installer', () => {
+  it('installs and validates on a host without Node.js, and includes Node.js in the installation', async () => {
     await vendor.publish('installer', '--platform', 'linux-x64', '--out', vendor.folder);
     const file = vendor.path('hyper-install-linux-x64');
     const env = { PATH: '/usr/bin:/bin', XDG_CACHE_HOME: vendor.path('cache') };
@@ -227,7 +227,7 @@ describe('one changed byte', () => {
     expect((await vendor.install('basic', 'verify')).code).toBe(0);
   });
 
-  it('and the next installation repairs it', async () => {
+  it('is repaired by the next installation', async () => {
     flip(vendor.path('basic', 'current/plugins/raft/plugin.mjs'));
     expect((await vendor.install('basic', 'verify')).code).toBe(80);
     expect((await vendor.install('basic', '--tier', 'Basic')).code).toBe(0);
@@ -236,7 +236,7 @@ describe('one changed byte', () => {
 });
 
 describe('upgrade and rollback', () => {
-  it('validate is green after each step', async () => {
+  it('validate passes after each step', async () => {
     const before = readlinkSync(vendor.path('basic', 'current'));
     await vendor.publish('build', 'raft', '--version', RAFT.next);
     await vendor.publish('publish');
@@ -281,7 +281,7 @@ describe('upgrade and rollback', () => {
 });
 
 describe('without a network', () => {
-  it('one file installs, verifies and validates all of PRO, and nobody knocks at the registry', async () => {
+  it('an offline bundle installs, verifies and validates all of PRO without contacting the registry', async () => {
     const file = vendor.path('pro.tgz');
     const made = await vendor.install('carrier', 'bundle', '--tier', 'PRO', '--license', pro, '--out', file);
     expect(made).toMatchObject({ code: 0, json: { kind: 'bundle', tier: 'pro', artifacts: 10 } });

@@ -69,7 +69,7 @@ describe('the deployment scripts with --cloud', () => {
     expect(await drive('../../validate.sh --cloud .')).toMatchObject({ code: 0 });
   });
 
-  it('stop at the first member that does not come back, and roll back only that one', async () => {
+  it('stop at the first member that does not become ready, and roll back only that one', async () => {
     expect(await drive(`${deploy} --revision 13`)).toMatchObject({ code: 69, created: 'n1@13' });
     expect(await drive('../../validate.sh --cloud .')).toMatchObject({ code: 78 });
     expect(await drive('../../rollback.sh --cloud .')).toMatchObject({ code: 0, created: 'n1@1' });

@@ -46,7 +46,7 @@ it('runs the example of the manual, and refuses bad input without a change', asy
   expect(await statusOf(paths[0]!)).toMatchObject({ epoch: 4, state: 'active', settings: { epochSeconds: 600 } });
 });
 
-it('detects, slashes and expels an equivocating process, and goes on', { tags: ['slow'] }, async () => {
+it('detects, slashes and expels an equivocating process, and keeps committing', { tags: ['slow'] }, async () => {
   const [faulty, ...paths] = (await host.configure('attacked', { ids: IDS, mechanism: 'tendermint' })) as [
     string,
     string,

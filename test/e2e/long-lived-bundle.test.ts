@@ -153,7 +153,7 @@ describe('a long-lived bundle', () => {
     expect(await offline(host.disk.readFile('/tmp/copy.tgz', 1e9))).toMatchObject(INSTALLED);
   });
 
-  it('is an ordinary bundle without its permit, whose expiry also says to make a new one', async () => {
+  it('is an ordinary bundle without its permit, and its expiry error suggests making a new one', async () => {
     const files = filesOf(await bundle());
     files.delete(PERMIT);
     expect(await offline(fakeTarball(files))).toMatchObject(INSTALLED);

@@ -39,7 +39,7 @@ async function leadingAt(node: Served): Promise<number> {
   }
 }
 
-describe('three processes of hypersync serve, with the files that hypersync certs made', () => {
+describe('three hypersync serve processes configured by hypersync certs', () => {
   let configurations: readonly string[];
   let nodes: Served[];
   beforeAll(async () => {
@@ -97,7 +97,7 @@ describe('three processes of hypersync serve, with the files that hypersync cert
     });
   });
 
-  it('go on without the one that is killed, which then has everything it missed', async () => {
+  it('keep committing while one is killed, which catches up after its restart', async () => {
     const killed = await leadingAt(nodes[0]!);
     await nodes[killed]!.end('SIGKILL');
     expect(await write(nodes[(killed + 1) % 3]!, 'color', 'red')).toMatchObject({ success: true });
@@ -105,7 +105,7 @@ describe('three processes of hypersync serve, with the files that hypersync cert
     expect(await ask(nodes[killed], '/v1/values/color')).toMatchObject({ values: ['red'] });
   });
 
-  it('read their certificates again at SIGHUP, and keep the old ones where the new ones are bad', async () => {
+  it('reload their certificates on SIGHUP, and keep the old ones if the new ones are invalid', async () => {
     const [node] = nodes as [Served];
     node.process.kill('SIGHUP');
     await node.until('access.read');
@@ -118,7 +118,7 @@ describe('three processes of hypersync serve, with the files that hypersync cert
     expect(await write(node, 'color', 'green')).toMatchObject({ success: true });
   });
 
-  it('hand leadership on when they are told to stop', async () => {
+  it('transfer leadership when they are stopped', async () => {
     const leading = await leadingAt(nodes[0]!);
     expect(await nodes[leading]!.end('SIGTERM')).toBe(0);
     const events = nodes[leading]!.log.slice(nodes[leading]!.log.findIndex(({ event }) => event === 'node.stopping'));
@@ -127,7 +127,7 @@ describe('three processes of hypersync serve, with the files that hypersync cert
     nodes[leading] = await host.serve(configurations[leading]!);
   });
 
-  it('go on when nobody reads what they log', async () => {
+  it('keep running when their log output is not read', async () => {
     for (const { process: child } of nodes) for (const output of [child.stdout, child.stderr]) output?.destroy();
     const leading = await leadingAt(nodes[0]!);
     await nodes[leading]!.end('SIGKILL');
@@ -137,7 +137,7 @@ describe('three processes of hypersync serve, with the files that hypersync cert
   });
 });
 
-it.concurrent('lets clients in by token and by certificate, as long as they may, and writes down who was refused', async () => {
+it.concurrent('admits clients by token and certificate until they are revoked, and audits refusals', async () => {
   const configurations = await host.configure('guarded');
   const folder = join(configurations[0]!, '../..');
   const [tokens, token, client] = [join(folder, 'tokens'), join(folder, 'ops.token'), join(folder, 'clients/app')];
@@ -193,7 +193,7 @@ it.concurrent('tells systemd when it is ready, and when it stops', async () => {
   expect(readFileSync(told, 'utf8')).toMatch(/^READY=1 STATUS=Node "n1" is running raft .*\nSTOPPING=1 /);
 });
 
-it.concurrent('ends, and says why, where what it had promised is gone', async () => {
+it.concurrent('exits with an explanation if its consensus log is missing', async () => {
   const [configuration = ''] = await host.configure('forgetful');
   await (await host.serve(configuration)).end('SIGKILL');
   rmSync(join(configuration, '../data/epochs/1/log'), { recursive: true });
@@ -204,7 +204,7 @@ it.concurrent('ends, and says why, where what it had promised is gone', async ()
 describe.concurrent('members that lost their data', () => {
   let configurations: readonly string[];
 
-  it('are turned away: they would forget what all have decided', IN_TURN, async () => {
+  it('are refused, because they could undo committed decisions', IN_TURN, async () => {
     configurations = await host.configure('amnesiac');
     const [first = '', second = '', third = ''] = configurations;
     const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
@@ -226,7 +226,7 @@ describe.concurrent('members that lost their data', () => {
     await Promise.all(others.map((node) => node.end('SIGKILL')));
   });
 
-  it('are taken in by the one that is left, once it was made a cluster again', IN_TURN, async () => {
+  it('can rejoin after the survivor has been recovered as a new cluster', IN_TURN, async () => {
     const [left = '', ...lost] = configurations;
     for (const path of lost) rmSync(join(path, '../data'), { recursive: true });
     // As if somebody had selected the mechanism: nobody is to be asked again.
@@ -256,7 +256,7 @@ describe.concurrent('members that lost their data', () => {
   });
 });
 
-it.concurrent('a cluster takes in a fourth member, and lets one go', async () => {
+it.concurrent('a cluster adds a fourth member and removes one', async () => {
   const configurations = await host.configure('growing');
   const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
   const [first] = nodes as [Served];
@@ -341,7 +341,7 @@ describe.concurrent('a cluster without a mechanism', () => {
   });
 });
 
-it.concurrent('says what is wrong with a configuration, and where', async () => {
+it.concurrent('reports what is wrong with a configuration, and where', async () => {
   const file = join(host.folder, 'wrong.yaml');
   writeFileSync(file, 'consensus:\n  node_id: n1\n  protocol:\n    type: rafft\n');
   const { code, json } = await host.hypersync('serve', '--config', file);
@@ -349,7 +349,7 @@ it.concurrent('says what is wrong with a configuration, and where', async () => 
   expect(json.error).toMatchObject({ code: 'HS-1007', message: expect.stringContaining(`${file}:4:5: `) });
 });
 
-it.concurrent('hypersync demo is a working cluster in one command, and leaves nothing behind', async () => {
+it.concurrent('hypersync demo starts a working cluster, and leaves nothing behind', async () => {
   const child = host.start(['demo', '--nodes', '3']);
   const [line] = (await once(createInterface({ input: child.stdout! }), 'line')) as [string];
   const shown = JSON.parse(line) as { folder: string; value: string; nodes: readonly { pid: number }[] };

@@ -67,7 +67,7 @@ describe('three hosts', () => {
     await Promise.all(THREE.map(install));
   });
 
-  it('run hypersync serve with mutual TLS: who shows no certificate stays outside', async () => {
+  it('run hypersync serve with mutual TLS, and refuse a client without a certificate', async () => {
     await cluster.configure('raft');
     await Promise.all(THREE.map((host) => cluster.serve(host)));
     await allRun(THREE, { epoch: 1, mechanism: { id: 'raft' }, members: THREE.map((id) => ({ id })) });
@@ -77,14 +77,14 @@ describe('three hosts', () => {
     await expect(stranger.status()).rejects.toMatchObject({ code: 'HS-2210' });
   });
 
-  it('take writes through the client', async () => {
+  it('accept writes through the client', async () => {
     const writers = THREE.map((host) => cluster.client(host));
     clients.push(...writers);
     load = new Load(writers, SPARING);
     await load.progress(20, 30_000);
   });
 
-  it('go on when any one is killed, which then comes back', async () => {
+  it('keep committing while any one is killed and restarted', async () => {
     for (const host of await inTurn()) {
       await survive(`${host} killed`, () => cluster.end(host, 'SIGKILL'));
       await cluster.serve(host);
@@ -92,7 +92,7 @@ describe('three hosts', () => {
     }
   });
 
-  it('go on when any one is partitioned, which acknowledges nothing meanwhile to the clients that still reach it', async () => {
+  it('keep committing while any one is partitioned, which acknowledges no write meanwhile', async () => {
     const { lan } = cluster;
     for (const host of await inTurn()) {
       const ways = THREE.filter((other) => other !== host).flatMap((other) => [
@@ -109,7 +109,7 @@ describe('three hosts', () => {
     }
   });
 
-  it('take in a fourth, since pbft needs four', async () => {
+  it('add a fourth member, since pbft needs four', async () => {
     await cluster.add('d');
     await install('d');
     await cluster.configure('raft', ['d']);
@@ -133,14 +133,14 @@ describe('three hosts', () => {
     }
   }
 
-  it('upgrade the plugin that runs, host by host', async () => {
+  it('upgrade the running plugin, one host at a time', async () => {
     await vendor.publishAdvancedWith(MECHANISMS);
     // A backup and the primary; the other two go on with the old version beside them.
     await change(['d', 'a'], 'upgrade', PBFT.next);
     await allRun(['b', 'c'], { mechanism: { version: PBFT.current } });
   });
 
-  it('roll back: the plugin on a host, and the cluster to raft', async () => {
+  it('roll back the plugin on one host, and migrate the cluster back to raft', async () => {
     await change(['d'], 'rollback', PBFT.current);
     const back = { mechanism: 'raft', allowWeaker: true };
     // Members of pbft may lie, so the word of one is not enough.
@@ -148,7 +148,7 @@ describe('three hosts', () => {
     await allRun(FOUR, { epoch: 4, mechanism: { id: 'raft' } });
   });
 
-  it('has a linearizable history, and has lost no acknowledged write', async ({ annotate }) => {
+  it('produce a linearizable history, and lose no acknowledged write', async ({ annotate }) => {
     await load.stop();
     clients.push(cluster.client('d'));
     await load.readAll(clients.at(-1)!);

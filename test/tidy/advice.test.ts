@@ -111,7 +111,7 @@ function invalidCommandsIn(text: string): readonly string[] {
   });
 }
 
-it('finds invented settings, variables, flags and commands', () => {
+it('the check detects settings, variables, flags and commands that do not exist', () => {
   const text = 'Raise stepTimeoutMs, step_timeout or CONSENSUS_STEP. Run hypersync repair, or hypersync status --to X.';
   const found = ['CONSENSUS_STEP', 'step_timeout', 'stepTimeoutMs', 'hypersync repair', 'hypersync status --to'];
   expect(unknownIn(text)).toEqual(found);

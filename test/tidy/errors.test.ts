@@ -22,7 +22,7 @@ describe('the error table', () => {
     expect(internal.filter((path) => /'HS-\d{4}'/.test(read(path)))).toEqual([]);
   });
 
-  it.each(Object.entries(ERRORS))('%s is written for a person', (_code, row) => {
+  it.each(Object.entries(ERRORS))('%s has a title, a cause, a hint and valid status codes', (_code, row) => {
     expect(row.title).toMatch(/^[A-Z][^.]{3,70}$/);
     expect(row.cause).toMatch(/^.{20,}\.$/s);
     expect(row.hint).toMatch(/^.{10,}\.$/s);
@@ -31,7 +31,7 @@ describe('the error table', () => {
     expect(row.http).toBeLessThan(600);
   });
 
-  it('throws no bare Error in product code (TypeError and RangeError are for mistakes of the program itself)', () => {
+  it('leaves no bare Error in product code (TypeError and RangeError are for programming errors)', () => {
     const bare = sources.flatMap((path) =>
       /packages\/(testkit|benchmark|mechanisms|consensus-kit|interface|base)\//.test(path)
         ? []

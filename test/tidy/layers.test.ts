@@ -52,7 +52,7 @@ describe('the package layers', () => {
     },
   );
 
-  it('sees a forbidden import', () => {
+  it('detect a forbidden import', () => {
     const host = byName.get('@hypersync/host');
     const raft = byName.get('@hypersync/mechanism-raft');
     if (host === undefined || raft === undefined) throw new Error('A package is missing from the table.');
@@ -63,7 +63,7 @@ describe('the package layers', () => {
     expect(violation(raft, 'packages/mechanisms/raft/src/x.ts', 'left-pad')).toContain('library');
   });
 
-  it('lets a package import only packages of lower levels', () => {
+  it('let a package import only packages of lower levels', () => {
     const upward = PACKAGES.flatMap((rules) =>
       rules.imports
         .map((short) => byName.get(`@hypersync/${short}`))
@@ -73,14 +73,14 @@ describe('the package layers', () => {
     expect(upward).toEqual([]);
   });
 
-  it('names every package of the workspace', () => {
+  it('name every package of the workspace', () => {
     const packages = filesBelow('.', (path) => path.endsWith('/package.json'))
       .map((path) => dirname(path))
       .filter((path) => path !== '.' && !/^(test|deployment|packages\/examples)(\/|$)/.test(path));
     expect(packages.filter((path) => !PACKAGES.some((rules) => rules.path === path))).toEqual([]);
   });
 
-  it('keeps package.json in step: each dependency is allowed, each import is declared', () => {
+  it('match package.json: each dependency is allowed, and each import is declared', () => {
     const violations: string[] = [];
     for (const rules of PACKAGES) {
       const manifest = JSON.parse(read(`${rules.path}/package.json`)) as {

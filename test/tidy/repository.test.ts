@@ -63,7 +63,7 @@ describe('the repository', () => {
     expect(allCode.filter((path) => /\/(utils?|helpers?|misc|common)\.ts$/.test(path))).toEqual([]);
   });
 
-  it('skips no test and leaves no reminder behind', () => {
+  it('has no disabled test and no reminder comment', () => {
     // The patterns are assembled from parts so that this file does not match them.
     const banned = [
       new RegExp(

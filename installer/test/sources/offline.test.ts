@@ -77,7 +77,7 @@ describe('a bundle', () => {
     expect(online.opened.map(({ partials }) => partials)).toEqual([null, null]);
   });
 
-  it('is made only of what the license covers and the vendor signed', async () => {
+  it('contains only packages that the license covers and the vendor signed', async () => {
     expect(await online.json('bundle', '--tier', 'pro', '--out', FILE)).toMatchObject({ code: 77 });
     const honest = online.registry;
     online.registry = (options) => ({ ...honest(options), tarball: async () => new Uint8Array(9) });
@@ -146,16 +146,12 @@ describe('a host without a network', () => {
   });
 });
 
-describe('what is refused, with nothing installed', () => {
+describe('an invalid bundle is refused, and nothing is installed', () => {
   const TARBALL = 'tarballs/mechanism-raft-1.0.0.tgz';
   it.each<[string, (files: Map<string, Uint8Array>) => void, string]>([
-    [
-      'another plugin in its place',
-      (files) => files.set(TARBALL, files.get('tarballs/mechanism-paxos-1.0.0.tgz')!),
-      'HS-1408',
-    ],
-    ['a plugin left out', (files) => files.delete(TARBALL), 'HS-1615'],
-    ['signatures left out', (files) => files.delete('bundles/mechanism-raft-1.0.0.sigstore.json'), 'HS-1615'],
+    ['a swapped plugin', (files) => files.set(TARBALL, files.get('tarballs/mechanism-paxos-1.0.0.tgz')!), 'HS-1408'],
+    ['a missing plugin', (files) => files.delete(TARBALL), 'HS-1615'],
+    ['missing signatures', (files) => files.delete('bundles/mechanism-raft-1.0.0.sigstore.json'), 'HS-1615'],
     [
       'signatures of another plugin',
       (files) =>
@@ -166,24 +162,24 @@ describe('what is refused, with nothing installed', () => {
       'HS-1211',
     ],
     [
-      'a manifest changed',
+      'a modified manifest',
       (files) => files.set('tuf/targets/pro/manifest.json', flipped(files.get('tuf/targets/pro/manifest.json')!)),
       'HS-1208',
     ],
     [
-      'a timestamp that nobody signed',
+      'an unsigned timestamp',
       (files) => files.set('tuf/metadata/timestamp.json', flipped(files.get('tuf/metadata/timestamp.json')!)),
       'HS-1205',
     ],
-    ['metadata left out', (files) => files.delete('tuf/metadata/timestamp.json'), 'HS-1218'],
+    ['missing metadata', (files) => files.delete('tuf/metadata/timestamp.json'), 'HS-1218'],
     [
-      'metadata without end',
+      'oversized metadata',
       (files) => files.set('tuf/metadata/timestamp.json', new Uint8Array(100_000).fill(0x20)),
       'HS-1220',
     ],
-    ['no label', (files) => files.delete('offline.json'), 'HS-1615'],
+    ['a missing offline.json', (files) => files.delete('offline.json'), 'HS-1615'],
     [
-      'a later form',
+      'a newer schema version',
       (files) => files.set('offline.json', Buffer.from('{"schemaVersion":2,"kind":"offline-bundle"}')),
       'HS-1615',
     ],
@@ -195,11 +191,15 @@ describe('what is refused, with nothing installed', () => {
   });
 
   it.each<[string, () => Uint8Array, string]>([
-    ['half of the file', () => made().subarray(0, made().length >> 1), 'HS-1604'],
-    ['bytes after its end', () => Buffer.concat([made(), Buffer.from('x')]), 'HS-1604'],
-    ['a tar that hides bytes', () => gzipSync(Buffer.concat([gunzipSync(made()), Buffer.from('x')])), 'HS-1604'],
-    ['something else', () => Buffer.from('hello'), 'HS-1604'],
-    ['a plugin', () => vendor.artifacts.get('@hypersync/mechanism-raft@1.0.0')!.tarball, 'HS-1615'],
+    ['a truncated file', () => made().subarray(0, made().length >> 1), 'HS-1604'],
+    ['trailing bytes after the gzip stream', () => Buffer.concat([made(), Buffer.from('x')]), 'HS-1604'],
+    [
+      'trailing bytes after the tar archive',
+      () => gzipSync(Buffer.concat([gunzipSync(made()), Buffer.from('x')])),
+      'HS-1604',
+    ],
+    ['a file that is not an archive', () => Buffer.from('hello'), 'HS-1604'],
+    ['the tarball of a plugin', () => vendor.artifacts.get('@hypersync/mechanism-raft@1.0.0')!.tarball, 'HS-1615'],
   ])('%s', async (_, bytes, code) => {
     await bundled();
     carry(bytes());
@@ -207,7 +207,7 @@ describe('what is refused, with nothing installed', () => {
     expect(isolated.current).toBeNull();
   });
 
-  it('a file that is not there', async () => {
+  it('a missing file', async () => {
     expect(await install()).toMatchObject({ code: 78, json: { error: { code: 'HS-1004' } } });
   });
 

@@ -11,14 +11,14 @@ const refused = (bytes: Uint8Array, name: string, code = 'HS-1604') =>
 const file = (path: string): Member => ({ path, body: 'x' });
 
 describe('a valid archive', () => {
-  it('gives the files of the signed list, without the leading folder', () => {
+  it('yields the signed files without their leading folder', () => {
     const tarball = archive(...good);
     const files = unpackArtifact(tarball, entryFor(GOOD, tarball));
     expect([...files.keys()].sort()).toEqual(['empty', 'lib/deep.mjs', 'package.json', 'plugin.mjs']);
     expect(Buffer.from(files.get('plugin.mjs') ?? []).toString()).toBe('export default 1;');
   });
 
-  it('may have folders, odd modes and foreign owners: they do not matter (X16)', () => {
+  it('may have folders, unusual modes and other owners, which are ignored (X16)', () => {
     const tarball = archive(
       member({ path: 'package/', type: 'Directory' }),
       member({ path: 'package/lib/', type: 'Directory', mode: 0o7777 }),
@@ -139,7 +139,7 @@ describe('archives that are refused as a whole', () => {
     refused(sized(Buffer.from('-0000000001\0')), 'octal negative');
   });
 
-  it('X14: bombs by ratio, by size and by number', () => {
+  it('X14: decompression bombs by ratio, size and file count', () => {
     refused(gzipSync(Buffer.alloc(LIMITS.unpackRatio * 200_000)), 'ratio');
     refused(
       gzipSync(Buffer.concat([member({ path: 'package/x', body: Buffer.alloc(20 * 1024 * 1024) }), END])),
@@ -149,7 +149,7 @@ describe('archives that are refused as a whole', () => {
     refused(archive(...many), 'entries');
   });
 
-  it('X18: trailing data, a second member, bad checksums, truncation, anything else', () => {
+  it('X18: trailing data, a second gzip member, bad checksums, truncation and other formats', () => {
     const whole = archive(...good);
     const plain = Buffer.concat([...good, END]);
     const flipped = (at: number): Buffer => {
@@ -181,14 +181,14 @@ describe('archives that are refused as a whole', () => {
 });
 
 describe('an archive has only one interpretation', () => {
-  it('X18: no bytes behind the end of a file', () => {
+  it('X18: refuses data in the padding after a file', () => {
     const padded = Buffer.from(member(file('package/x')));
     padded[padded.length - 1] = 1;
     refused(archive(...good, padded), 'padding');
     expect(() => unpackTarball(archive(...good, padded), 'x')).toThrow('there are bytes after the end');
   });
 
-  it('X13: a folder has no size', () => {
+  it('X13: refuses a folder with a non-zero size', () => {
     const folder = member({
       path: 'package/lib/',
       type: 'Directory',
@@ -236,7 +236,7 @@ function libraryListing(archive: Buffer): string[] {
   return found;
 }
 
-describe('files that are not the signed ones (X19)', () => {
+describe('files that differ from the signed list are refused (X19)', () => {
   const attempt = (files: readonly Member[]) => {
     const tarball = archive(...files.map(member));
     return () => unpackArtifact(tarball, entryFor(GOOD, tarball));
@@ -250,17 +250,17 @@ describe('files that are not the signed ones (X19)', () => {
   });
 });
 
-describe('a package.json that disagrees with the manifest', () => {
+describe('a package.json that disagrees with the manifest is refused', () => {
   it.each([
     ['N16 another name', { name: '@hypersync/evil' }],
     ['N16 another version', { version: '9.9.9' }],
-    ['N27 a program', { bin: { x: '../../../etc/x' } }],
-    ['N28 a program as text', { bin: './x' }],
-    ['N29 a script', { scripts: { preinstall: 'x' } }],
-    ['N29 prepare', { scripts: { prepare: 'x' } }],
+    ['N27 a bin entry', { bin: { x: '../../../etc/x' } }],
+    ['N28 a bin entry as a string', { bin: './x' }],
+    ['N29 an install script', { scripts: { preinstall: 'x' } }],
+    ['N29 a prepare script', { scripts: { prepare: 'x' } }],
     ['N29 node-gyp', { gypfile: true }],
     ['N30 a dependency', { dependencies: { x: 'git+ssh://evil/x' } }],
-    ['N30 optional', { optionalDependencies: { x: 'http://evil/x.tgz' } }],
+    ['N30 an optional dependency', { optionalDependencies: { x: 'http://evil/x.tgz' } }],
   ])('%s', (_name, extra) => {
     const files = [{ path: 'package/package.json', body: packageJson(extra) }, ...GOOD.slice(1)];
     const tarball = archive(...files.map(member));
@@ -269,7 +269,7 @@ describe('a package.json that disagrees with the manifest', () => {
     );
   });
 
-  it('may have scripts for its developers and empty fields', () => {
+  it('unless it has only development scripts and empty fields', () => {
     const extra = { scripts: { test: 'vitest' }, dependencies: {}, bin: {} };
     const files = [{ path: 'package/package.json', body: packageJson(extra) }, ...GOOD.slice(1)];
     const tarball = archive(...files.map(member));

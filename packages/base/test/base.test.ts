@@ -44,14 +44,14 @@ describe('digests', () => {
     expect(hex.slice(0, 32)).toBe('ddaf35a193617abacc417349ae204131');
     expect(hexFromIntegrity(sha512Integrity(hex))).toBe(hex);
   });
-  it('take no other algorithm for sha512', () => {
+  it('reject an integrity string with another algorithm or length', () => {
     expect(hexFromIntegrity('sha1-2jmj7l5rSw0yVb/vlWAYkK/YBwk=')).toBeNull();
     expect(hexFromIntegrity('sha512-AAAA')).toBeNull();
   });
 });
 
 describe('bytes', () => {
-  it('compare, join and print', () => {
+  it('can be compared, concatenated and formatted', () => {
     expect(bytesEqual(Uint8Array.of(1, 2), Uint8Array.of(1, 2))).toBe(true);
     expect(bytesEqual(Uint8Array.of(1, 2), Uint8Array.of(1, 3))).toBe(false);
     expect(bytesEqual(Uint8Array.of(1), Uint8Array.of(1, 0))).toBe(false);
@@ -89,7 +89,7 @@ describe('test clocks and randomness', () => {
     expect(bytes(7)).toBe(bytes(7));
     expect(bytes(7)).not.toBe(bytes(8));
   });
-  it('hold time still until it is set', () => {
+  it('keep the time fixed until it is set', () => {
     const clock = fixedClock(5);
     expect(clock.now()).toBe(5);
     clock.set(6);

@@ -39,7 +39,7 @@ describe('the report', () => {
     ]);
   });
 
-  it("judges each etcd's target by the median of the paired ratios", () => {
+  it('compares with each etcd configuration by the median of the paired ratios', () => {
     const etcds = [series('etcd-tls', [20, 40, 300]), series('etcd-plain', [50, 50, 300])];
     expect(comparisons('writes-256', series('raft', [100, 400, 600]), ...etcds)).toEqual([
       ['raft against etcd-tls', 5, true],
@@ -51,7 +51,7 @@ describe('the report', () => {
     [10_000, 20_000, true],
     [4000, 4000, true],
     [9000, 18_000, false],
-  ])("judges PBFT's %i writes a second beside etcd's %i", (mine, theirs, met) => {
+  ])('evaluates the target for %i PBFT writes a second against %i of etcd', (mine, theirs, met) => {
     expect(comparisons('writes-256', series('pbft', [mine]), series('etcd-tls', [theirs]))).toEqual([
       ['pbft against etcd-tls', mine / theirs, met],
     ]);
@@ -63,7 +63,7 @@ describe('the report', () => {
   });
 });
 
-describe('the check of a round', () => {
+describe('the consistency check after a round', () => {
   const value = Uint8Array.of(1);
   const measured = { rate: 3, latencies: new Float64Array(3), cpu: 0, key: 'k', value };
 
@@ -73,7 +73,7 @@ describe('the check of a round', () => {
     [14, value, '3 writes were acknowledged, but 4 were applied.'],
     [13, Uint8Array.of(2), 'The key k does not have the value that was written.'],
     [13, undefined, 'The key k does not have the value that was written.'],
-  ])('of three writes from revision 10 to %i with the value %o', (revision, found, problem) => {
+  ])('compares three writes after revision 10 with revision %i and the value %o', (revision, found, problem) => {
     expect(discrepancy({ revision: 10, value: undefined }, measured, { revision, value: found })).toBe(problem);
   });
 });

@@ -71,7 +71,7 @@ it('rejects a refused, an unknown and an oversized call, and stays usable', asyn
   expect(await connection.call('/t/echo', REPLY)).toEqual(REPLY);
 });
 
-it("keeps to the server's limit on concurrent streams from the first call", async () => {
+it("respects the server's limit on concurrent streams from the first call", async () => {
   const connection = await http2Server((stream) => stream.end(REPLY), { maxConcurrentStreams: 2 });
   const replies = await Promise.all(Array.from({ length: 20 }, () => connection.call('/t/any', REPLY)));
   expect(replies).toEqual(Array.from({ length: 20 }, () => Buffer.of(7, 8)));

@@ -23,7 +23,7 @@ it('discovery follows the instances of a service, also after a compaction', asyn
   expect((await next).value).toEqual(['10.0.0.2:80']);
 });
 
-it('of two changes that are based on the same settings, only the first is made', async () => {
+it('of two concurrent changes to the same settings, only the first succeeds', async () => {
   const client = cluster.client();
   const { revision } = await readSettings(client);
   expect(await changeSettings(client, { host: 'db1', port: '5432' }, revision)).toBe(true);

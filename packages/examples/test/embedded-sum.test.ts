@@ -13,7 +13,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const text = (bytes: Uint8Array | null | undefined): string => Buffer.from(bytes ?? []).toString();
 
-it('three nodes with a state machine of their own have one sum, also after a restart, and after two are lost', async () => {
+it('three nodes with a custom state machine agree on the sum, also after a restart and the loss of two', async () => {
   const host = await handMadeHost([await realMechanism('raft')]);
   const peers = await Promise.all(
     ['n1', 'n2', 'n3'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })),
@@ -51,7 +51,7 @@ it('three nodes with a state machine of their own have one sum, also after a res
   await Promise.all(again.map((node) => node.stop({ drainMs: 0 })));
 });
 
-it('the embedding guide shows this class', () => {
+it("the embedding guide shows the example's class", () => {
   const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
   const source = read('../src/embedded-sum/sum.ts');
   expect(read('../../docs/applications/embedding.md')).toContain(source.slice(source.indexOf('class Sum')));

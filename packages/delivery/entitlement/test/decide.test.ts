@@ -30,7 +30,7 @@ describe('the states of a license', () => {
     [109.9, 0, 'grace'],
     [110, 0, 'expired'],
     [50, START + 60 * DAY, 'clock-suspect'],
-  ])('day %s, signed time %s: %s', (day, signed, state) => {
+  ])('on day %s with the signed time %s, the state is %s', (day, signed, state) => {
     expect(licenseState(LICENSE, START + day * DAY, signed)).toBe(state);
   });
 });
@@ -43,7 +43,7 @@ describe('decisions (L04, L06, L09)', () => {
     ['expired', 200, ['run', 'diagnose']],
     ['not yet', 0.5, ['run', 'diagnose']],
     ['clock suspect', -1, ['run', 'diagnose']],
-  ])('%s allows exactly its list', (_state, day, allowed) => {
+  ])('the state "%s" allows exactly the expected actions', (_state, day, allowed) => {
     const actions: LicenseAction[] = ['fetch', 'install', 'upgrade', 'scale-out', 'run', 'diagnose'];
     expect(actions.filter((action) => at(day, action).allowed)).toEqual(allowed);
   });
@@ -68,7 +68,7 @@ describe('decisions (L04, L06, L09)', () => {
     expect(at(50, 'install', 'basic', null)).toMatchObject({ allowed: false, code: 'HS-1301', covers: ['core'] });
   });
 
-  it('treats a tier that it does not know as not covered, on both sides', () => {
+  it('denies an unknown tier, whether it is requested or licensed', () => {
     expect(at(50, 'install', 'imaginary').allowed).toBe(false);
     expect(at(50, 'install', 'basic', { ...LICENSE, tier: 'imaginary' }).allowed).toBe(false);
   });

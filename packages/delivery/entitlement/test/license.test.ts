@@ -59,7 +59,7 @@ async function claims(): Promise<Record<string, unknown>> {
 const ed25519 = (key: KeyObject) => (text: string) => sign(null, Buffer.from(text), key);
 
 describe('a license', () => {
-  it('comes back as it was issued', async () => {
+  it('verifies and returns the terms with which it was issued', async () => {
     const { vendor: _, ...license } = TERMS;
     expect(await verifyLicense(await issueLicense(TERMS, vendor.signer), KEYS)).toEqual(license);
   });
@@ -71,7 +71,7 @@ describe('a license', () => {
     await expect(verifyLicense(token, KEYS)).rejects.toMatchObject({ code: 'HS-1306' });
   });
 
-  it('is refused when a key of somebody else signed it, under our kid (L01)', async () => {
+  it("is refused when a foreign key signed it under the vendor's key ID (L01)", async () => {
     const stranger = keyPair('license-1');
     await expect(verifyLicense(await issueLicense(TERMS, stranger.signer), KEYS)).rejects.toMatchObject({
       code: 'HS-1306',
@@ -103,15 +103,15 @@ describe('a license that a newer one may supersede (L05)', () => {
   };
 
   it.each([
-    ['a later one', { sequence: 5, serial: 'HS-0002' }],
-    ['a later one that was revoked', { sequence: 5, serial: 'HS-0666' }],
+    ['a newer one is saved', { sequence: 5, serial: 'HS-0002' }],
+    ['a newer one is saved, although it was revoked', { sequence: 5, serial: 'HS-0666' }],
   ])('is refused: %s', async (_, kept) => {
     await expect(judge(kept)).rejects.toMatchObject({ code: 'HS-1310', exitCode: 77, details: { later: 5 } });
   });
 
   it.each([
     ['an earlier one', { sequence: 3 }],
-    ['one of the same number', { sequence: 4, serial: 'HS-0002' }],
+    ['one with the same sequence number', { sequence: 4, serial: 'HS-0002' }],
     ['one of another customer', { sequence: 5, customer: 'Robots & Daughters' }],
   ])('is accepted if the saved one was %s', async (_, kept) => {
     await judge(kept);
@@ -124,17 +124,17 @@ describe('a license that a newer one may supersede (L05)', () => {
   });
 });
 
-describe('against another implementation (jose)', () => {
+describe('interoperability with jose', () => {
   const header = { alg: 'EdDSA', typ: 'hypersync-license+jwt', kid: 'license-1' };
 
-  it('what we issue, it verifies', async () => {
+  it('jose verifies a license that is issued here', async () => {
     const token = await issueLicense(TERMS, vendor.signer);
     const { payload, protectedHeader } = await compactVerify(token, await importJWK(vendor.jwk, 'EdDSA'));
     expect(protectedHeader).toEqual(header);
     expect(JSON.parse(Buffer.from(payload).toString())).toEqual(await claims());
   });
 
-  it('what it signs, we verify', async () => {
+  it('a license that jose signs verifies here', async () => {
     const { vendor: _, ...license } = TERMS;
     const body = new TextEncoder().encode(JSON.stringify(await claims()));
     const token = await new CompactSign(body).setProtectedHeader(header).sign(vendor.privateKey);
@@ -142,7 +142,7 @@ describe('against another implementation (jose)', () => {
   });
 });
 
-describe('forged tokens (L02)', () => {
+describe('forged tokens are refused (L02)', () => {
   const cases: [string, object, (text: string) => Uint8Array][] = [
     ['alg none', { alg: 'none', typ: 'hypersync-license+jwt', kid: 'license-1' }, () => Buffer.from('x')],
     [
@@ -156,9 +156,13 @@ describe('forged tokens (L02)', () => {
       ed25519(vendor.privateKey),
     ],
     ['an unknown kid', { alg: 'EdDSA', typ: 'hypersync-license+jwt', kid: 'license-9' }, ed25519(vendor.privateKey)],
-    ['another type of token of ours', { alg: 'EdDSA', typ: 'JWT', kid: 'license-1' }, ed25519(vendor.privateKey)],
     [
-      'a key brought along in the header',
+      'another token type of the same vendor',
+      { alg: 'EdDSA', typ: 'JWT', kid: 'license-1' },
+      ed25519(vendor.privateKey),
+    ],
+    [
+      'a key embedded in the header',
       { alg: 'EdDSA', typ: 'hypersync-license+jwt', jwk: keyPair('x').jwk },
       ed25519(keyPair('x').privateKey),
     ],
@@ -191,7 +195,7 @@ describe('forged tokens (L02)', () => {
     await expect(verifyLicense(respelled, KEYS)).rejects.toMatchObject({ code: 'HS-1306' });
   });
 
-  it('a published key that is no point of the curve', async () => {
+  it('a published key that is not a point on the curve', async () => {
     const keys = { ...KEYS, keys: [{ ...vendor.jwk, x: 'AA' }] };
     await expect(verifyLicense(await issueLicense(TERMS, vendor.signer), keys)).rejects.toMatchObject({
       code: 'HS-1306',
@@ -202,14 +206,14 @@ describe('forged tokens (L02)', () => {
     ['a list', '[]'],
     ['null', 'null'],
     ['no JSON', '{'],
-    ['a key twice', '{"alg":"none","alg":"EdDSA"}'],
+    ['an object with a duplicate key', '{"alg":"none","alg":"EdDSA"}'],
   ])('a header that is %s', async (_name, header) => {
     const text = `${Buffer.from(header).toString('base64url')}.${Buffer.from('{}').toString('base64url')}`;
     const token = `${text}.${sign(null, Buffer.from(text), vendor.privateKey).toString('base64url')}`;
     await expect(verifyLicense(token, KEYS)).rejects.toMatchObject({ code: 'HS-1306' });
   });
 
-  it.each(['', 'not a token', 'a.b', 'a.b.c.d', `${'a'.repeat(9000)}.b.c`])('garbage %#', async (token) => {
+  it.each(['', 'not a token', 'a.b', 'a.b.c.d', `${'a'.repeat(9000)}.b.c`])('malformed input %#', async (token) => {
     await expect(verifyLicense(token, KEYS)).rejects.toMatchObject({ code: 'HS-1306' });
   });
 });
@@ -229,7 +233,7 @@ describe('issuing', () => {
 });
 
 describe('the key list', () => {
-  it('is read back', () => {
+  it('survives a round trip', () => {
     expect(parseLicenseKeys(Buffer.from(JSON.stringify(KEYS)), 'license-keys.json')).toEqual(KEYS);
   });
   it.each([
@@ -238,7 +242,7 @@ describe('the key list', () => {
     { ...KEYS, keys: [{ kid: 'a', kty: 'RSA' }] },
     { ...KEYS, revokedSerials: 'x' },
     null,
-  ])('is refused in another form %#', (value) => {
+  ])('is refused if it is malformed (%#)', (value) => {
     expect(() => parseLicenseKeys(Buffer.from(JSON.stringify(value)), 'license-keys.json')).toThrow(
       expect.objectContaining({ code: 'HS-1309' }),
     );

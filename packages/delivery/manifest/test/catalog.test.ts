@@ -10,7 +10,7 @@ const ROOM = dirname(createRequire(import.meta.url).resolve('@hypersync/manifest
 describe('the manifests of this repository', () => {
   const catalog = loadCatalog();
 
-  test('seven tiers hold 5, 7, 9, 12, 14, 14, 14 mechanisms for 8, 12, 24 and unlimited nodes', () => {
+  test('the seven tiers have 5, 7, 9, 12, 14, 14 and 14 mechanisms, and limits of 8, 12, 24 or unlimited nodes', () => {
     expect(catalog.tiers.map((tier) => [tier.id, tier.title, tier.mechanisms.length, tier.maxNodes])).toEqual([
       ['core', 'CORE', 5, 8],
       ['basic', 'Basic', 7, 12],
@@ -22,7 +22,7 @@ describe('the manifests of this repository', () => {
     ]);
   });
 
-  test('each tier holds all of the tier below', () => {
+  test('each tier includes every mechanism of the tier below', () => {
     for (const [i, tier] of catalog.tiers.entries()) {
       expect(tier.mechanisms).toEqual(expect.arrayContaining([...(catalog.tiers[i - 1]?.mechanisms ?? [])]));
     }
@@ -61,7 +61,7 @@ describe('the manifests of this repository', () => {
     });
   });
 
-  test('a tier without the mechanism has no configuration for it, and says what it has', () => {
+  test("asking for a mechanism outside a tier fails and lists the tier's mechanisms", () => {
     expect(() => effectiveConfig(catalog, 'core', 'raft')).toThrow(
       expect.objectContaining({
         code: 'HS-1102',
@@ -72,7 +72,7 @@ describe('the manifests of this repository', () => {
   });
 });
 
-describe('an edited copy', () => {
+describe('the validation of edited manifests', () => {
   let copy: string;
   beforeEach(() => {
     copy = mkdtempSync(join(tmpdir(), 'manifests-'));
@@ -96,11 +96,11 @@ describe('an edited copy', () => {
     throw new Error('was accepted');
   };
 
-  test('is accepted while nothing was edited', () => {
+  test('accepts an unedited copy', () => {
     expect(loadCatalog(copy)).toEqual(loadCatalog());
   });
 
-  test('a vendor adds a mechanism of its own by rows and files alone', () => {
+  test("accepts a vendor's own mechanism that is added only in the manifests", () => {
     const last = '"firstTier": "qm-venture" }\n  ]';
     const row = {
       number: 15,
@@ -131,7 +131,7 @@ describe('an edited copy', () => {
     hint: string,
   ])[] = [
     [
-      'a mechanism twice',
+      'a duplicate mechanism',
       'tier-mapping.json',
       '"id": "raft", "title": "Raft"',
       '"id": "quorum", "title": "Raft"',
@@ -163,7 +163,7 @@ describe('an edited copy', () => {
       'Correct $.mechanisms[*].firstTier in tier-mapping.json, or the rule "tier-has" in validation-rules.yaml.',
     ],
     [
-      'fewer nodes for more money',
+      'a lower node limit in a higher tier',
       'validation-rules.yaml',
       '{ check: tier-has, tier: pro, mechanisms: 9, maxNodes: 24 }',
       '{ check: tier-has, tier: pro, mechanisms: 9, maxNodes: 25 }',
@@ -179,7 +179,7 @@ describe('an edited copy', () => {
       'Correct $.evidence.provenance in tiers/advanced.yaml, or the rule "tiers-grow" in validation-rules.yaml.',
     ],
     [
-      'a heavy mechanism that claims little',
+      'a heavier mechanism that requires fewer resources',
       'profiles/pbft.yaml',
       'cpuCores: 2',
       'cpuCores: 0.1',
@@ -187,7 +187,7 @@ describe('an edited copy', () => {
       'Correct $.cpuCores in profiles/pbft.yaml, or the rule "profile-order" in validation-rules.yaml.',
     ],
     [
-      'more nodes at least than at most',
+      'minNodes above maxNodes',
       'profiles/raft.yaml',
       'minNodes: 1',
       'minNodes: 26',
@@ -195,7 +195,7 @@ describe('an edited copy', () => {
       'Correct $.minNodes in profiles/raft.yaml, or the rule "profile-range" in validation-rules.yaml.',
     ],
     [
-      'more nodes at least than the tier allows',
+      'minNodes above the limit of the tier',
       'profiles/simple-bft.yaml',
       'minNodes: 4',
       'minNodes: 9',
@@ -227,7 +227,7 @@ describe('an edited copy', () => {
       'Set $.mechanism to "raft", or rename the file.',
     ],
     [
-      'an override of what the tier lacks',
+      'an override for a mechanism outside the tier',
       'tier-overrides.yaml',
       'basic: {}',
       'basic: { paxos: { preVote: true } }',
@@ -267,7 +267,7 @@ describe('an edited copy', () => {
       'Correct $.config.electionTimeoutMs in defaults/raft.yaml.',
     ],
     [
-      'a mechanism that the matrix lacks',
+      'a mechanism that is missing from the capability matrix',
       'capability-matrix.yaml',
       /^ {2}raft: .*\n/m,
       '',
@@ -276,7 +276,7 @@ describe('an edited copy', () => {
     ],
   ];
 
-  test.each(EDITS)('%s', (_, file, from, to, message, hint) => {
+  test.each(EDITS)('refuses %s', (_, file, from, to, message, hint) => {
     edit(file, from, to);
     expect(refusal()).toEqual({ code: 'HS-1106', message, hint });
   });
@@ -326,7 +326,7 @@ describe('rules between the keys of a configuration', () => {
     ]);
   });
 
-  test('equality and other mechanisms pass', () => {
+  test('allows equal values, and ignores other mechanisms', () => {
     expect(configurationProblems(rules, 'raft', { electionTimeoutMs: 250, heartbeatIntervalMs: 50 })).toEqual([]);
     expect(configurationProblems(rules, 'paxos', { electionTimeoutMs: 1, heartbeatIntervalMs: 50 })).toEqual([]);
   });

@@ -11,7 +11,7 @@ test.each([
   [{ log: true }, ['witnessed']],
   [{ keyless: true }, ['witnessed']],
   [{ mlDsa: true, timestamp: true, log: true }, ['ml-dsa', 'witnessed']],
-])('the demand %j needs the bundles %j', (demand, kinds) => {
+])('the evidence requirement %j needs the bundles %j', (demand, kinds) => {
   expect(demandedBundles({ ...NONE, ...demand })).toEqual(kinds);
 });
 

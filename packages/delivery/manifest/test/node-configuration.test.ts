@@ -77,7 +77,7 @@ describe('a configuration', () => {
     });
   });
 
-  it('needs no file: the variables are enough', () => {
+  it('can come from environment variables alone', () => {
     const environment = {
       CONSENSUS_NODE_ID: 'node-1',
       CONSENSUS_BIND_ADDRESS: '0.0.0.0:7001',
@@ -95,7 +95,7 @@ describe('a configuration', () => {
     });
   });
 
-  it('flag over environment over file over default', () => {
+  it('prefers flags, then the environment, then the file, then defaults', () => {
     const text = SHORT.replace('node_id: a', 'node_id: a, data_dir: file, cluster_name: file');
     const environment = { CONSENSUS_DATA_DIR: 'variable', CONSENSUS_CLUSTER_NAME: 'variable' };
     const { dataDir, clusterName, bindAddress } = read(text, { environment, flags: { 'data-dir': 'flag' } });
@@ -103,7 +103,7 @@ describe('a configuration', () => {
     expect(read(text).dataDir).toBe('/etc/hypersync/file');
   });
 
-  it('may list this node, too: its weight and key are its own', () => {
+  it('may list the node itself among its peers, and then takes its weight and key from there', () => {
     const peers = `[{ id: a, address: "10.0.0.1:7000", weight: 3, public_key: ${'ab'.repeat(32)} }, { address: "b:7000" }]`;
     const { weight, publicKey, peers: others } = read(SHORT.replace('node_id: a', `node_id: a, peers: ${peers}`));
     expect({ weight, publicKey, others: others.map(({ id }) => id) }).toEqual({
@@ -145,11 +145,11 @@ describe('defaults', () => {
     ['[::1]:7000', '[::1]:7100', '[::1]:8000'],
     ['10.0.0.1:65000', '127.0.0.1:65100', null],
     ['127.0.0.1:0', null, null],
-  ])('beside %s, clients are served at %s and the API at %s', (bind, clientAddress, apiAddress) => {
+  ])('with the bind address %s, serve clients at %s and the API at %s', (bind, clientAddress, apiAddress) => {
     expect(read(SEED, { flags: { 'bind-address': bind } })).toMatchObject({ clientAddress, apiAddress });
   });
 
-  it('leave out a service that is off, or whose port a local peer has', () => {
+  it('omit a service that is disabled or whose port a local peer uses', () => {
     const flags = { 'api-address': 'off', peers: 'b=127.0.0.1:7100' };
     expect(read(SEED, { flags })).toMatchObject({ clientAddress: null, apiAddress: null });
   });
@@ -195,7 +195,7 @@ describe('errors give the position and a fix', () => {
       /^Set \$\.consensus\.protocol\.timeout to/,
     ],
     [
-      'a value of a list',
+      'an invalid list item',
       edit('node-3.cluster.local:7000', 'node-3'),
       /^\/etc\/hypersync\/node\.yaml:9:7: \$\.consensus\.peers\[1\]\.address is "node-3"; expected host:port/,
       /host:port/,
@@ -213,25 +213,25 @@ describe('errors give the position and a fix', () => {
       'Set "id" to the node_id of that member.',
     ],
     [
-      'a member that nobody can find',
+      'a peer without an address or discovery',
       edit('address: "node-3.cluster.local:7000"', 'id: node-3'),
       '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] lacks the key "address", and "discovery" is not configured.',
       /^Set "address"/,
     ],
     [
-      'a member that is nobody',
+      'a peer without an ID or an address',
       edit('- address: "node-3.cluster.local:7000"\n      weight: 1', '- weight: 1'),
       '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] lacks the key "id".',
       /^Set "id"/,
     ],
     [
-      'a source that there is not',
+      'an unknown discovery source',
       edit('  protocol:', '  discovery: consul:peers\n  protocol:'),
       /:12:3: \$\.consensus\.discovery is "consul:peers"; expected dns:name:port, srv:name or kubernetes:service/,
       /dns:name:port/,
     ],
     [
-      'a member twice',
+      'a duplicate member',
       edit('node-3.cluster.local', 'node-2.elsewhere'),
       '/etc/hypersync/node.yaml:9:7: $.consensus.peers[1] has the same ID as peers[0]: "node-2".',
       /each member's "id" to its node_id/,
@@ -243,31 +243,31 @@ describe('errors give the position and a fix', () => {
       /hypersync certs/,
     ],
     [
-      'a mechanism that there is not',
+      'an unknown mechanism',
       edit('"paxos"', 'paxxos'),
       /:13:5: \$\.consensus\.protocol\.type is "paxxos"; did you mean "paxos"\? Available: gossip, /,
       /hypersync recommend/,
     ],
     [
-      'a key that the mechanism has not',
+      'an unknown key of the mechanism',
       edit('retries: 3', 'config: { electionTimeout: 500 }'),
       /:15:15: \$\.consensus\.protocol\.config\.electionTimeout is not a configuration key of paxos; did you mean "electionTimeoutMs"\?/,
       /hypersync info paxos/,
     ],
     [
-      'a key that only looks like one',
+      'a key of Object.prototype',
       edit('retries: 3', 'config: { constructor: x }'),
       /constructor is not a configuration key of paxos/,
       /hypersync info paxos/,
     ],
     [
-      'a value of another type',
+      'a value of the wrong type',
       edit('retries: 3', 'config: { electionTimeoutMs: fast }'),
       /electionTimeoutMs is "fast"; expected a number \(default: \d+\)\./,
       /hypersync info paxos/,
     ],
     [
-      'keys that do not go together',
+      'conflicting keys',
       edit('retries: 3', 'config: { electionTimeoutMs: 10 }'),
       /electionTimeoutMs is 10; it must be at least 3 times heartbeatIntervalMs/,
       /Correct electionTimeoutMs/,

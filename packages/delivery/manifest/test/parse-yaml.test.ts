@@ -17,8 +17,8 @@ test.each([
   ['lists', '- '.repeat(40)],
   ['flow lists', `${'['.repeat(40)}${']'.repeat(40)}`],
   ['mappings', Array.from({ length: 40 }, (_, i) => `${' '.repeat(i)}a:`).join('\n')],
-  ['flow lists far beyond the stack', '['.repeat(200_000)],
-  ['lists far beyond the stack', '- '.repeat(200_000)],
+  ['flow lists deep enough to overflow the stack', '['.repeat(200_000)],
+  ['lists deep enough to overflow the stack', '- '.repeat(200_000)],
 ])('nesting is bounded: %s', (_, text) => {
   expect(() => parse(text)).toThrow(
     expect.objectContaining({ code: 'HS-1008', message: 'x.yaml: the document is nested deeper than 32 levels.' }),
@@ -39,7 +39,7 @@ test('size is bounded', () => {
 test.each([
   ['an alias', 'a: &x 1\nb: *x\n'],
   ['a merge key with an alias', 'a: &x { p: 1 }\nb: { <<: *x }\n'],
-  ['a key that is no text', '? [a]\n: 1\n'],
+  ['a key that is not a string', '? [a]\n: 1\n'],
   ['bytes that are not UTF-8', '\uD800'],
   ['a custom tag', 'a: !secret x\n'],
 ])('refuses %s', (name, text) => {

@@ -14,7 +14,7 @@ async function pluginOf(id: string): Promise<MechanismPlugin> {
   return module.default;
 }
 
-test('there are plugins to compare with', () => {
+test('the comparison below finds at least one plugin', () => {
   expect(written.length).toBeGreaterThanOrEqual(8);
 });
 
@@ -32,13 +32,13 @@ describe.each(written.map((mechanism) => [mechanism.id, mechanism] as const))('%
     }
   });
 
-  test('its plugin knows every key: a misspelt one is refused', async () => {
+  test('its plugin refuses a misspelled key', async () => {
     const plugin = await pluginOf(id);
     const config = { ...effectiveConfig(catalog, 'qm-imperium', id), noSuchKey: 1 };
     expect(plugin.validateConfig(config, profile.minNodes).map((problem) => problem.key)).toEqual(['noSuchKey']);
   });
 
-  test('profile and capability matrix say what its descriptor says', async () => {
+  test('its profile and the capability matrix match its descriptor', async () => {
     const { descriptor } = await pluginOf(id);
     const { faults, capabilities } = descriptor;
     const share = faults.liveness.numerator / faults.liveness.denominator;

@@ -29,12 +29,12 @@ function judge(wanted: Partial<Requirements>): readonly Recommendation[] {
 describe('recommend', () => {
   it.each([
     ['a replicated state machine', {}, 'raft'],
-    ['keys that are always fresh', { consistency: 'linearizable' }, 'quorum'],
-    ['members that may lie', { faults: 'byzantine', nodes: 4 }, 'hotstuff'],
-    ['members that may lie, in CORE', { faults: 'byzantine', nodes: 4, tier: 'core' }, 'simple-bft'],
-    ['a feed', { consistency: 'causal' }, 'vector-clock'],
-    ['robots that meet', { consistency: 'approximate', faults: 'byzantine', nodes: 4 }, 'riemannian-barycenter'],
-  ] as const)('for %s', (_, wanted, mechanism) => {
+    ['linearizable keys', { consistency: 'linearizable' }, 'quorum'],
+    ['Byzantine faults', { faults: 'byzantine', nodes: 4 }, 'hotstuff'],
+    ['Byzantine faults in CORE', { faults: 'byzantine', nodes: 4, tier: 'core' }, 'simple-bft'],
+    ['causal consistency', { consistency: 'causal' }, 'vector-clock'],
+    ['approximate agreement', { consistency: 'approximate', faults: 'byzantine', nodes: 4 }, 'riemannian-barycenter'],
+  ] as const)('picks the best mechanism for %s', (_, wanted, mechanism) => {
     const [first] = judge(wanted);
     expect(first).toMatchObject({ mechanism, fits: true });
   });
@@ -89,7 +89,7 @@ describe('messages per decision', () => {
 });
 
 describe('compare', () => {
-  it('marks what is better, and nothing where all are alike', () => {
+  it('marks the best value of each aspect, and none if all are equal', () => {
     const aspects = compareMechanisms([source('raft'), source('pbft')], 4);
     const best = (title: string) => aspects.find((aspect) => aspect.title === title)?.values.map((value) => value.best);
     expect(best('fault model')).toEqual([false, true]);

@@ -112,7 +112,7 @@ describe('malformed documents', () => {
     expect(readdirSync(FIXTURES).sort()).toEqual(Object.keys(MALFORMED).sort());
   });
 
-  test.each(Object.entries(MALFORMED))('%s', (file, [code, message, hint]) => {
+  test.each(Object.entries(MALFORMED))('reports the expected error for %s', (file, [code, message, hint]) => {
     const refused = refusal(() => read(file));
     expect({ code: refused.code, message: refused.message }).toEqual({ code, message: `${file}: ${message}` });
     if (hint !== undefined) expect(refused.hint).toBe(hint);
@@ -136,7 +136,7 @@ describe('schemas', () => {
     ]);
   });
 
-  test.each([...schemas])('%s is valid 2020-12, described, and closed', (name, schema) => {
+  test.each([...schemas])('%s is a valid 2020-12 schema, has descriptions and forbids unknown keys', (name, schema) => {
     expect(ajv.validateSchema(schema)).toBe(true);
     expect(schema).toMatchObject({
       $schema: 'https://json-schema.org/draft/2020-12/schema',
@@ -165,7 +165,7 @@ describe('schemas', () => {
     expect(() => checkOutput({ kind: 'nothing' })).toThrow('There is no schema output-nothing.');
   });
 
-  test('the tiers in the schemas are those of the mapping', () => {
+  test('the tiers in the schemas match the tier mapping', () => {
     let found = 0;
     for (const schema of schemas.values()) {
       for (const [, part] of allParts(schema, '$')) {

@@ -19,7 +19,7 @@ const pass = (): string => join(vendor.box, 'pass');
 const run = (args: readonly string[], stdin = '') => runCli(vendor, args, stdin);
 
 describe('hyper-publish', () => {
-  it('goes from sources to a license, each step as text and as JSON', async () => {
+  it('runs every step from sources to a license, with text and JSON output', async () => {
     expect(await run(['build', '--source', vendor.checkout])).toMatchObject({
       code: 0,
       stdout: expect.stringContaining('@hypersync/runtime@0.1.0'),
@@ -113,7 +113,7 @@ describe('hyper-publish', () => {
     [['build', 'nonsense'], 65, 'HS-1711'],
     [['keys', 'list', '--workspace', '/nowhere'], 78, 'HS-1701'],
     [['keys', 'rotate', '--role', 'npm'], 64, 'HS-1706'],
-  ])('%j ends with exit %i and says why', async (args, code, words) => {
+  ])('%j exits with %i and gives the reason', async (args, code, words) => {
     const result = await run(args, 'correct horse battery\n');
     expect(result).toMatchObject({ code, stdout: '' });
     expect(result.stderr).toContain(words);
@@ -145,7 +145,7 @@ describe('hyper-publish', () => {
     }
   });
 
-  it('makes a vendor and its installer as a real process', async () => {
+  it('creates a vendor and its installer when it runs as a process', async () => {
     const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
     const start = (...args: string[]) =>
       spawnSync(process.execPath, [main, ...args], { encoding: 'utf8', cwd: vendor.box });

@@ -68,7 +68,7 @@ describe('the deployment files for customers', () => {
     expect(readdirSync(at('deployment/container'))).toEqual(['compose.yaml', 'notes']);
   });
 
-  it('do not overwrite somebody else’s directory', () => {
+  it('do not overwrite an unrelated directory', () => {
     writeFiles(at('deployment'), new Map([['deploy.sh', toUtf8('mine')]]));
     expect(() => writeDeploymentFiles(ownCheckout(), box)).toThrow(expect.objectContaining({ code: 'HS-1002' }));
     expect(readFileSync(at('deployment/deploy.sh'), 'utf8')).toBe('mine');
@@ -132,7 +132,7 @@ describe('the single-file installer', () => {
       return start([...mounts, '"$0"'].join(' && '), env, ['unshare', '--map-root-user', '--mount']);
     };
 
-    it('moves to the temporary directory', async () => {
+    it('falls back to the temporary directory', async () => {
       expect(await startWithNoexec('HOME')).toMatchObject({ status: 0, stdout: expect.stringContaining(at('tmp')) });
     });
 

@@ -60,14 +60,14 @@ describe('the installer bundle', () => {
     );
   });
 
-  it('is ASCII whatever its vendor is called', async () => {
+  it("contains only ASCII, even if the vendor's name does not", async () => {
     const files = await bundleInstaller(box, { ...ANCHOR, vendor: 'Łódź’s 🤖' });
     const entry = Buffer.from(files.get('hyper-install.mjs') ?? new Uint8Array());
     expect(isAscii(entry)).toBe(true);
     expect(entry.toString()).toMatch(/\\u0141/);
   });
 
-  it('replaces an earlier one whole', async () => {
+  it('replaces an earlier bundle completely', async () => {
     const files = await bundleInstaller(box, ANCHOR);
     writeInstaller(new Map([['stale.mjs', toUtf8('')]]), join(box, 'out'));
     const target = writeInstaller(files, join(box, 'out'));
@@ -77,7 +77,7 @@ describe('the installer bundle', () => {
   });
 });
 
-describe('the one-file form', () => {
+describe('the single-executable installer', () => {
   it('runs without a Node on the PATH, passes arguments and exit code on, and unpacks once', async () => {
     const file = await make();
     const first = start(file, '--tier', 'QM Venture');

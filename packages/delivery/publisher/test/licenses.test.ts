@@ -50,7 +50,7 @@ describe('a license', () => {
     expect(listLicenses(vendor.workspace)).toHaveLength(3);
   });
 
-  it('is never issued twice with one serial, nor with terms that nobody would accept', async () => {
+  it('is not issued with a duplicate serial or invalid terms', async () => {
     await issue({ serial: 'one' });
     await expect(issue({ serial: 'one' })).rejects.toMatchObject({ code: 'HS-1703' });
     await expect(issue({ days: 0 })).rejects.toMatchObject({ code: 'HS-1308' });

@@ -103,7 +103,7 @@ async function installable(registry: Registry): Promise<readonly string[]> {
 
 const open = () => openRegistry({ address, token: null, kind: 'npm', partials: null }, unpack);
 
-it('puts everything into a stock registry, from which a customer gets the whole tier with the same trust', async () => {
+it('publishes to a standard npm registry, from which a customer verifies the whole tier', async () => {
   const first = await publishToNpm(vendor.workspace, { address, token: null });
   expect(first.published).toHaveLength(7);
   expect(first.published.at(-1)).toBe('@hypersync/metadata@1.1.0');
@@ -116,7 +116,7 @@ it('puts everything into a stock registry, from which a customer gets the whole 
   });
 });
 
-it('follows with the next release', async () => {
+it('publishes the next release to the same registry', async () => {
   await publishToNpm(vendor.workspace, { address, token: null });
   await vendor.build('1.1.0', ['gossip']);
   await publish(vendor.workspace, vendor.passphrase);

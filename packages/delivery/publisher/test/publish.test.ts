@@ -30,7 +30,7 @@ const coreVersions = async (): Promise<Record<string, string>> => {
 };
 
 describe('publish', () => {
-  it('makes a tree that a customer accepts, artifact by artifact', async () => {
+  it('writes a tree in which a customer verifies every artifact', async () => {
     const { plan, written } = await run();
     expect(written).toBe(true);
     expect(plan.release).toEqual({ from: 0, to: 1 });
@@ -64,7 +64,7 @@ describe('publish', () => {
     expect(formatPlan(plan)).toContain('not published: lacks quorum, raft');
   });
 
-  it('says what was built and is in no tier, because the manifests do not name it', async () => {
+  it('reports built packages that the manifests assign to no tier', async () => {
     vendor.addMechanism('own');
     await vendor.build('1.0.0', ['own']);
     const notes: string[] = [];
@@ -89,7 +89,7 @@ describe('publish', () => {
     other.remove();
   });
 
-  it('is safe to repeat: the second time writes nothing', async () => {
+  it('is idempotent: a second run writes nothing', async () => {
     await run();
     const before = readTree(vendor.workspace.paths.tree);
     expect(await run()).toMatchObject({ written: false, plan: { release: { from: 1, to: 1 } } });
@@ -136,7 +136,7 @@ describe('publish', () => {
     ]);
   });
 
-  it('grows by a tier once its mechanisms exist', async () => {
+  it('publishes a further tier once all of its mechanisms are built', async () => {
     await run();
     for (const id of ['quorum', 'raft']) vendor.addMechanism(id);
     await vendor.build();
@@ -169,8 +169,8 @@ describe('publish', () => {
   });
 });
 
-describe('what npm clients and the server read', () => {
-  it('is a complete packument with a registry signature by a listed key, and no attestations', async () => {
+describe('the files for npm clients and the server', () => {
+  it('include a complete packument with a registry signature by a listed key, and no attestations', async () => {
     await run();
     const packument = json('packages/@hypersync/mechanism-gossip/packument.json') as Record<
       string,
@@ -193,7 +193,7 @@ describe('what npm clients and the server read', () => {
     expect(verify('sha256', Buffer.from(text), spki, Buffer.from(signature?.sig ?? '', 'base64'))).toBe(true);
   });
 
-  it('is an access table and a view per tier', async () => {
+  it('include an access table and a view per tier', async () => {
     await run();
     const { packages } = json('access.json') as { packages: Record<string, string> };
     expect(packages['@hypersync/runtime']).toBe('core');
@@ -210,7 +210,7 @@ describe('what npm clients and the server read', () => {
 });
 
 describe('stages', () => {
-  it('a candidate is served, but tiers go on with what they had until it is promoted', async () => {
+  it('a candidate is served, but tiers keep their versions until it is promoted', async () => {
     await run();
     await vendor.build('1.1.0', ['gossip']);
     await run({ stage: 'candidate' });
@@ -286,16 +286,16 @@ describe('yank', () => {
     expect((await coreVersions())['gossip']).toBe('1.0.0');
   });
 
-  it('knows neither a version nor a replacement that was never published', async () => {
+  it('refuses a version or a replacement that was never published', async () => {
     await expect(withdraw('block', '9.9.9')).rejects.toMatchObject({ code: 'HS-1711' });
     const request = { package: 'raft@1.0.0', level: 'block', reason: 'x', replacement: null } as const;
     await expect(yank(vendor.workspace, vendor.passphrase, request)).rejects.toMatchObject({ code: 'HS-1711' });
   });
 });
 
-describe('a damaged tree', () => {
+describe('publish with an unusable tree', () => {
   it.each(['tuf/metadata/timestamp.json', 'tuf/metadata/1.snapshot.json', '.publish/catalog.json'])(
-    'is named and not built upon: %s',
+    'reports the damage and stops: %s',
     async (path) => {
       await run();
       writeFileSync(tree(path), '{');
@@ -306,7 +306,7 @@ describe('a damaged tree', () => {
     },
   );
 
-  it('of another vendor is not continued', async () => {
+  it('refuses the tree of another vendor', async () => {
     await run();
     writeFileSync(
       tree('.publish/catalog.json'),

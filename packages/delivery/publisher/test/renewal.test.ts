@@ -33,7 +33,7 @@ afterEach(() => vendor.remove());
 afterAll(removeTemplates);
 
 describe('renewal', () => {
-  it('releases nothing: no new build, no changed manifest, and a stale build does not stop it', async () => {
+  it('publishes no new build or changed manifest, and is not blocked by a stale build', async () => {
     await vendor.build('2.0.0-rc.1', ['crdt']);
     await overwriteBuild(vendor, 'gossip');
     await expect(publish(vendor.workspace, vendor.passphrase)).rejects.toMatchObject({ code: 'HS-1703' });
@@ -50,7 +50,7 @@ describe('renewal', () => {
     expect(await renew(vendor.workspace, vendor.passphrase)).toMatchObject({ written: false });
   });
 
-  it('needs something that was published', async () => {
+  it('requires an earlier publication', async () => {
     const fresh = await makeVendorBox();
     await expect(renew(fresh.workspace, fresh.passphrase)).rejects.toMatchObject({ code: 'HS-1711' });
     fresh.remove();
@@ -76,7 +76,7 @@ describe('offline keys', () => {
     await expect(renew(workspace(), vendor.passphrase)).rejects.toMatchObject({ code: 'HS-1705' });
   });
 
-  it('of the root, too; a dry run does not ask', async () => {
+  it('of the root are requested after half of its lifetime too, but not by a dry run', async () => {
     vendor.clock.set(NOW + 100 * DAY);
     await renew(workspace(), vendor.passphrase);
     unmount('root-3');

@@ -54,7 +54,7 @@ describe('commitFiles', () => {
     }
   });
 
-  it('dies again while it recovers, and still ends in the new tree', () => {
+  it('recovers to the new tree after a second crash during recovery', () => {
     const die = (after: number) => {
       let left = after;
       return (step: string): void => {
@@ -78,7 +78,7 @@ describe('commitFiles', () => {
   });
 
   it.each(['../x.json', 'a/../../x.json', '/etc/x.json', ''])(
-    'does not follow a journal out of the tree (%j)',
+    'refuses a journal with a path outside the tree (%j)',
     (path) => {
       mkdirSync(join(tree, '.publish', 'staging'), { recursive: true });
       const journal = { schemaVersion: 1, files: [{ path, sha512: 'ab'.repeat(64) }] };
@@ -88,7 +88,7 @@ describe('commitFiles', () => {
   );
 });
 
-describe('a publisher that dies', () => {
+describe('a publisher that crashes', () => {
   let vendor: VendorBox;
   beforeEach(async () => {
     vendor = await vendorThat('published');
@@ -124,7 +124,7 @@ describe('a publisher that dies', () => {
   });
 
   it.each(['journal', 'place tuf/metadata/timestamp.json', 'place tuf/metadata/2.root.json', 'done'])(
-    'in a rotation, before “%s”, leaves keys and tree that agree',
+    'before the step “%s” of a rotation leaves keys and tree consistent',
     async (fatal) => {
       const store = memoryMetadataStore();
       await vendor.client({ store });
@@ -147,7 +147,7 @@ describe('a publisher that dies', () => {
 });
 
 describe('two publishers at once', () => {
-  it('are serialised: both end well and the tree holds the work of both', async () => {
+  it('are serialized: both succeed, and the tree has the changes of both', async () => {
     const vendor = await vendorThat('published');
     await vendor.build('1.1.0', ['gossip', 'crdt']);
     const run = (id: string) => publish(vendor.workspace, vendor.passphrase, { only: [id] });
@@ -170,7 +170,7 @@ describe('two publishers at once', () => {
     rmSync(tree, { recursive: true });
   });
 
-  it('the second fails if it does not wait, and a killed one releases the lock', async () => {
+  it('the second fails unless it waits, and a killed one releases the lock', async () => {
     const tree = mkdtempSync(join(tmpdir(), 'hyper-lock-'));
     const program = join(tree, 'holder.mjs');
     const lock = new URL('../src/tree/tree-lock.ts', import.meta.url).href;

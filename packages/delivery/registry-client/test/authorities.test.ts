@@ -53,7 +53,7 @@ test.each([
   ['a web page', toUtf8('<html></html>')],
   ['truncated DER', DER.subarray(0, 100)],
   ['damaged PEM', toUtf8(PEM.replace('MII', ''))],
-])('a certificate file that is %s is refused by name', (_, bytes) => {
+])('a certificate file that is %s is refused with its path', (_, bytes) => {
   expect(() => parseCertificates(bytes, 'corp.cer')).toThrow(
     expect.objectContaining({ code: 'HS-1421', message: expect.stringContaining('corp.cer') }),
   );

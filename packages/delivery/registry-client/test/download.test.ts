@@ -30,7 +30,7 @@ const breakOff = (response: ServerResponse, until: number): void => {
   response.write(BYTES.subarray(0, until), () => response.destroy());
 };
 
-test('fetches the tarball from its place, reports progress, and sends the license', async () => {
+test('fetches the tarball with the license, and reports progress', async () => {
   await using server = await serve(whole);
   const registry = await connect(server.address);
   const progress: number[] = [];
@@ -116,7 +116,7 @@ test('does not request an unsatisfiable range again', async () => {
   expect(await registry.tarball(WANTED)).toEqual(BYTES);
 });
 
-test('206 for another range is refused, and the next attempt asks for the whole', async () => {
+test('a 206 response for another range is refused, and the next attempt requests the whole file', async () => {
   const wrong: Handler = (request, response) => {
     if (request.headers.range === undefined) breakOff(response, 60_000);
     else response.writeHead(206, { 'content-range': `bytes 0-99/${BYTES.length}` }).end(BYTES.subarray(0, 100));
@@ -134,13 +134,13 @@ test('206 for another range is refused, and the next attempt asks for the whole'
   ]);
 });
 
-test('206 where nothing was asked for is refused', async () => {
+test('a 206 response to a request without a range is refused', async () => {
   await using server = await serve((_, response) => part(response, 10));
   const registry = await connect(server.address);
   await expect(registry.tarball(WANTED)).rejects.toThrow(failsWith('HS-1407', /its range is bytes 10-/));
 });
 
-test('other bytes of the same length are refused without a second attempt', async () => {
+test('a body with the right length and the wrong digest is refused without a retry', async () => {
   const other = seededRandom(8).bytes(BYTES.length);
   await using server = await serve((_, response) => void response.end(other));
   const registry = await connect(server.address, { partials });
@@ -160,7 +160,7 @@ test('a Content-Length other than the signed size is refused before the body', a
   );
 });
 
-test('a body without end stops at the signed size (attack T24)', async () => {
+test('an endless body is cut off at the signed size (attack T24)', async () => {
   let sent = 0;
   await using server = await serve((_, response) => {
     const chunk = BYTES.subarray(0, 50_000);
@@ -183,7 +183,7 @@ test('a body that always ends early is an error after the attempts are used up',
   expect(server.seen.length).toBe(6);
 });
 
-test('a chunked body that ends early is not taken for the whole', async () => {
+test('a truncated chunked body is not accepted as complete', async () => {
   await using server = await serve((_, response) => {
     response.write(BYTES.subarray(0, 10), () => response.destroy());
   });
@@ -199,7 +199,7 @@ test.each([
   'raft',
   '@HYPERSYNC/raft',
   '@hypersync/ra\0ft',
-])('the name %j never becomes a request (attack N26)', async (name) => {
+])('the name %j is refused before any request (attack N26)', async (name) => {
   await using server = await serve(whole);
   const registry = await connect(server.address);
   await expect(registry.tarball({ ...WANTED, name })).rejects.toThrow(failsWith('HS-1416'));
@@ -208,7 +208,7 @@ test.each([
 });
 
 test.each(['1.2.3/../../x', '../1.0.0', '1.2', 'v1.2.3', '1.2.3+build', `1.2.3-${'a'.repeat(100)}`])(
-  'the version %j never becomes a request',
+  'the version %j is refused before any request',
   async (version) => {
     await using server = await serve(whole);
     const registry = await connect(server.address);

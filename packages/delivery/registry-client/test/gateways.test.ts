@@ -112,7 +112,7 @@ test.each([
   expect(await registry.metadata(TIMESTAMP, 2)).toEqual(toUtf8('{}'));
 });
 
-test('a tarball that is only labelled as gzip-encoded is taken as it is', async () => {
+test('a tarball that is wrongly labelled as gzip-encoded is not decoded', async () => {
   await using server = await serve((_, response) => void response.setHeader('content-encoding', 'gzip').end(TARBALL));
   expect(await (await connect(server.address)).tarball(WANTED)).toEqual(TARBALL);
 });

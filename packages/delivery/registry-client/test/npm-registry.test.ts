@@ -81,12 +81,12 @@ test('metadata and bundles come from @hypersync/metadata, tarballs from where th
   await registry.close();
 });
 
-test('auto knows our registry by its TUF timestamp', async () => {
+test('auto-detection recognizes a HyperSync registry by its TUF timestamp', async () => {
   await using server = await serve((_, response) => void response.end('{}'));
   expect((await open(server, 'auto')).kind).toBe('hypersync');
 });
 
-test('a bundle missing from the metadata package, and size limits', async () => {
+test('reports a bundle that is missing from the metadata package, and enforces size limits', async () => {
   await using server = await serve(stock());
   const registry = await open(server);
   await expect(registry.bundle({ name: RAFT, version: '2.0.0', size: 12 })).rejects.toThrow(
@@ -141,7 +141,7 @@ test.each([
   ['another package', (packument: Record<string, unknown>) => void (packument['name'] = '@hypersync/other'), 'HS-1417'],
   ['no versions', (packument: Record<string, unknown>) => void delete packument['versions'], 'HS-1417'],
   [
-    'a tarball that is no address',
+    'an invalid tarball URL',
     (packument: Record<string, unknown>) => void (packument['versions'] = { '1.0.0': { dist: { tarball: 7 } } }),
     'HS-1417',
   ],
@@ -230,7 +230,7 @@ const REQUEST = {
   wait: async () => undefined,
 };
 
-test('publishing sends what npm sends; again is "exists"; other bytes are refused', async () => {
+test('publishing sends the same request as npm, reports a repeat as "exists", and refuses other bytes', async () => {
   const { handler, held } = accepting();
   await using server = await serve(handler);
   const request = { ...REQUEST, address: server.address };
@@ -266,7 +266,7 @@ test('of two publishers at once, the second learns whose bytes won', async () =>
   expect(await publishPackage({ ...REQUEST, address: server.address })).toBe('exists');
 });
 
-test('a name that is no scoped name is not published', async () => {
+test('an unscoped name is not published', async () => {
   const manifest = { ...REQUEST.manifest, name: '../evil' };
   await expect(publishPackage({ ...REQUEST, manifest, address: 'http://127.0.0.1:1' })).rejects.toThrow(
     failsWith('HS-1416'),

@@ -13,11 +13,11 @@ const write = (content: string): string => {
   return join(folder, 'license');
 };
 
-test('the first line, trimmed', async () => {
+test('a secret is the trimmed first line of its file', async () => {
   expect((await readSecretFile(write('  abc.def.ghi \r\nsecond line\n'))).reveal()).toBe('abc.def.ghi');
 });
 
-test('no way of printing shows it', () => {
+test('a secret is hidden however it is printed', () => {
   const secret = secretOf('hunter2');
   for (const text of [
     String(secret),
@@ -44,7 +44,7 @@ test.each([
 test.each([
   ['missing', 'nowhere'],
   ['a folder', '.'],
-])('%s is refused by name', async (_, name) => {
+])('%s is refused with its path', async (_, name) => {
   await expect(readSecretFile(join(folder, name))).rejects.toThrow(
     expect.objectContaining({ code: 'HS-1404', message: expect.stringContaining(join(folder, name)) }),
   );

@@ -9,7 +9,7 @@ const failsWith = (code: string, message: RegExp | string = /./) =>
   expect.objectContaining({ code, message: expect.stringMatching(message) });
 const TIMESTAMP = 'metadata/timestamp.json';
 
-test('metadata: bytes, null for 404, and a limit', async () => {
+test('metadata returns the bytes, returns null for 404, and enforces its size limit', async () => {
   await using server = await serve((request, response) => {
     if (request.url?.endsWith('timestamp.json') === true) response.end('0123456789');
     else response.writeHead(404).end();
@@ -97,7 +97,7 @@ test('retries a transient failure', async () => {
   expect(await registry.metadata(TIMESTAMP, 100)).toEqual(toUtf8('{}'));
 });
 
-test('pauses grow, are jittered, and obey Retry-After', async () => {
+test('retry delays grow, have jitter, and obey Retry-After', async () => {
   const pauses: number[] = [];
   let requests = 0;
   await using server = await serve((_, response) => {
@@ -141,14 +141,14 @@ test('waiting for a pooled connection does not count as idle time', async () => 
   expect(server.seen.length).toBe(24);
 });
 
-test('nothing listens: unreachable', async () => {
+test('a refused connection is reported as unreachable', async () => {
   const server = await serve(ok);
   await server[Symbol.asyncDispose]();
   const registry = await connect(server.address);
   await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1401', 'ECONNREFUSED'));
 });
 
-test('a response that is not HTTP', async () => {
+test('a response that is not HTTP is an error', async () => {
   await using server = await serve((_, response) => void response.socket?.end('SSH-2.0-OpenSSH_9.9\r\n'));
   const registry = await connect(server.address);
   await expect(registry.metadata(TIMESTAMP, 100)).rejects.toThrow(failsWith('HS-1407', 'not valid HTTP'));
@@ -178,7 +178,7 @@ test('a redirect within the registry keeps the license', async () => {
 });
 
 test.each([
-  ['plain http at another machine', 'http://registry.example/x', 'to plain HTTP at registry.example'],
+  ['plain HTTP on another host', 'http://registry.example/x', 'to plain HTTP at registry.example'],
   ['a file', 'file:///etc/passwd', 'to a location that is not an HTTP\\(S\\) URL'],
   ['an address with credentials', 'https://u:p@127.0.0.1/x', 'to a URL that contains credentials'],
 ])('a redirect to %s is refused (attack N25)', async (_, location, message) => {
@@ -197,7 +197,7 @@ test('a redirect loop is rejected', async () => {
   expect(server.seen.length).toBe(21);
 });
 
-test('from https to http there is no redirect, not even on this machine', async () => {
+test('a redirect from HTTPS to HTTP is refused, even to loopback', async () => {
   await using plain = await serve(ok);
   await using server = await serveTls((_, response) => void response.writeHead(302, { location: plain.address }).end());
   const registry = await connect(server.address, { ca: testAuthority() });
@@ -205,7 +205,7 @@ test('from https to http there is no redirect, not even on this machine', async 
   expect(plain.seen).toEqual([]);
 });
 
-test("a company's own authority is accepted when named, and only then", async () => {
+test('a private CA is trusted only if it is configured', async () => {
   await using server = await serveTls(ok);
   const trusting = await connect(server.address, { ca: testAuthority() });
   expect(await trusting.metadata(TIMESTAMP, 100)).toEqual(toUtf8('{}'));
@@ -255,7 +255,7 @@ test.each([
   expect(proxy.seen.length).toBe(requests);
 });
 
-test('NO_PROXY is obeyed, and this machine is never reached through a proxy', async () => {
+test('NO_PROXY is obeyed, and loopback never goes through a proxy', async () => {
   await using proxy = await serveProxy({ refuse: 407 });
   await using server = await serve(ok);
   const environment = {
@@ -275,7 +275,7 @@ test('NO_PROXY is obeyed, and this machine is never reached through a proxy', as
   expect(proxy.seen).toEqual([]);
 });
 
-test('a proxy that opens TLS with its own authority is refused until that authority is named', async () => {
+test('a proxy that intercepts TLS is refused until its CA is configured', async () => {
   await using server = await serveTls(ok);
   await using proxy = await serveProxy(server.port);
   const registry = await connect('https://registry.test', { environment: { HTTPS_PROXY: proxy.address } });
@@ -293,7 +293,7 @@ test.each([
   expect(() => parseAddress(address)).toThrow(failsWith('HS-1405', reason));
 });
 
-test('credentials in an address do not reach the message', () => {
+test('credentials in an address do not appear in the error', () => {
   expect(() => parseAddress('https://user:hunter2@registry.example')).toThrow(
     expect.not.objectContaining({ message: expect.stringContaining('hunter2') }),
   );

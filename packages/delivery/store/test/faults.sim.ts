@@ -78,7 +78,7 @@ async function expectOldOrNew(disk: MemoryDisk, where: string, seen: Set<string>
 
 /** These tests cover the store's own steps. test/crash has the full matrix, with disk errors and the installer. */
 describe('a crash at any operation', () => {
-  it('an upgrade ends in the old or the new generation', async () => {
+  it('an upgrade leaves the old or the new generation active', async () => {
     const seen = new Set<string>();
     const runs = await atEveryOperation(
       await installed(before),
@@ -90,7 +90,7 @@ describe('a crash at any operation', () => {
     expect(runs).toBeGreaterThan(50);
   });
 
-  it('a switch ends before or after', async () => {
+  it('a switch is atomic', async () => {
     const seen = new Set<string>();
     await atEveryOperation(
       await installed(before, after),
@@ -101,7 +101,7 @@ describe('a crash at any operation', () => {
     expect([...seen].sort()).toEqual(['1.0.0', '1.1.0']);
   });
 
-  it('gc never costs a generation that stays', async () => {
+  it('gc never damages a generation that it keeps', async () => {
     const start = await installed(before, after);
     await atEveryOperation(
       start,
@@ -118,7 +118,7 @@ describe('a crash at any operation', () => {
     );
   });
 
-  it('recovery can be killed too', async () => {
+  it('a crash during recovery is recovered too', async () => {
     const start = await installed(before);
     const dry = faultyDisk(start.clone(), null);
     await commit(dry, after);
@@ -162,11 +162,11 @@ describe('a crash at any operation', () => {
   });
 });
 
-describe.each(['all', 'contents', 'some'] as const)('the power can fail at every operation, losing %s', (kind) => {
+describe.each(['all', 'contents', 'some'] as const)('a power loss at any operation, which discards %s', (kind) => {
   let seed = 0;
   const reboot = (disk: MemoryDisk): MemoryDisk => disk.afterPowerCut(powerCut(kind, ++seed));
 
-  it('of an upgrade and of a switch', async () => {
+  it('is survived by an upgrade and by a switch', async () => {
     const seen = new Set<string>();
     const check = async (disk: MemoryDisk, where: string) =>
       expectOldOrNew(reboot(disk), `${where}, seed ${seed + 1}`, seen);
@@ -176,7 +176,7 @@ describe.each(['all', 'contents', 'some'] as const)('the power can fail at every
     expect([...seen].sort()).toEqual(['1.0.0', '1.1.0']);
   });
 
-  it('of gc', async () => {
+  it('is survived by gc', async () => {
     const collect = (fs: FileSystem) => storeAt(ROOT, fs).write('gc', (session) => session.collectGarbage(0));
     await atEveryOperation(await installed(before, after), collect, KILLS, async (disk, where) => {
       const rebooted = reboot(disk);
@@ -189,7 +189,7 @@ describe.each(['all', 'contents', 'some'] as const)('the power can fail at every
     });
   });
 
-  it('of recovery', async () => {
+  it('is survived by recovery', async () => {
     const start = await installed(before);
     const dry = faultyDisk(start.clone(), null);
     await commit(dry, after);

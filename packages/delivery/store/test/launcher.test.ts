@@ -25,7 +25,7 @@ function install(): void {
   writeFileSync(join(root, 'current/runtime/runtime.mjs'), 'console.log(process.argv.slice(2).join("|"));');
 }
 
-it('starts what is current, also through a link, with the arguments as they are', async () => {
+it('starts the current generation with unchanged arguments, also through a link', async () => {
   await keep(process.execPath);
   install();
   expect(execFileSync(launcher(), ['run', 'a b', '$HOME'], { encoding: 'utf8' })).toBe('run|a b|$HOME\n');
@@ -70,13 +70,13 @@ it('gives the node a larger heap if asked to, and refuses an unknown choice', as
   expect(start('fast')).toMatchObject({ status: 78, stderr: expect.stringContaining('memory or throughput') });
 });
 
-it('without a generation it says so', async () => {
+it('reports that no generation is installed', async () => {
   await keep(process.execPath);
   const { status, stderr } = spawnSync(launcher(), ['list'], { encoding: 'utf8' });
   expect([status, stderr]).toEqual([78, expect.stringContaining('no generation is active')]);
 });
 
-it('is written once', async () => {
+it('is rewritten only if its content changes', async () => {
   await keep('/usr/bin/node');
   const { ino, mode } = statSync(launcher());
   expect(mode & 0o777).toBe(0o755);

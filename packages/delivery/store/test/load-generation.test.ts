@@ -70,7 +70,7 @@ describe('a loaded generation', () => {
     expect(generation.latestSignedTime).toBe(vendor.now);
   });
 
-  it('carries the kept license', async () => {
+  it('includes the saved license', async () => {
     const root = freshRoot();
     const license = await vendor.license('pro');
     await installFake(vendor, 'core', root, { license });
@@ -78,7 +78,7 @@ describe('a loaded generation', () => {
     expect(storeAt(root).readLicense()).toBe(license);
   });
 
-  it('does without a license that only its owner may read', async () => {
+  it('omits a license that only its owner may read', async () => {
     const root = freshRoot();
     await installFake(vendor, 'core', root, { license: await vendor.license('pro') });
     const refusing: FileSystem = {
@@ -92,20 +92,20 @@ describe('a loaded generation', () => {
     expect(() => storeAt(root, refusing).readLicense()).toThrow(expect.objectContaining({ code: 'HS-1004' }) as Error);
   });
 
-  it('does not mind modes and times', async () => {
+  it('ignores file modes and times', async () => {
     const root = await installedRoot();
     for (const path of filesOf(root)) chmodSync(path, 0o600);
     await verify(root, vendor);
   });
 
-  it('is refused where nothing is installed, and where the number is unknown', async () => {
+  it('is refused if nothing is installed or its number is unknown', async () => {
     await expect(verify(freshRoot(), vendor)).rejects.toMatchObject({ code: 'HS-1501' });
     await expect(verify(await installedRoot(), vendor, 9)).rejects.toMatchObject({ code: 'HS-1505' });
   });
 });
 
-describe('one changed byte is refused with exit 80', () => {
-  it('in any file of the installation, wherever the byte is', async () => {
+describe('tampering is refused with exit 80', () => {
+  it('a flipped bit at the start, middle or end of any file', async () => {
     const root = await installedRoot();
     const paths = filesOf(root);
     expect(paths.length).toBeGreaterThan(25);
@@ -127,7 +127,7 @@ describe('one changed byte is refused with exit 80', () => {
     await verify(root, vendor);
   });
 
-  it('in file sets: an extra, a missing, a renamed file or folder', async () => {
+  it('an extra, missing or renamed file or folder', async () => {
     const attacks: ((root: string, tree: string) => void)[] = [
       (_root, tree) => writeFileSync(join(tree, 'x.mjs'), ''),
       (_root, tree) => mkdirSync(join(tree, 'empty')),
@@ -153,7 +153,7 @@ describe('one changed byte is refused with exit 80', () => {
     }
   });
 
-  it('and links where files or folders should be, even to equal bytes', async () => {
+  it('a link in place of a file or folder, even to identical content', async () => {
     const attacks: ((root: string, tree: string) => void)[] = [
       (_root, tree) => {
         renameSync(join(tree, 'runtime.mjs'), `${tree}-moved`);
@@ -195,8 +195,8 @@ describe('one changed byte is refused with exit 80', () => {
 describe('a forged lock file is rejected even with a matching checksum manifest', () => {
   const forgeries: [string, (lock: Record<string, JsonValue>) => void][] = [
     ['release', (lock) => Object.assign(lock['manifest'] as object, { release: 99 })],
-    ['role version', (lock) => Object.assign(lock['manifest'] as object, { roleVersion: 99 })],
-    ['a plugin less', (lock) => delete (lock['plugins'] as Record<string, unknown>)['gossip']],
+    ['another role version', (lock) => Object.assign(lock['manifest'] as object, { roleVersion: 99 })],
+    ['a missing plugin', (lock) => delete (lock['plugins'] as Record<string, unknown>)['gossip']],
     [
       'another digest',
       (lock) => Object.assign((lock['plugins'] as { gossip: object }).gossip, { sha512: 'a'.repeat(128) }),
@@ -219,7 +219,7 @@ describe('a forged lock file is rejected even with a matching checksum manifest'
     await expect(verify(root, vendor)).rejects.toMatchObject({ exitCode: 80 });
   });
 
-  it('and a generation of another vendor, complete in itself', async () => {
+  it('an intact generation of another vendor', async () => {
     const stranger = await smallVendor();
     const root = freshRoot();
     await installFake(stranger, 'core', root);

@@ -79,7 +79,7 @@ describe('the lock', () => {
 });
 
 describe('the root', () => {
-  it('is made with its parents; the license folder is private', async () => {
+  it('is created with its parents, and has a private license folder', async () => {
     const root = join(freshRoot(), 'a/b c/d');
     await storeAt(root).write('x', (session) => session.keepLicense(' token \n'));
     expect(lstatSync(join(root, 'license')).mode & 0o777).toBe(0o700);
@@ -111,7 +111,7 @@ describe('the root', () => {
     ['EEXIST', 'HS-1009'],
     ['ENOSPC', 'HS-1005'],
     ['EIO', 'HS-1508'],
-  ])('that cannot be written to for %s says so as %s', async (system, code) => {
+  ])('reports the write error %s as %s', async (system, code) => {
     const disk = new MemoryDisk();
     const writing = storeAt('/hs', disk).write('x', (session) => {
       disk.writeFile = () => {
@@ -163,7 +163,7 @@ const CUTS = ['all', 'contents', 'some'] as const;
 describe('the metadata store', () => {
   const bytes = toUtf8('{"a":1}');
 
-  it('keeps, replaces and forgets files', async () => {
+  it('stores, replaces and deletes files', async () => {
     const folder = join(freshRoot(), 'trust');
     const store = fileMetadataStore(folder, nodeFileSystem);
     expect(await store.read('1.root.json')).toBeNull();
@@ -176,7 +176,7 @@ describe('the metadata store', () => {
     expect(await store.read('1.root.json')).toBeNull();
   });
 
-  it('counts what it cannot read as absent, and never reads or writes through a link', async () => {
+  it('treats an unreadable file as absent, and never reads or writes through a link', async () => {
     const folder = join(freshRoot(), 'trust');
     const store = fileMetadataStore(folder, nodeFileSystem);
     await store.write('x.json', bytes);

@@ -33,7 +33,7 @@ describe('commit', () => {
     expect((await verify(root, vendor)).plugins.get('gossip')?.entry.version).toBe('1.1.0');
   });
 
-  it('keeps a tree that is there already, and repairs one that was damaged', async () => {
+  it('reuses an existing tree, and repairs a damaged one', async () => {
     const vendor = await sharedVendor();
     const root = freshRoot();
     await installFake(vendor, 'core', root);
@@ -52,7 +52,7 @@ describe('commit', () => {
     expect(leftovers(root)).toEqual([]);
   });
 
-  it('refuses files that are not the signed ones, before anything is written', async () => {
+  it('refuses files that differ from the signed list before it writes anything', async () => {
     const vendor = await sharedVendor();
     const root = freshRoot();
     const content = await generationContent(vendor, 'core');
@@ -104,7 +104,7 @@ describe('commit', () => {
     }
   });
 
-  it('refuses a lock file that lists something else', async () => {
+  it('refuses a lock file that lists other packages', async () => {
     const vendor = await sharedVendor();
     const content = await generationContent(vendor, 'core');
     const { gossip: _gossip, ...plugins } = content.lock.plugins;
@@ -114,7 +114,7 @@ describe('commit', () => {
     });
   });
 
-  it('does not follow a link that was planted where it stages, and does not write outside (X09)', async () => {
+  it('does not write through a link planted in its staging area (X09)', async () => {
     const vendor = await sharedVendor();
     const root = freshRoot();
     const outside = `${root}-outside`;
@@ -136,7 +136,7 @@ describe('commit', () => {
 });
 
 describe('switch', () => {
-  it('goes to any generation and back', async () => {
+  it('activates any generation, older or newer', async () => {
     const vendor = await smallVendor();
     const root = freshRoot();
     await installFake(vendor, 'core', root);
@@ -150,7 +150,7 @@ describe('switch', () => {
     expect(leftovers(root)).toEqual([]);
   });
 
-  it('refuses a generation that is not there', async () => {
+  it('refuses a generation that does not exist', async () => {
     const root = freshRoot();
     await installFake(await sharedVendor(), 'core', root);
     await expect(storeAt(root).write('rollback', (session) => session.switchTo(7))).rejects.toMatchObject({
@@ -206,7 +206,7 @@ describe('garbage collection', () => {
     await verify(root, vendor, 2);
   });
 
-  it('keeps one to which a rollback can go, rather than a newer one that failed', async () => {
+  it('keeps a healthy rollback target instead of a newer generation that failed', async () => {
     const { vendor, root } = await three();
     await storeAt(root).write('test', (session) => session.markUnhealthy(2));
     const done = await storeAt(root).write('gc', (session) => session.collectGarbage(1));
@@ -226,7 +226,7 @@ describe('garbage collection', () => {
     await verify(root, vendor);
   });
 
-  it('works on a full disk, again and again', async () => {
+  it('works repeatedly on a full disk', async () => {
     const disk = new MemoryDisk();
     for (let i = 0; i < 3; i++) await installFake(await sharedVendor(), 'core', '/hs', { fs: disk });
     const full = (): FileSystem => faultyDisk(disk, { kind: 'ENOSPC', at: 0, lasting: 'for-good' });

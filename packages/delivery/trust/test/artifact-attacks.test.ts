@@ -28,7 +28,7 @@ function check(artifact: FakeArtifact, claim: Partial<ArtifactClaim> = {}, evide
 const made = (edit: Partial<ArtifactRequest> = {}) => vendor.addPlugin('gossip', '1.0.0', edit);
 const provenance = (statement: SignedJson): SignedJson => statement['predicate'];
 
-test('an honest artifact is admitted, with the keys and the provenance that proved it', async () => {
+test('a valid artifact is admitted, and reports its keys and provenance', async () => {
   expect(check(await made()).evidence).toEqual({
     keys: ['plugins-1'],
     mode: 'public-key',
@@ -109,13 +109,13 @@ const refused: [string, Partial<ArtifactRequest>, string, string][] = [
     'source',
   ],
   [
-    'N15: a source that only contains the right one',
+    'N15: a source that has the expected one as a substring',
     { source: 'https://evil.example/?x=https://vendor.example/hypersync' },
     'HS-1217',
     'source',
   ],
   [
-    'N15: a builder that only starts with the right one',
+    'N15: a builder that has the expected one as a prefix',
     { builder: 'https://vendor.example/builders/release.evil.example' },
     'HS-1217',
     'builder',
@@ -139,8 +139,8 @@ const refused: [string, Partial<ArtifactRequest>, string, string][] = [
     'predicateType',
   ],
   ['N12: another payload type', { payloadType: 'text/plain' }, 'HS-1213', 'payload of type'],
-  ['N12: a payload that is no JSON', { editBundle: resigned('not JSON') }, 'HS-1216', 'statement'],
-  ['N12: a payload with a key twice', { editBundle: resigned('{"_type":"a","_type":"b"}') }, 'HS-1216', 'twice'],
+  ['N12: a payload that is not JSON', { editBundle: resigned('not JSON') }, 'HS-1216', 'statement'],
+  ['N12: a payload with a duplicate key', { editBundle: resigned('{"_type":"a","_type":"b"}') }, 'HS-1216', 'twice'],
   [
     'a changed payload',
     { editBundle: (b) => void (b['dsseEnvelope'].payload = Buffer.from('{}').toString('base64')) },
@@ -162,7 +162,7 @@ const refused: [string, Partial<ArtifactRequest>, string, string][] = [
   ],
   ['N07: the key of another vendor', { key: fakeSigningKey('plugins-1') }, 'HS-1215', ''],
   ['an unknown key name', { hint: 'plugins-9' }, 'HS-1214', 'may not sign'],
-  ['a key name of the prototype', { hint: 'constructor' }, 'HS-1214', 'may not sign'],
+  ['a key name from Object.prototype', { hint: 'constructor' }, 'HS-1214', 'may not sign'],
   ['N13: a certificate where a key is expected', { editBundle: asCertificate }, 'HS-1213', 'mode'],
   [
     'N13: a bundle of an old media type',
@@ -171,7 +171,7 @@ const refused: [string, Partial<ArtifactRequest>, string, string][] = [
     '',
   ],
   [
-    'N10, N11: a log entry that nobody asked for',
+    'N10, N11: an unexpected log entry',
     { editBundle: (b) => void (b['verificationMaterial'].tlogEntries = [logEntry()]) },
     'HS-1213',
     '',
@@ -183,7 +183,7 @@ const refused: [string, Partial<ArtifactRequest>, string, string][] = [
     '',
   ],
   [
-    'N08: a timestamp that nobody asked for',
+    'N08: an unexpected timestamp',
     {
       editBundle: (b) =>
         void (b['verificationMaterial'].timestampVerificationData = {
@@ -232,7 +232,7 @@ test.each(refused)('%s: refused', async (_name, edit, code, words) => {
   await expectRefusal(() => check(artifact), code, words);
 });
 
-test('N18: another tarball, and another bundle, than the manifest lists', async () => {
+test('N18: a tarball or bundle that differs from the manifest is refused', async () => {
   const artifact = await made();
   await expectRefusal(() => check(artifact, { tarball: toUtf8('other') }), 'HS-1211', '5 bytes; the signed manifest');
   const changed = artifact.tarball.slice();
@@ -242,7 +242,7 @@ test('N18: another tarball, and another bundle, than the manifest lists', async 
   await expectRefusal(() => check(artifact, { bundle: spaced }), 'HS-1211', 'bundle');
 });
 
-test('N01: the evidence of another package, though its bytes are listed, is refused', async () => {
+test('N01: the evidence of another package is refused, even if the manifest lists its digest', async () => {
   const [gossip, crdt] = [await made(), await vendor.addPlugin('crdt', '1.0.0')];
   const entry = { ...gossip.entry, bundle: crdt.entry.bundle };
   await expectRefusal(() => check({ ...gossip, entry, bundle: crdt.bundle }), 'HS-1216', 'subject name');

@@ -12,11 +12,11 @@ function rotate(vendor: FakeVendor, edit: Parameters<FakeVendor['repository']['r
   vendor.publish();
 }
 
-test('a program without an anchor refuses', async () => {
+test('a program without a trust anchor refuses all metadata', async () => {
   await expectRefusal(() => requireAnchor(null), 'HS-1201');
 });
 
-test('roots are followed one by one, and the newest is in force', async () => {
+test('the root chain is followed version by version, and the newest root applies', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   for (let i = 0; i < 3; i++) rotate(vendor);
   const catalog = await open(vendor);
@@ -79,7 +79,7 @@ test('T06: a root signed by the old keys only is refused', async () => {
   await expectRefusal(open(vendor), 'HS-1202', 'against its own keys');
 });
 
-test('T05: one signature is not a threshold of two', async () => {
+test('T05: one signature does not meet a threshold of two', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   vendor.repository.rotateRoot({ signers: { root: (vendor.repository.keys['root'] ?? []).slice(0, 1) } });
   await expectRefusal(open(vendor), 'HS-1202', 'signed by 1/2 keys');
@@ -93,7 +93,7 @@ test('L01: an anchor that does not sign itself is refused', async () => {
   await expectRefusal(open(vendor, { anchor: { ...anchor, root: JSON.stringify(document) } }), 'HS-1202');
 });
 
-test('an attacker who owns the store cannot bring his own root', async () => {
+test('an attacker who controls the metadata store cannot substitute a root', async () => {
   const [vendor, attacker] = [await createFakeVendor({ tiers: ['core'] }), await createFakeVendor({ tiers: ['core'] })];
   attacker.repository.rotateRoot();
   const store = memoryMetadataStore();
@@ -116,7 +116,7 @@ test.each([
   expect(fromUtf8((await store.read('2.root.json')) ?? new Uint8Array())).toContain('"version":2');
 });
 
-test('a root older than the one this host accepted is refused, and nothing forgotten for it', async () => {
+test('a root older than the accepted one is refused, and the stored metadata is kept', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   const old = new Map(vendor.repository.files);
   const store = memoryMetadataStore();
@@ -136,14 +136,14 @@ test('T24: an endless chain of roots is cut off', async () => {
   await expectRefusal(open(vendor), 'HS-1220', 'more than 256 rotations');
 });
 
-test('T17: an expired final root is a freeze', async () => {
+test('T17: an expired final root is reported as a freeze attack', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   Object.assign(vendor.repository.lifetimes, { targets: 1000, snapshot: 1000, timestamp: 1000 });
   vendor.publish();
   await expectRefusal(open(vendor, { now: vendor.now + 366 * 86_400_000 }), 'HS-1207', 'root.json expired');
 });
 
-test('an expired root in the middle of the chain is no obstacle', async () => {
+test('an expired intermediate root is accepted', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   vendor.repository.now += 400 * 86_400_000;
   rotate(vendor);
@@ -170,7 +170,7 @@ const shapes: [string, (root: SignedJson) => void, string][] = [
     'duplicate',
   ],
   ['T07: one key under two ids', duplicateKey, 'lists one key twice'],
-  ['T07: one key in two notations', (root) => duplicateKey(root, asPem), 'lists one key twice'],
+  ['T07: one key in two encodings', (root) => duplicateKey(root, asPem), 'lists one key twice'],
   [
     'a key id without its key',
     (root) => void (root['roles'].targets.keyids[0] = 'ab'.repeat(32)),
@@ -182,7 +182,7 @@ const shapes: [string, (root: SignedJson) => void, string][] = [
   ['T26: version as text', (root) => void (root['version'] = '2'), 'version'],
   ['T26: a fractional version', (root) => void (root['version'] = 2.5), 'version'],
   ['T26: no keys at all', (root) => void (root['keys'] = null), 'keys'],
-  ['an expiry that is no time', (root) => void (root['expires'] = '2031'), 'expires'],
+  ['an invalid expiry time', (root) => void (root['expires'] = '2031'), 'expires'],
 ];
 
 const asPem = (hex: string): string =>
@@ -204,7 +204,7 @@ test.each(shapes)('%s is refused at parse', async (_name, change, words) => {
   await expectRefusal(open(vendor), 'HS-1210', words);
 });
 
-test('the timestamp is asked for together with the next root: one round trip, not two', async () => {
+test('the timestamp and the next root are fetched in one round trip', async () => {
   const vendor = await createFakeVendor({ tiers: ['core'] });
   const asked: string[] = [];
   let together: readonly string[] = [];

@@ -8,7 +8,7 @@ import { DownloadHTTPError } from 'tuf-js/dist/error.js';
 import { expect, test } from 'vitest';
 import { expectRefusal, open } from './support.ts';
 
-test('a whole honest release is accepted, and again from the kept files', async () => {
+test('a valid release is accepted, online and from the stored files', async () => {
   const vendor = await createFakeVendor();
   const catalog = await open(vendor);
   const { manifest, role, roleVersion } = await catalog.tierManifest('pro');
@@ -41,7 +41,7 @@ const KEPT = [
   'core.manifest.json',
 ];
 
-test.each(KEPT)('N20: a changed byte or a missing file is refused: kept %s', async (name) => {
+test.each(KEPT)('N20: a changed byte or a missing file is refused: stored %s', async (name) => {
   const vendor = await createFakeVendor({ tiers: ['core'], mechanisms: ['gossip'] });
   vendor.repository.keys['timestamp'] = [fakeTufKey()];
   vendor.repository.rotateRoot();
@@ -59,7 +59,7 @@ test.each(KEPT)('N20: a changed byte or a missing file is refused: kept %s', asy
   await expectRefusal(reopened(), 'HS-12');
 });
 
-test('a kept generation is verified without asking the time, but not below the floor', async () => {
+test('stored metadata is verified without expiry checks, but not below the minimum release', async () => {
   const vendor = await createFakeVendor({
     tiers: ['core'],
     mechanisms: ['gossip'],
@@ -106,7 +106,7 @@ async function stockClient(vendor: FakeVendor, target: string): Promise<number> 
   }
 }
 
-test('tuf-js accepts the same repository, and refuses with us', async () => {
+test('tuf-js accepts and rejects the same repositories', async () => {
   const vendor = await createFakeVendor({ tiers: ['core', 'pro'], mechanisms: ['gossip'], now: Date.now() });
   vendor.repository.keys['root']?.splice(0, 1, fakeTufKey());
   vendor.repository.rotateRoot();

@@ -15,7 +15,7 @@ const refused: [string, PublishEdit, string, string][] = [
   ['T01: an unsigned snapshot', { signers: { snapshot: [] } }, 'HS-1205', 'snapshot was signed by 0/1'],
   ['T01: unsigned targets', { signers: { targets: [] } }, 'HS-1205', 'targets was signed by 0/2'],
   ['T01: an unsigned tier role', { signers: { 'tier-core': [] } }, 'HS-1205', 'tier-core was signed by 0/1'],
-  ['targets signed by a stranger', { signers: { targets: [fakeTufKey(), fakeTufKey()] } }, 'HS-1205', '0/2'],
+  ['targets signed by unknown keys', { signers: { targets: [fakeTufKey(), fakeTufKey()] } }, 'HS-1205', '0/2'],
   ['T08: the same signature twice', { document: { targets: doubleSignature } }, 'HS-1210', 'multiple signatures'],
   [
     'T02: a timestamp in place of the snapshot',
@@ -45,7 +45,7 @@ const refused: [string, PublishEdit, string, string][] = [
     'paths are not exactly',
   ],
   [
-    'T20: targets that claim what a tier role owns',
+    'T20: targets that list a path of a tier role',
     { top: (top) => void top.set('core/manifest.json', toUtf8('{}')) },
     'HS-1210',
     'belongs to a tier role',
@@ -96,25 +96,25 @@ const refused: [string, PublishEdit, string, string][] = [
   ],
   ['a target that no role lists', { top: (top) => void top.delete('policy.json') }, 'HS-1208', 'policy.json'],
   [
-    'a target with a strange name',
+    'a target with an invalid name',
     { top: (top) => void top.set('../x.json', toUtf8('{}')) },
     'HS-1210',
     'lists the invalid target name',
   ],
   [
-    'a signed policy that is no policy',
+    'a signed but malformed policy',
     { top: (top) => void top.set('policy.json', toUtf8('{"kind":"x"}')) },
     'HS-1210',
     'policy.json',
   ],
   [
-    'signed revocations that are none',
+    'signed but malformed revocations',
     { top: (top) => void top.set('revocations.json', toUtf8('[]')) },
     'HS-1210',
     'revocations.json',
   ],
   ['a manifest of another tier', { manifest: (m) => ({ ...m, tier: 'pro' }) }, 'HS-1210', 'is the manifest of pro'],
-  ['a manifest that is none', { manifest: (m) => ({ ...m, release: 0 }) }, 'HS-1210', 'release'],
+  ['a malformed manifest', { manifest: (m) => ({ ...m, release: 0 }) }, 'HS-1210', 'release'],
 ];
 
 function doubleSignature(document: SignedJson): void {
@@ -147,7 +147,7 @@ test.each(refused)('%s: refused', async (_name, edit, code, words) => {
 });
 
 test.each(['?', '#', '/x', '../x', 'root', 'con', 'a\0b', '__proto__', 'constructor', 'tier-UP'])(
-  'T22: the role name %j is refused before anything is asked for under it',
+  'T22: the role name %j is refused before it is fetched',
   async (name) => {
     const vendor = await small();
     vendor.publish({ signed: { targets: (t) => void (t['delegations'].roles[0].name = name) } });
@@ -196,7 +196,7 @@ function many(make: (i: number) => unknown): Record<string, unknown> {
   return Object.fromEntries(Array.from({ length: 4000 }, (_, i) => [`k${i}`, make(i)]));
 }
 
-test('T11: a bad signature among enough good ones is no obstacle', async () => {
+test('T11: one bad signature is tolerated if the valid ones meet the threshold', async () => {
   const vendor = await small();
   const garbage = { keyid: 'ab'.repeat(32), sig: 'zz' };
   vendor.publish({ document: { timestamp: (d) => void d['signatures'].push(garbage, { keyid: 'cd', sig: '' }) } });
@@ -264,7 +264,7 @@ test.each([
   ['timestamp', 2, 'timestamp.json expired'],
   ['snapshot', 31, 'snapshot.json expired'],
   ['targets', 91, 'targets.json expired'],
-])('T17: an expired %s is named a freeze', async (role, days, words) => {
+])('T17: an expired %s is reported as a freeze attack', async (role, days, words) => {
   const vendor = await small();
   Object.assign(vendor.repository.lifetimes, { targets: 1000, snapshot: 1000, timestamp: 1000, [role]: days - 1 });
   vendor.publish();
@@ -272,7 +272,7 @@ test.each([
   await expectRefusal(open(vendor, { now: vendor.now + days * DAY }), 'HS-1207', words);
 });
 
-test('T17: an expired tier role is named a freeze', async () => {
+test('T17: an expired tier role is reported as a freeze attack', async () => {
   const vendor = await small();
   vendor.publish({ signed: { 'tier-core': sets('expires', '2030-01-01T00:00:01Z') } });
   const catalog = await open(vendor, { now: vendor.now + 2000 });
@@ -305,7 +305,7 @@ test('T18: an expired stored timestamp still refuses older ones, and accepts new
   await expect(open(vendor, { store })).resolves.toBeDefined();
 });
 
-test('T19: the time at the start decides for the whole update', async () => {
+test('T19: expiry is checked against the time at which the update started', async () => {
   const vendor = await small();
   let asked = 0;
   const clock = { now: () => vendor.now + (asked++ === 0 ? 0 : 400 * DAY) };
@@ -329,7 +329,7 @@ test.each([
   await expectRefusal(open(vendor), 'HS-1220', path);
 });
 
-test('T24: a source that stops at the limit by itself is the same refusal, and a listing above the limit is never asked for', async () => {
+test('T24: a size error of the source gives the same code, and a file listed above the limit is never fetched', async () => {
   const vendor = await small();
   const limited = {
     fetch: async (path: string) => Promise.reject(new HyperSyncError('HS-1008', `${path} is too long`)),
@@ -350,16 +350,16 @@ test.each([
   ['no JSON', '<html>'],
   ['deep nesting', `${'['.repeat(5000)}${']'.repeat(5000)}`],
   ['__proto__', '{"signed":{"__proto__":{"polluted":1}},"signatures":[]}'],
-  ['the key signed twice', '{"signed":{},"signed":{},"signatures":[]}'],
+  ['a duplicate "signed" key', '{"signed":{},"signed":{},"signatures":[]}'],
   ['bytes that are not UTF-8', Buffer.from([0xff, 0xfe])],
-])('T26: %s is a typed refusal', async (_name, body) => {
+])('T26: metadata with %s is refused with an error code', async (_name, body) => {
   const vendor = await small();
   files(vendor).set('metadata/timestamp.json', typeof body === 'string' ? toUtf8(body) : body);
   await expectRefusal(open(vendor), 'HS-1210', 'timestamp.json');
   expect(({} as Record<string, unknown>)['polluted']).toBeUndefined();
 });
 
-test('T27: yesterday’s snapshot under today’s name is refused', async () => {
+test('T27: an old snapshot under the current name is refused', async () => {
   const vendor = await small();
   const old = files(vendor).get('metadata/1.snapshot.json') ?? new Uint8Array();
   vendor.publish();
@@ -367,7 +367,7 @@ test('T27: yesterday’s snapshot under today’s name is refused', async () => 
   await expectRefusal(open(vendor), 'HS-1208', 'metadata/2.snapshot.json');
 });
 
-test('T27: yesterday’s targets under today’s name are refused', async () => {
+test('T27: old targets under the current name are refused', async () => {
   const vendor = await small();
   const old = files(vendor).get('metadata/1.targets.json') ?? new Uint8Array();
   vendor.publish();
@@ -387,7 +387,7 @@ test('T28: a target of the same length but other bytes is refused and not kept',
   expect(await store.read('core.manifest.json')).toBeNull();
 });
 
-test('T33: below the floor of the anchor or of the license, a valid old set is refused', async () => {
+test('T33: valid metadata below the minimum release of the anchor or the license is refused', async () => {
   const vendor = await small();
   const anchor = vendor.anchorAt(1, 2);
   const old = await open(vendor, { anchor });
@@ -447,7 +447,7 @@ test('ignores a stored timestamp that no trusted key signed, so it cannot lock a
   await expect(open(vendor, { store })).resolves.toMatchObject({ rootVersion: 1 });
 });
 
-test('what is stored and still listed is not fetched again', async () => {
+test('stored metadata that is still current is not fetched again', async () => {
   const vendor = await small();
   const store = memoryMetadataStore();
   await (await open(vendor, { store })).tierManifest('core');
@@ -464,7 +464,7 @@ test('a tier that the vendor does not publish is an error that names those it do
   expect(refusal).toContain('HS-1209');
 });
 
-test('a registry without trust metadata is told apart from a hostile one', async () => {
+test('a registry without trust metadata gets another error than a tampered one', async () => {
   const vendor = await small();
   files(vendor).delete('metadata/timestamp.json');
   await expectRefusal(open(vendor), 'HS-1218', 'metadata/timestamp.json');

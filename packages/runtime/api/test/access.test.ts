@@ -137,7 +137,7 @@ function signedOtherwise(certificate: string): string {
 }
 
 describe('certificates in place of tokens', () => {
-  it('grant their role; those of other CAs grant nothing', async () => {
+  it('grant their role, unless another CA issued them', async () => {
     const host = await hostWith('raft');
     const clients = [
       { name: 'eye', role: 'read' },

@@ -131,10 +131,10 @@ describe('the API over a cluster', () => {
 
   it.each([
     ['a key that is missing', { key: 'a', valeu: 1 }, 400, 'HS-2306'],
-    ['a key twice', '{"value":"a","value":"b"}', 400, 'HS-1003'],
-    ['a comparison with nothing', { value: 'a', expected: 'b' }, 400, 'HS-2306'],
-    ['too much', { value: 'x'.repeat(2 ** 21) }, 413, 'HS-1008'],
-    ['a value that the cluster does not take', { value: 'x'.repeat(2 ** 20 + 1) }, 413, 'HS-1008'],
+    ['a duplicate key', '{"value":"a","value":"b"}', 400, 'HS-1003'],
+    ['a comparison without a key', { value: 'a', expected: 'b' }, 400, 'HS-2306'],
+    ['more bytes than the request limit', { value: 'x'.repeat(2 ** 21) }, 413, 'HS-1008'],
+    ["a value above the cluster's limit", { value: 'x'.repeat(2 ** 20 + 1) }, 413, 'HS-1008'],
   ])('refuses %s in a body', async (_what, sent, expected, code) => {
     const { status, headers, body } = await ask(running.apis[0]!, '/v1/proposals', { body: sent });
     expect([status, body['code'], body['type']]).toEqual([expected, code, `/errors/${code}`]);
@@ -185,7 +185,7 @@ describe('the API over a cluster', () => {
   });
 });
 
-it('without total order a retry may write again, as the contract says', async () => {
+it('may apply a retry twice without total order, as documented', async () => {
   await using running = await startRunning({ mechanisms: ['crdt'] });
   const [first, other] = running.apis as [Api, Api];
   const request = { body: { key: 'color', value: 'blue' }, headers: { 'idempotency-key': 'k-1' } };

@@ -31,7 +31,7 @@ describe('the contract', () => {
   const examples = operations.filter(([id]) => !['leaderz', 'watchDecisions', 'watchKeys'].includes(id));
   const ordered = examples.toSorted(([a], [b]) => LAST.indexOf(a) - LAST.indexOf(b));
 
-  it.each(ordered)('%s answers its own example as published', async (_id, operation) => {
+  it.each(ordered)('%s handles its example request as documented', async (_id, operation) => {
     const { method, body } = operation;
     const request = { method, ...(body === undefined ? {} : { body: body.example }) };
     expect((await ask(running.apis[0]!, exampleOf(operation), request)).status).toBeLessThan(500);

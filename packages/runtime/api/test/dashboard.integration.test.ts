@@ -35,7 +35,7 @@ describe('the dashboard', () => {
     return { page, context, faults };
   }
 
-  it('shows standing, the threat level and forks on the governance page', async () => {
+  it('shows member reputation, the threat level and forks on the governance page', async () => {
     const { page, context, faults } = await open({}, `${running.apis[0]!.address}#/governance`);
     await page.getByText('No fork has been detected.').waitFor();
     const proof = { offence: 'double-vote', epoch: 1 };
@@ -75,7 +75,7 @@ describe('the dashboard', () => {
   it.each([
     ['light', 1280],
     ['dark', 390],
-  ] as const)('can be read on every page: %s, %i pixels wide', async (colorScheme, width) => {
+  ] as const)('is accessible on every page: %s, %i pixels wide', async (colorScheme, width) => {
     const { page, context, faults } = await open({ colorScheme, viewport: { width, height: 900 } });
     await page.waitForSelector('.measures');
     for (const name of PAGES) {

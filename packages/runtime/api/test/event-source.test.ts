@@ -34,7 +34,7 @@ it.each(['/v1/decisions', '/v1/cluster/events'])('a starting node asks an EventS
   await api.close();
 });
 
-it.each(['1-5000', '7-1', '1-1-00000000', 'not an ID'])('resuming after %j gives a gap', async (id) => {
+it.each(['1-5000', '7-1', '1-1-00000000', 'not an ID'])('resuming after %j reports a gap', async (id) => {
   expect(await firstBlock('', { 'last-event-id': id })).toContain('event: gap');
 });
 

@@ -3,7 +3,7 @@ import type { AuditedAct, Node } from '@hypersync/host';
 import { expect, it } from 'vitest';
 import { cancelMigration, startMigration } from '../src/routes/migration.ts';
 
-it('another key or address of a member is a change', async () => {
+it('changing the key or address of a member starts a migration', async () => {
   const member = (id: string) => ({ id, address: '10.0.0.1:7000', weight: 1, publicKey: '11'.repeat(32) });
   const members = ['a', 'b', 'c', 'd'].map(member);
   const asked: unknown[] = [];

@@ -63,7 +63,7 @@ describe('keys over REST', () => {
     expect(keysOf(await get('/v1/values?prefix=d'))).toEqual(['d/3']);
   });
 
-  it('carries out the branch of a transaction that its comparisons choose', async () => {
+  it('executes the branch of a transaction that its comparisons select', async () => {
     const claim = (value: string) =>
       transact({
         compare: [{ key: 'owner', target: 'version', operator: '=', operand: 0 }],
@@ -75,7 +75,7 @@ describe('keys over REST', () => {
     expect(await claim('two')).toMatchObject({ succeeded: false, results });
   });
 
-  it('deletes the keys of a lease with it', async () => {
+  it('deletes the keys of a revoked lease', async () => {
     const { lease } = await send('POST', '/v1/leases', { body: { ttlSeconds: 60 } });
     const path = `/v1/leases/${String(lease)}`;
     await put('leased', { value: '1', lease });
@@ -87,7 +87,7 @@ describe('keys over REST', () => {
     expect(await put('leased', { value: '3', lease })).toMatchObject({ status: 404, code: 'HS-2403' });
   });
 
-  it('applies a request with an Idempotency-Key once, on any node, and tells URLs apart', async () => {
+  it('applies a request with an Idempotency-Key once on any node, and distinguishes URLs', async () => {
     const once = (key: string, body: object) => ({ body, headers: { 'idempotency-key': key } });
     const write = once('write', { value: 'x' });
     expect(await send('PUT', '/v1/values/once', write)).toEqual(
@@ -175,7 +175,7 @@ describe('key watches over REST', () => {
     await expect.poll(() => running.nodes.map(({ store }) => store.status!.watches)).toEqual([0, 0, 0]);
   });
 
-  it('ends with a problem when its history is gone, and refuses to resume', async () => {
+  it('ends with an error when its history is compacted, and refuses to resume', async () => {
     const events = watch('prefix=w/');
     const { id } = (await events.next()).value!;
     const { store } = running.nodes[0]!;

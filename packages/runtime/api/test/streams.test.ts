@@ -70,7 +70,7 @@ it('leaks no listeners while waiting for a slow client', async () => {
   expect(listeners.at(-1)).toBe(listeners[0]);
 });
 
-describe('what an API streams', () => {
+describe('an event stream of the API', () => {
   let running: Running;
   beforeAll(async () => {
     running = await startRunning();
@@ -82,7 +82,7 @@ describe('what an API streams', () => {
   });
   afterAll(() => running[Symbol.asyncDispose]());
 
-  it('events: past ones first, then new ones, resuming after the last one seen', async () => {
+  it('sends past events and then new ones, and resumes after the last one seen', async () => {
     const [api, node] = [running.apis[0]!, running.nodes[0]!];
     const seen: Received[] = [];
     for await (const received of await follow(api, '/v1/cluster/events')) {
@@ -100,7 +100,7 @@ describe('what an API streams', () => {
     expect((body['events'] as object[])[0]).toMatchObject({ number: last, id: 'node.restarted' });
   });
 
-  it('decisions, with what was proposed', async () => {
+  it('sends decisions with their proposed values', async () => {
     const decisions = await follow(running.apis[1]!, '/v1/decisions');
     await running.nodes[0]!.propose({ key: 'color', value: 'blue' }, { timeoutMs: 20_000 });
     expect((await decisions.next()).value).toMatchObject({
@@ -109,7 +109,7 @@ describe('what an API streams', () => {
     });
   });
 
-  it('unapplied decisions and deletions', async () => {
+  it('sends unapplied decisions and deletions', async () => {
     const decisions = await follow(running.apis[0]!, '/v1/decisions');
     const [node] = running.nodes;
     await node!.propose({ key: 'lock', value: 'first', expected: null });
@@ -123,7 +123,7 @@ describe('what an API streams', () => {
       expect((await decisions.next()).value).toMatchObject({ data });
   });
 
-  it('decisions, at another node, after the last one seen', async () => {
+  it('resumes decisions at another node after the last one seen', async () => {
     const write = (value: string) => running.nodes[0]!.propose({ key: 'n', value }, { timeoutMs: 20_000 });
     const before = await follow(running.apis[0]!, '/v1/decisions');
     await write('1');
@@ -145,7 +145,7 @@ describe('what an API streams', () => {
     }
   });
 
-  it('a gap, if the requested decisions are no longer retained', async () => {
+  it('reports a gap if the requested decisions are no longer retained', async () => {
     const decisions = await follow(running.apis[1]!, '/v1/decisions', { 'last-event-id': '0-7' });
     expect((await decisions.next()).value).toMatchObject({
       id: '1-0',
@@ -161,7 +161,7 @@ describe('what an API streams', () => {
     expect((await decisions.next()).done).toBe(true);
   });
 
-  it('ends with the API', async () => {
+  it('ends when the API closes', async () => {
     const events = await follow(running.apis[2]!, '/v1/cluster/events');
     await events.next();
     await running.apis[2]!.close();

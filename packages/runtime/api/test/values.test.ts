@@ -53,7 +53,7 @@ describe('values over REST', () => {
     ['a byte-order mark', Buffer.from('\ufeffa')],
     ['text that looks like base64', Buffer.from('{"base64":"YQ=="}')],
     ['long text that needs escapes', Buffer.alloc(LIMITS.proposalBytes / 2 - 100)],
-  ])('accepts again what it returned for %s', async (_name, bytes) => {
+  ])('accepts its own encoding of %s as input', async (_name, bytes) => {
     await propose({ key: 'again', value: { base64: bytes.toString('base64') } });
     const [value] = (await read('again'))['values'] as unknown[];
     expect((await propose({ key: 'again', value, expected: value })).body['success']).toBe(true);

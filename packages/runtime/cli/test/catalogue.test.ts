@@ -15,7 +15,7 @@ describe('choosing a mechanism needs no installation', () => {
     expect(out).toMatch(/ {2}raft +does not tolerate Byzantine faults; needs the Basic tier\n/);
   });
 
-  it('recommend says so where nothing fits', async () => {
+  it('recommend reports that no mechanism fits', async () => {
     const { out } = await program(null, 'recommend', '--nodes', '2', '--failures', '1');
     expect(out).toMatch(/^No mechanism meets all of these requirements/);
   });
@@ -91,7 +91,7 @@ describe('validate', () => {
     expect(out).toMatch(/is valid: node "a" is one of 3 members, with raft\. The plugin did not check its settings/);
   });
 
-  it('asks the plugin where it is installed', async () => {
+  it('has the plugin check the configuration if it is installed', async () => {
     const host = hostWith('raft');
     const fine = await program(
       host,
@@ -111,7 +111,7 @@ describe('validate', () => {
     expect([code, err]).toEqual([78, expect.stringMatching(/HS-2056[^]*have no public key: a, b, c, d/)]);
   });
 
-  it('points at line and column', async () => {
+  it('reports the line and column of an error', async () => {
     const { code, err } = await program(null, 'validate', file('{ tpye: raft }'));
     expect([code, err]).toEqual([78, expect.stringMatching(/node\.yaml:6:15: .*did you mean "type"\?/)]);
   });

@@ -36,7 +36,7 @@ async function json(finished: Promise<Finished>): Promise<Record<string, unknown
 }
 
 describe('commands against a running cluster', () => {
-  it('propose and read', async () => {
+  it('read returns a proposed value', async () => {
     expect(await client('propose', 'color', 'blue')).toMatchObject({ code: 0, out: 'decided: color = blue\n' });
     expect(await client('read', 'color')).toMatchObject({ code: 0, out: 'blue' });
     expect(await json(client('propose', 'color', 'red', '--output', 'json'))).toMatchObject({
@@ -62,7 +62,7 @@ describe('commands against a running cluster', () => {
     expect(chunks).toBeLessThan(12);
   });
 
-  it('propose only if the key holds what is expected', async () => {
+  it('a conditional propose writes only if the key has the expected value', async () => {
     expect(await client('propose', 'once', 'a', '--expected', '')).toMatchObject({ code: 0 });
     const refused = await client('propose', 'once', 'b', '--expected', '');
     expect(refused).toMatchObject({ code: 65, err: expect.stringContaining('HS-2018') });
@@ -87,7 +87,7 @@ describe('commands against a running cluster', () => {
     expect(lines.find(({ kind }) => kind === 'decision')).toMatchObject({ key: 'seen', value: 'yes' });
   });
 
-  it('status: desired, installed, running', async () => {
+  it('status shows the desired, installed and running state', async () => {
     expect(await json(admin('status', '--output', 'json'))).toMatchObject({
       desired: null,
       installed: null,
@@ -101,7 +101,7 @@ describe('commands against a running cluster', () => {
     );
   });
 
-  it('members', async () => {
+  it('members lists the members of the cluster', async () => {
     expect(await json(admin('members', '--output', 'json'))).toMatchObject({
       members: [{ id: 'n1', peer: null }, {}, {}],
     });
@@ -114,7 +114,7 @@ describe('commands against a running cluster', () => {
     expect(again).toMatchObject({ code: 64, err: expect.stringContaining('Node "n2" is already a member') });
   });
 
-  it('snapshot: saved, verified, restored; a damaged one is refused before anything is written', async () => {
+  it('snapshot saves, verifies and restores, and refuses a damaged file before writing', async () => {
     const file = join(folder, 'cluster.snapshot');
     await client('propose', 'kept', 'as it was');
     const saved = await json(admin('snapshot', 'save', file, '--output', 'json'));
@@ -162,7 +162,7 @@ describe('commands against a running cluster', () => {
     expect(await admin('support-bundle', '--out', file)).toMatchObject({ code: 73 });
   });
 
-  it('migrate: plan, start, status', async () => {
+  it('migrate plans and starts a migration, and reports its status', async () => {
     expect(await json(admin('migrate', 'plan', '--to', 'paxos', '--output', 'json'))).toMatchObject({
       possible: true,
       move: 'direct',
@@ -197,7 +197,7 @@ describe('choosing the target node', () => {
     expect(finished).toMatchObject({ code: 69, err: expect.stringContaining('http://127.0.0.1:1 is unreachable') });
   });
 
-  it('without an address, the flags that give one are named', async () => {
+  it('a missing address is an error that names the flags to set', async () => {
     for (const argv of [['status'], ['read', 'x']]) {
       const { code, err } = await program(null, ...argv);
       expect([code, err]).toEqual([64, expect.stringContaining('--config node.yaml')]);

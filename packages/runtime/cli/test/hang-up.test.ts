@@ -23,7 +23,7 @@ it('serve survives SIGHUP from the loading of its first module until it exits', 
 it.each([
   ['serve', [0, null]],
   ['status', [null, 'SIGHUP']],
-])('SIGHUP in the launcher of %s ends with %j', async (command, ending) => {
+])('SIGHUP during the launcher of %s gives the exit status %j', async (command, ending) => {
   const root = mkdtempSync(join(tmpdir(), 'hypersync-launcher-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   for (const folder of ['bin', 'current/runtime']) mkdirSync(join(root, folder), { recursive: true });

@@ -20,7 +20,7 @@ describe('list', () => {
 });
 
 describe('self-test', () => {
-  it('has a cluster agree and says so', async () => {
+  it('runs a cluster to agreement and reports success', async () => {
     const { code, out, err } = await program(handMadeHost(), 'self-test', '--output', 'json');
     expect(JSON.parse(out)).toMatchObject({ ok: true, mechanisms: [{ mechanism: 'sequencer', ok: true, decided: 3 }] });
     expect(err).toMatch(/ok {5}sequencer 1\.0\.0 \(total-order, 1 nodes\): agreed on 3 values/);
@@ -37,8 +37,8 @@ describe('self-test', () => {
     ],
     ['never answers', 'this.open.set(input.ticket, input);', 'return;', 'HS-2023', 83],
     ['throws', 'this.open.set(input.ticket, input);', "throw new Error('no');", 'HS-2009', 70],
-    ['states another descriptor', '"finality":"immediate"', '"finality":"none"', 'HS-2007', 80],
-  ])('a plugin that %s fails it', async (_, from, to, errorCode, exit) => {
+    ['has a mismatched descriptor', '"finality":"immediate"', '"finality":"none"', 'HS-2007', 80],
+  ])('fails for a plugin that %s', async (_, from, to, errorCode, exit) => {
     const source = sequencerSource((text) => text.replace(from, to));
     const host = handMadeHost([{ ...SEQUENCER, source, minNodes: 3 }]);
     const { code, out } = await program(
@@ -115,7 +115,7 @@ describe('usage', () => {
     expect(out).toMatch(/self-test/);
   });
 
-  it('from source there is no anchor, and nothing is opened', async () => {
+  it('refuses to open an installation when run from source, which has no trust anchor', async () => {
     const { code, err } = await program(null, 'list', '--root', '/x');
     expect(code).toBe(80);
     expect(err).toMatch(/HS-2001/);

@@ -39,13 +39,13 @@ describe('a command that is interrupted', () => {
     ['read', 'color', '--timeout', '5', '--clients'],
     ['propose', 'color', 'blue', '--timeout', '5', '--clients'],
     ['snapshot', 'restore', file, '--clients'],
-  ])('%s %s: exit 130', async (...argv) => {
+  ])('%s %s exits with 130', async (...argv) => {
     stop = new AbortController();
     const { code, err } = await programWith({ interrupted: stop.signal }, null, ...argv, address);
     expect([code, err]).toEqual([130, expect.stringContaining('HS-1006')]);
   });
 
-  it.each(['SIGINT', 'SIGHUP'] as const)('%s: also while it reads its input', async (signal) => {
+  it.each(['SIGINT', 'SIGHUP'] as const)('%s stops while it reads its input', async (signal) => {
     const child = spawn(process.execPath, [MAIN, 'propose', 'color', '-', '--clients', address]);
     // More than the pipe buffer holds, so a completed write proves that the command is reading.
     await new Promise((resolve) => child.stdin.write(Buffer.alloc(900_000), resolve));
@@ -53,7 +53,7 @@ describe('a command that is interrupted', () => {
     expect(await once(child, 'exit')).toEqual([130, null]);
   });
 
-  it('also in the middle of a file', async () => {
+  it('stops in the middle of a file', async () => {
     const interrupted = AbortSignal.abort();
     expect(await programWith({ interrupted }, null, 'snapshot', 'verify', file)).toMatchObject({ code: 130 });
   });

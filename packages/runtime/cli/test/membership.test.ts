@@ -37,7 +37,7 @@ it.each(CRASH_TOLERANT)(
   90_000,
 );
 
-it('one gossip node takes a broadcast, which has an empty key', { tags: ['slow'] }, async () => {
+it('a single gossip node accepts a broadcast, which has an empty key', { tags: ['slow'] }, async () => {
   const { space } = await startedCluster(['a'], 'gossip');
   expect(await space.run(space.on('a'), ['propose', '', 'hello'].join(' '))).toMatchObject({ code: 0 });
 });

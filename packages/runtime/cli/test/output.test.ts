@@ -13,19 +13,19 @@ async function json(host: Promise<Host> | null, ...argv: string[]): Promise<unkn
   return value;
 }
 
-describe('--output json obeys the schema that its kind names', () => {
-  it('list', async () => {
+describe('--output json matches the schema of its kind', () => {
+  it('for list', async () => {
     expect(await json(handMadeHost(), 'list')).toMatchObject({ kind: 'mechanism-list', schemaVersion: 1 });
   });
 
-  it('self-test, good or bad', async () => {
+  it('for a passing and a failing self-test', async () => {
     expect(await json(handMadeHost(), 'self-test')).toMatchObject({ kind: 'self-test', ok: true });
     const source = sequencerSource((text) => text.replace('this.open.set(input.ticket, input);', 'throw null;'));
     const broken = handMadeHost([{ ...SEQUENCER, source }]);
     expect(await json(broken, 'self-test')).toMatchObject({ kind: 'self-test', ok: false });
   });
 
-  it('an error', async () => {
+  it('for an error', async () => {
     expect(await json(handMadeHost(), 'run')).toMatchObject({ kind: 'error', error: { code: 'HS-1002' } });
   });
 
@@ -37,7 +37,7 @@ describe('--output json obeys the schema that its kind names', () => {
     ['compare', 'raft', 'pbft', 'crdt'],
     ['recommend', '--faults', 'byzantine', '--nodes', '7', '--memory', '512'],
     ['explain', 'HS-1301'],
-  ])('%s %s %s', async (...argv) => {
+  ])('for %s %s %s', async (...argv) => {
     expect(await json(null, ...argv)).toMatchObject({ schemaVersion: 1 });
   });
 
@@ -46,7 +46,7 @@ describe('--output json obeys the schema that its kind names', () => {
     ['quorum', { class: 'register', key: 'color' }],
     ['vector-clock', { class: 'causal', dot: { counter: 1 } }],
     ['merkle-tree', { class: 'convergent' }],
-  ])('run of %s: the position of its class', async (id, position) => {
+  ])('for run of %s, with the position type of its guarantee class', async (id, position) => {
     const host = handMadeHost([await realMechanism(id)]);
     const told = await json(host, 'run', '--mechanism', id, '--nodes', '3', '--key', 'color', '--propose', 'blue');
     expect(told).toMatchObject({

@@ -57,7 +57,7 @@ it('forms a cluster from six variables, and restarts a node without its peers', 
   expect(await space.serve(variables[2]!).started).toContain('is running raft');
 }, 60_000);
 
-it('does not take another node with the same certificate for itself', async () => {
+it('does not mistake another node with the same certificate for itself', async () => {
   const space = new Workspace(host);
   await space.certify(['a'], 'raft');
   const [one, other] = [await peerPort(), await peerPort()];

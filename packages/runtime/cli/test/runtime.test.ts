@@ -69,7 +69,7 @@ it('lists the mechanisms of the installation that contains it', async () => {
   expect(code).toBe(0);
 });
 
-it('says the version that it was published as', async () => {
+it('reports the version under which it was published', async () => {
   expect(await runtime('--version')).toMatchObject({ code: 0, stdout: '1.0.1\n' });
 });
 
@@ -88,7 +88,7 @@ it.each([
   'plugins/simple-bft/descriptor.json',
   'runtime/prelude.mjs',
   'runtime/worker.mjs',
-])('one changed byte of %s: exit 80, and nothing of it runs', async (path) => {
+])('exits with 80 before running any code if one byte of %s changed', async (path) => {
   const file = realpathSync(join(root, 'current', path));
   const before = readFileSync(file);
   const after = Buffer.from(before);

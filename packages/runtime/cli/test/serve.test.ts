@@ -76,17 +76,22 @@ async function serve(
   };
 }
 
-describe('what keeps a node from starting', () => {
+describe('a configuration that prevents a node from starting', () => {
   it.each([
     ['too few members', 'HS-2014', /type: raft/, 'type: simple-bft'],
     ['a name that the certificate does not have', 'HS-2202', /node_id: n1/, 'node_id: n2'],
     ['the key of another certificate', 'HS-2202', /node\.key/, '../n2/node.key'],
     ['the signing key of another member', 'HS-1007', /signing\.key/, '../n2/signing.key'],
-    ['a signing key that is none', 'HS-1007', /signing\.key/, 'node.yaml'],
-    ['a port that no machine has', 'HS-2201', /(bind_address: .*:)\d+/, '$170010'],
+    ['a malformed signing key', 'HS-1007', /signing\.key/, 'node.yaml'],
+    ['a port out of range', 'HS-2201', /(bind_address: .*:)\d+/, '$170010'],
     ['one port for two services', 'HS-1007', /(bind_address: (.*)\n +client_address:).*/, '$1 $2'],
-    ['an API that is open to everybody', 'HS-2312', /(api_address: ).*([^]*tls_enabled: )true/, '$1"0.0.0.0:0"$2false'],
-  ])('%s: validate says the same as serve', async (_, problem, from, to) => {
+    [
+      'an unauthenticated API beyond loopback',
+      'HS-2312',
+      /(api_address: ).*([^]*tls_enabled: )true/,
+      '$1"0.0.0.0:0"$2false',
+    ],
+  ])('gets the same error from validate and serve: %s', async (_, problem, from, to) => {
     await certify(`n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`);
     const installed = hostWith('raft', 'simple-bft');
     expect(await program(installed, 'validate', configuration)).toMatchObject({ code: 0 });

@@ -44,7 +44,7 @@ it('does not advise migrating back to the mechanism in the configuration', async
   expect(out).not.toContain('migrate start');
 });
 
-it('says first that a removed member was removed, and nothing about the cluster that it has left', async () => {
+it('reports the removal of a member first, and nothing about its former cluster', async () => {
   await expect.poll(() => running.nodes[3]!.ended?.code, EVENTUALLY).toBe('HS-2052');
   const { code, out, err } = await statusOf(3);
   expect(out.trim()).toBe('Node "n4" is no longer a member of the cluster: it was removed in epoch 2.');

@@ -11,7 +11,7 @@ function versionOf(folder: string): string {
   return (JSON.parse(manifest) as { readonly version: string }).version;
 }
 
-it('every program says the version of its own package', async () => {
+it('every program reports the version of its own package', async () => {
   const said: string[] = [];
   const out = { write: (text: string) => void said.push(text.trim()) };
   const argv = ['--version'];

@@ -49,7 +49,7 @@ it('a Byzantine node cannot change the guarantee class on which an update depend
   await expect(client.read('k')).rejects.toMatchObject({ code: 'HS-2215' });
 });
 
-it('nodes that have seen the same agree, though each names itself in a causal position', async () => {
+it('replies with the same causal history match, although each position names its own node', async () => {
   const at = (id: string) => ({ read: async () => ({ ...holding('v'), position: causal(id) }) });
   const client = await clientOf(2000, ['a', at('a')], ['b', at('b')], ['c', at('c')]);
   expect((await client.read('k')).value?.text()).toBe('v');

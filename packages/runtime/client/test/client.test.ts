@@ -118,7 +118,7 @@ describe('a client', () => {
     expect(asked.every((request) => request.seen === undefined)).toBe(true);
   });
 
-  it('writes text, bytes and JSON, and reads them as its reader wants', async () => {
+  it('writes and reads text, bytes and JSON', async () => {
     const client = to([(await node()).service]);
     const written = await client.propose('claim', { id: 'claim-123', accepted: true });
     expect(written).toMatchObject({ success: true, value: { id: 'claim-123' }, certificate: proof, node: 'n' });
@@ -128,7 +128,7 @@ describe('a client', () => {
     expect((await client.read('nothing')).value).toBeUndefined();
   });
 
-  it('says whether a key held what was expected', async () => {
+  it('reports whether a conditional write matched', async () => {
     const client = to([(await node()).service]);
     expect((await client.propose('lock', 'mine', { expected: null })).success).toBe(true);
     expect((await client.propose('lock', 'yours', { expected: null })).success).toBe(false);
@@ -179,7 +179,7 @@ describe('a client', () => {
     expect(asked).toHaveLength(1);
   });
 
-  it('once closed it says so at once, and its watches end', async () => {
+  it('rejects calls at once after close, and ends its watches', async () => {
     const { service } = await node(undefined, () => ({
       [Symbol.asyncIterator]: () => ({
         next: () => new Promise<never>(() => {}),
@@ -232,7 +232,7 @@ describe('a client', () => {
     expect([first.asked.length, second.asked.length]).toEqual([1, 1]);
   });
 
-  it('leaves a node without a quorum, and sends the retry age to the next one', async () => {
+  it('fails over from a node without a quorum, and sends the retry age to the next one', async () => {
     const first = await node(() => {
       throw new HyperSyncError('HS-2059', 'n hears too few of the others');
     });
@@ -243,7 +243,7 @@ describe('a client', () => {
   });
 
   it.each(['HS-2052', 'HS-2024'] as const)(
-    'leaves a failed node (%s), or reports the error if it has no other',
+    'fails over from a failed node (%s), or reports the error if it has no other',
     async (code) => {
       const first = await node(() => {
         throw new HyperSyncError(code, 'out');
@@ -303,7 +303,7 @@ describe('a client', () => {
     await client.propose('a', 'b');
   });
 
-  it('leaves a node whose process hangs while its machine holds the connection', async () => {
+  it('fails over from a hung node whose connection stays open', async () => {
     const [first, second] = [await node(), await node()];
     const line = await Line.to(first.service.address);
     open.push(line);
@@ -389,7 +389,7 @@ describe('a client', () => {
     expect(from).toEqual([null, { epoch: 1, index: 3 }, { epoch: 1, index: 5 }]);
   });
 
-  it('ends a watch when no node answers in the time of a call', async () => {
+  it('ends a watch when no node answers within the call timeout', async () => {
     const { service } = await node();
     await service.close();
     await expect(to([service], 200).watch().next()).rejects.toMatchObject({ code: 'HS-2213' });

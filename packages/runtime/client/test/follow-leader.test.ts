@@ -38,7 +38,7 @@ function stage(leader: string) {
   return { world, client, after };
 }
 
-it('goes to the leader once it is busy, and on to the next one', async () => {
+it('a busy client switches to the leader, and then to its successor', async () => {
   const { world, client, after } = stage('c');
   expect(await after(10)).toBe('a');
   expect(await after(100)).toBe('c');
@@ -73,7 +73,7 @@ it('stays with a watched node, even if the watch starts during the leader lookup
   expect(await busy).toBe('a');
 });
 
-it('stays put if the leader is unreachable, and pauses before the next lookup', async () => {
+it('keeps its node if the leader is unreachable, and waits before the next lookup', async () => {
   const { world, after } = stage('c');
   world.down = 'c';
   expect([await after(100), await after(1000)]).toEqual(['a', 'a']);

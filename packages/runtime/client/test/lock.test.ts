@@ -31,7 +31,7 @@ async function contend(clients: readonly Client[]): Promise<void> {
   expect(await queued(clients[0]!, 'shared')()).toBe(0);
 }
 
-it('a lock has one holder at a time, also within one client, and its tokens grow', async () => {
+it('a lock has one holder at a time, also within one client, and its fencing tokens increase', async () => {
   const clients = cluster.addresses.map((address) => clientOf([address]));
   await contend([...clients, clients[0]!]);
 });

@@ -251,7 +251,7 @@ describe('with a faulty node', () => {
     return { type: 'range', entries: [entry], more: false, revision };
   };
 
-  it('a query takes the agreed entries at the lowest revision that they allow', async () => {
+  it('a query returns the agreed entries at the lowest revision that is consistent with them', async () => {
     const honest = await (await answering(page('forged', 6), page('v', 7), page('v', 9))).kv.list('k');
     expect([shown(honest.entries), honest.revision]).toEqual([['k=v'], 7]);
     expect(await (await answering(page('v', 1), page('v', 7), page('v', 7))).kv.list('k')).toMatchObject({
@@ -259,7 +259,7 @@ describe('with a faulty node', () => {
     });
   });
 
-  it('a lease has the lowest remaining time', async () => {
+  it('a lease reports the lowest remaining time among the replies', async () => {
     const info = { type: 'lease', lease: 1, ttlSeconds: 60, keys: [], more: false, revision: 1 } as const;
     const client = await answering(...[40, 59, 41].map((remainingSeconds) => ({ ...info, remainingSeconds })));
     expect(await client.leases.get(1)).toMatchObject({ remainingSeconds: 40 });

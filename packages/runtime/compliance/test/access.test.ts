@@ -25,7 +25,7 @@ const under = (prefix: string): Permission => read(prefixRange(toUtf8(prefix)));
 afterEach(() => void vi.useRealTimers());
 
 describe('a policy', () => {
-  it('without rules decides like the three roles', async () => {
+  it('without rules gives the same decisions as the built-in roles', async () => {
     const policy = await Policy.parse('version: 1', 'policy.yaml');
     for (const role of ROLES)
       for (const permission of (Object.keys(ACTIONS) as Action[]).flatMap((action) => permissionsFor(action))) {

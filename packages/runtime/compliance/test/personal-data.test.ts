@@ -232,7 +232,7 @@ describe('a member whose key file is lost or damaged', () => {
     expect(await at('c').get(ALICE)).toMatchObject({ value });
   });
 
-  it('refuses some other file, and leaves it alone', async () => {
+  it('refuses an unrelated file, and leaves it unchanged', async () => {
     const { file, start, services } = await cluster();
     await expect(start('a', () => writeFileSync(file('a'), 'notes'))).rejects.toMatchObject({
       code: codes.keyFileUnusable,

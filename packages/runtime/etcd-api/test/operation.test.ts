@@ -67,7 +67,7 @@ describe('a cluster that cannot serve the API', () => {
 });
 
 describe('a listener that closes', () => {
-  it('ends its watches and waiting locks, and leaves a contender its place for a retry', async () => {
+  it("ends its watches and pending locks, and keeps a waiter's place in the queue for its retry", async () => {
     const [first, second] = [await open(), await open()];
     const name = bytes('closing');
     const holder = await second.client.lock({ name });
@@ -85,7 +85,7 @@ describe('a listener that closes', () => {
   });
 });
 
-describe('a contender', () => {
+describe('a lock waiter', () => {
   it('leaves the queue when its connection is lost', async () => {
     const { api, client } = await open();
     const name = bytes('lost');
@@ -102,7 +102,7 @@ describe('a contender', () => {
     await expect.poll(count).toBe(1n);
   });
 
-  it('keeps a lock that it holds when it cancels a repetition of its call', async () => {
+  it('keeps a lock that it holds when it cancels a duplicate request', async () => {
     const { api, client, node } = await open();
     const request = { name: bytes('held'), lease: (await client.grant({ ttl: 600n })).id };
     const { key } = await client.lock(request);
@@ -155,7 +155,7 @@ describe('a watch', () => {
     await expect.poll(() => api.metrics()).toContain('hypersync_etcd_open_calls{method="Watch"} 0');
   });
 
-  it('is one of hundreds of streams on a connection, which leave nothing behind', async () => {
+  it('can share a connection with hundreds of others, and leaks nothing', async () => {
     const { client, node } = await open();
     const streams = await Promise.all(Array.from({ length: 200 }, () => client.watch({ key: bytes('many') })));
     await client.put({ key: bytes('many') });

@@ -28,7 +28,7 @@ afterAll(async () => {
 const keysOf = (kvs: readonly etcd.KeyValue[]): string[] => kvs.map(({ key }) => text(key));
 const put = (key: string) => client.put({ key: bytes(key) });
 
-describe('results beyond one page of the store', () => {
+describe('results larger than one page of the store', () => {
   const KEYS = ['big/1', 'big/2', 'big/3', 'big/4', 'big/5'];
   const BIG = under('big');
   beforeAll(async () => {
@@ -45,7 +45,7 @@ describe('results beyond one page of the store', () => {
     expect([keysOf(kvs), more, count]).toEqual([['big/5', 'big/4'], true, 5n]);
   });
 
-  it('show each operation of a transaction the writes before it, and reach a watch in fragments', async () => {
+  it('let each operation of a transaction see earlier writes, and reach a watch in fragments', async () => {
     const deleted = { key: bytes('big/2'), rangeEnd: BIG.rangeEnd, prevKv: true };
     const [whole, split] = [await client.watch(deleted), await client.watch({ ...deleted, fragment: true })];
     const read = { request: { case: 'requestRange', value: BIG } } as const;
@@ -86,7 +86,7 @@ it('waits for a future start revision', async () => {
   await expect.poll(keys).toEqual(['f/3']);
 });
 
-it('passes a lock on in order, and withdraws a contender that gives up', async () => {
+it('grants a lock in request order, and removes a waiter that cancels', async () => {
   const name = bytes('lock');
   const contenders = async () => (await client.range(under('lock'))).count;
   const first = await client.lock({ name });

@@ -34,7 +34,7 @@ describe('a cluster of sandboxed nodes', () => {
     for (const other of others) expect(other).toEqual(first);
   });
 
-  it('stores keys, and reads them once the node has applied what the read must see', async () => {
+  it('stores keys, and serves a read once the node has applied the writes before it', async () => {
     const cluster = await start();
     await cluster.propose({ key: 'color', value: 'red' });
     await cluster.propose({ key: 'color', value: 'blue' });
@@ -107,13 +107,13 @@ describe('a cluster of sandboxed nodes', () => {
   });
 });
 
-describe('answers', () => {
-  it('reports a rejection with its reason', async () => {
+describe('requests', () => {
+  it('report a rejection with its reason', async () => {
     const cluster = await start();
     await expect(cluster.propose('!no')).rejects.toMatchObject({ code: 'HS-2018', details: { reason: 'invalid' } });
   });
 
-  it('times out an unanswered proposal and keeps working', async () => {
+  it('time out if a proposal is unanswered, and the cluster keeps working', async () => {
     const cluster = await start();
     await expect(cluster.propose('?', { timeoutMs: 50 })).rejects.toMatchObject({ code: 'HS-2017', exitCode: 83 });
     await expect(cluster.propose('x')).resolves.toMatchObject({ attempts: 1 });
@@ -129,7 +129,7 @@ describe('answers', () => {
     await expect(cluster.propose(proposal)).rejects.toMatchObject({ code });
   });
 
-  it('rejects an unsupported read level and lists the supported ones', async () => {
+  it('are rejected for an unsupported read level, with a list of the supported ones', async () => {
     const cluster = await start({ nodes: 1 });
     await expect(cluster.read('k', { level: 'linearizable' })).rejects.toMatchObject({
       code: 'HS-2019',
@@ -137,7 +137,7 @@ describe('answers', () => {
     });
   });
 
-  it('rejects all calls and ends subscriptions after stop', async () => {
+  it('are rejected after stop, which also ends subscriptions', async () => {
     const cluster = await start({ nodes: 1 });
     const open = cluster.propose('?', { timeoutMs: 5000 });
     await Promise.all([cluster.stop({ drainMs: 10 }), expect(open).rejects.toMatchObject({ code: 'HS-2021' })]);
@@ -197,7 +197,7 @@ describe('faults of a plugin', () => {
   });
 });
 
-describe('forming', () => {
+describe('forming a cluster', () => {
   it('names the settings that the plugin rejects', async () => {
     await expect(start({ config: { tickMs: 1, bogus: 2 } })).rejects.toMatchObject({
       code: 'HS-2015',

@@ -97,7 +97,7 @@ it('a leader transfers leadership before it takes a large snapshot', async () =>
   expect(leads()).toBe(false);
 });
 
-it('a large transferred state is not due for a snapshot as early as a small one', async () => {
+it('the snapshot threshold after a migration accounts for the size of the transferred state', async () => {
   const host = await handMadeHost([await realMechanism('raft')]);
   let snapshots = 0;
   const snapshot = (): Uint8Array => (snapshots++, new Uint8Array(2_000_000));

@@ -184,7 +184,7 @@ it('follows the leader in judging the quorum when a follower reaches only the le
   });
 });
 
-it('says first that a removed member was removed', async () => {
+it('reports the removal of a member before any other problem', async () => {
   await inWorld({ mechanisms: ['raft'], nodes: NODES, reporting: true }, async (world) => {
     const { epoch, migration } = world.node('a');
     await migration.start({ mechanism: 'raft', members: epoch.members.slice(0, 3) });

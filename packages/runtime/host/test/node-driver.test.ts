@@ -190,8 +190,8 @@ describe('the order of effects', () => {
   });
 });
 
-describe('tickets', () => {
-  it('an answer to an unknown request, or a second answer, stops the node', async () => {
+describe('pending requests', () => {
+  it('stop the node if an unknown one is answered, or one is answered twice', async () => {
     const world = stage((inputs) => ({
       resolve: inputs.flatMap((input) =>
         input.t === 'read' ? [1, 2].map(() => ({ ticket: input.ticket, outcome: { kind: 'unknown' as const } })) : [],
@@ -205,7 +205,7 @@ describe('tickets', () => {
     expect(world.log).toEqual(['failed HS-2009']);
   });
 
-  it('pending requests resolve as unknown when the node stops', async () => {
+  it('resolve as unknown when the node stops', async () => {
     const world = stage(() => ({}));
     await world.driver.start();
     const outcome = outcomeOf((listener) => world.driver.read(listener, 'sequential', 'k'));
@@ -306,7 +306,7 @@ describe('batches', () => {
     ]);
   });
 
-  it('a batch is bounded; the rest follows', async () => {
+  it('bounds a batch, and passes the remaining inputs in the next one', async () => {
     const world = stage(() => ({}));
     await world.driver.start();
     for (let i = 0; i < 5; i++) world.driver.receive('b', new Uint8Array(600_000), 'bulk');

@@ -57,7 +57,7 @@ const damaged = (whole: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> =>
     return bad;
   });
 
-it('peer messages and geneses survive a round trip', () => {
+it('peer messages and genesis records survive a round trip', () => {
   const isUnderstood = (message: PeerMessage): void => {
     expect(decodePeerMessage(encodePeerMessage(message))).toEqual(message);
   };

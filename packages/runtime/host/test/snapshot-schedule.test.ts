@@ -40,7 +40,7 @@ it('the log of a small state stays below 3 MiB, since the mechanism and the disk
   expect(256 * Math.max(...distances([[0, ...one]]))).toBeLessThan(3 * 2 ** 20);
 });
 
-it('a snapshot is late once it has been postponed for long', () => {
+it('a snapshot counts as overdue after a long postponement', () => {
   const [member] = three();
   let index = 0;
   const decide = (): boolean => member!.decided(++index, new Uint8Array(10));

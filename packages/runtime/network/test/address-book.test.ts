@@ -77,7 +77,7 @@ it('looks for a moved member at the unconfirmed addresses', () => {
   expect(addressBook.nextAddress({ id: 'c', address: 'c:1' })).toBe('d:1');
 });
 
-it('does not wait at the silent address that a member has left', async () => {
+it("does not wait for a member's old address to answer", async () => {
   const port = await freePort();
   const left = createServer((socket) => socket.resume().on('error', () => {})).listen(port, '127.0.0.2');
   onTestFinished(() => void left.close());

@@ -5,7 +5,7 @@ import { issueCertificates } from '../src/index.ts';
 import { nodeOf } from '../src/tls/identity.ts';
 
 describe('issueCertificates', () => {
-  it('issues to each node its id, hosts and addresses, signed by the authority', () => {
+  it('issues each node a certificate with its ID, hosts and addresses, signed by the CA', () => {
     const hosts = ['n1.example', '10.0.0.1', '::1', 'fe80::2:0:1'];
     const { authority, nodes } = issueCertificates({ nodes: [{ id: 'n1', hosts }] });
     const ca = new X509Certificate(authority.certificate);
@@ -25,7 +25,7 @@ describe('issueCertificates', () => {
     expect(node.verify(new X509Certificate(authority.certificate).publicKey)).toBe(true);
   });
 
-  it('keeps the time it was given, beyond 2050 too', () => {
+  it('encodes the validity period correctly, also beyond 2050', () => {
     const clock = fixedClock(Date.UTC(2049, 11, 1));
     const { nodes } = issueCertificates({ nodes: [{ id: 'n1', hosts: [] }], days: 60, clock });
     const node = new X509Certificate(nodes.get('n1')!.certificate);
@@ -44,7 +44,7 @@ describe('the node that a certificate names', () => {
     ['URI:urn:hypersync:node:N1', null],
     // A name with a comma in it, as Node writes it.
     ['DNS:"a, URI:urn:hypersync:node:n1, b"', null],
-  ])('%s', (text, node) => {
+  ])('is parsed from %s', (text, node) => {
     expect(nodeOf(text)).toBe(node);
   });
 });

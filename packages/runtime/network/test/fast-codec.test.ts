@@ -18,7 +18,7 @@ const count = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 const bytes = fc.uint8Array({ maxLength: 300, size: 'max' });
 const position = fc.record({ class: fc.constant('total-order'), epoch: count, index: count });
 
-it('writes a proposal as generated code does', () => {
+it('encodes a proposal like the generated code', () => {
   const fields = {
     value: bytes,
     key: fc.string({ unit: 'grapheme' }),
@@ -38,7 +38,7 @@ it('writes a proposal as generated code does', () => {
   fc.assert(property);
 });
 
-it('and its answer', () => {
+it('encodes the answer to a proposal like the generated code', () => {
   const answers = fc.record({
     position,
     result: fc.option(bytes),
@@ -54,7 +54,7 @@ it('and its answer', () => {
   fc.assert(property);
 });
 
-it('writes a read as generated code does', () => {
+it('encodes a read like the generated code', () => {
   const fields = {
     key: fc.string({ unit: 'grapheme' }),
     level: fc.constantFrom('linearizable', 'eventual'),
@@ -69,7 +69,7 @@ it('writes a read as generated code does', () => {
   fc.assert(property);
 });
 
-it('and its values, empty ones too', () => {
+it('encodes the values of a read like the generated code, including empty ones', () => {
   const values = fc.array(fc.oneof(bytes, fc.constant(new Uint8Array())));
   const property = fc.property(
     id,
@@ -101,12 +101,15 @@ const commits = fc
 it.each([
   ['a plain proposal', plainProposals, decodeProposal, RequestSchema],
   ['a commit', commits, decodeCommitted, AnswerSchema],
-] as const)('reads %s as the library does, and a damaged one the same way or not at all', (_, all, decode, schema) => {
-  const property = fc.property(all, fc.nat(), fc.nat(255), (message, at, byte) => {
-    expect(decode(message)).toEqual(fromBinary(schema, message));
-    const damaged = [message.with(at % Math.min(message.length, 24), byte), message.subarray(0, at % message.length)];
-    const accepted = damaged.filter((one) => decode(one) !== null);
-    expect(accepted.map((one) => decode(one))).toEqual(accepted.map((one) => fromBinary(schema, one)));
-  });
-  fc.assert(property, { numRuns: 500 });
-});
+] as const)(
+  'decodes %s like the library, and either rejects a corrupted one or agrees with the library',
+  (_, all, decode, schema) => {
+    const property = fc.property(all, fc.nat(), fc.nat(255), (message, at, byte) => {
+      expect(decode(message)).toEqual(fromBinary(schema, message));
+      const damaged = [message.with(at % Math.min(message.length, 24), byte), message.subarray(0, at % message.length)];
+      const accepted = damaged.filter((one) => decode(one) !== null);
+      expect(accepted.map((one) => decode(one))).toEqual(accepted.map((one) => fromBinary(schema, one)));
+    });
+    fc.assert(property, { numRuns: 500 });
+  },
+);

@@ -32,8 +32,8 @@ const frames = fc.record({
   beat: fc.record({ ping: fc.option(uint32), pong: fc.option(uint32) }),
 });
 
-describe('a frame, against generated code', () => {
-  it('is written to the same bytes and read to the same values', () => {
+describe('the frame codec', () => {
+  it('encodes and decodes like the generated code', () => {
     fc.assert(
       fc.property(frames, (frame) => {
         const bytes = byGeneratedCode(frame);
@@ -43,7 +43,7 @@ describe('a frame, against generated code', () => {
     );
   });
 
-  it('is never misread: both readers agree on corrupted bytes', () => {
+  it('agrees with the generated code on corrupted bytes', () => {
     const bent = fc.tuple(frames, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 }), fc.nat(3));
     fc.assert(
       fc.property(bent, ([frame, changes, cut]) => {
@@ -62,7 +62,7 @@ describe('a frame, against generated code', () => {
     );
   });
 
-  it('takes any bytes without throwing', () => {
+  it('never throws on arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(() => read(bytes)).not.toThrow();
@@ -109,14 +109,14 @@ describe('from outbox to inbox', () => {
     );
   });
 
-  it('thousands that wait leave in order', () => {
+  it('thousands of queued messages are sent in order', () => {
     const outbox = new Outbox(Number.POSITIVE_INFINITY);
     for (let i = 0; i < 10_000; i++) outbox.add(i, new Uint8Array(100));
     const left = drain(outbox).flatMap((parts) => parts.map(({ channel }) => channel));
     expect(left).toEqual(Array.from({ length: 10_000 }, (_, i) => i));
   });
 
-  it('an outbox counts empty messages too', () => {
+  it('empty messages count toward the limit of an outbox', () => {
     const outbox = new Outbox(10_000);
     let taken = 0;
     while (taken < 1000 && outbox.add(0, new Uint8Array(0))) taken++;
@@ -132,8 +132,8 @@ describe('from outbox to inbox', () => {
 
   it.each([
     ['of another channel', 2, 5, 5],
-    ['that add up to less', 1, 0, 5],
-    ['that add up to more', 1, 9, 5],
+    ['that are shorter than announced', 1, 0, 5],
+    ['that are longer than announced', 1, 9, 5],
     ['that are empty', 1, 10, 0],
   ])('an inbox refuses parts %s', (_name, channel, remaining, length) => {
     const inbox = new Inbox(1000, () => expect.unreachable());

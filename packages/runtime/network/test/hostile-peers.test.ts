@@ -77,10 +77,10 @@ async function stillServes(): Promise<void> {
 }
 
 it.each([
-  ['bytes that are no frame', [Buffer.from('GET / HTTP/1.1')]],
+  ['bytes that are not a frame', [Buffer.from('GET / HTTP/1.1')]],
   ['a message that is too large', [frame({ channel: 1, remaining: 4_000_000_000, payload: new Uint8Array(9) })]],
   [
-    'a series of parts that never ends',
+    'an endless series of message parts',
     Array.from({ length: 50 }, () => frame({ channel: 1, remaining: 90_000, payload: new Uint8Array(9000) })),
   ],
 ])('closes the connection of a peer that sends %s', async (_what, frames) => {
@@ -93,7 +93,7 @@ it.each([
   await stillServes();
 });
 
-it('reads no gRPC message beyond the size of a frame', async () => {
+it('refuses a gRPC message that is larger than a frame', async () => {
   const { stream, ended, accepted } = call('n1', n3);
   await accepted;
   stream.write(Buffer.alloc(1_000_000));
@@ -162,7 +162,7 @@ function openStream(to: Member, said: Readonly<Record<string, string>> = {}) {
   return { session, stream };
 }
 
-it('closes connections whose calls were refused, also half open ones', async () => {
+it('closes connections whose calls were refused, including half-open ones', async () => {
   const target = await openMember('n2', { limits: { handshakeMs: 500 } });
   const { session } = openStream(target, { 'hypersync-to': 'n9' });
   await new Promise((resolve) => session.once('close', resolve));
@@ -170,7 +170,7 @@ it('closes connections whose calls were refused, also half open ones', async () 
   await target.transport.close({ drainMs: 0 });
 });
 
-it('holds a bounded amount for a peer that does not read, and drops the rest', async () => {
+it('bounds the buffer for a peer that does not read, and drops the rest', async () => {
   const { stream } = openStream(n3);
   await new Promise((resolve) => stream.once('response', resolve));
   await eventually(() => {
@@ -231,14 +231,14 @@ it('admits a member while idle unauthenticated connections fill the limit', asyn
   expect(await Promise.race([accepted.then(() => 'accepted'), ended])).toBe('accepted');
 });
 
-it('takes no frame of more parts than a member can make', async () => {
+it('refuses a frame with more parts than a member can produce', async () => {
   const empty = (count: number): Buffer => Buffer.alloc(2 * count, Uint8Array.of(0x0a, 0));
   const reader = { part() {}, ping() {}, pong() {} };
   expect(readFrame(empty(Math.ceil(FRAME_PAYLOAD / PART_OVERHEAD) + 2), reader)).toBe(true);
   expect(readFrame(empty(32_768), reader)).toBe(false);
 });
 
-it('closes connections that speak no TLS, and those that speak no HTTP/2 in it', async () => {
+it('closes connections that do not speak TLS, or HTTP/2 inside it', async () => {
   const [host, port] = n3.transport.address.split(':') as [string, string];
   const { ca, certificate, key } = credentialsOf('n1');
   const options = { ca, cert: certificate, key, ALPNProtocols: ['h2'], checkServerIdentity: () => undefined };

@@ -43,7 +43,7 @@ it('does not count a handshake without a certificate as authentication', async (
   expect(refusals).toEqual(['too many connections']);
 });
 
-it('takes no second connection from one address and port, whose calls it could not tell apart', async ({ skip }) => {
+it('refuses a second connection from the same address and port, whose calls would be ambiguous', async ({ skip }) => {
   skip(process.platform !== 'linux', '127.0.0.2 is a local address only on Linux');
   const { port, refusals } = await listening(60_000);
   const from = { localAddress: '127.0.0.1', localPort: await freePort() };

@@ -43,7 +43,7 @@ describe('the member that a certificate identifies', () => {
     ['two IDs, of which other nodes accept the second', 'DNS:n2.eu.example, DNS:left.us.example'],
     ['the ID of this node too', 'DNS:n1, DNS:n2'],
     ['a name that contains another', 'DNS:"a, DNS:n2, b"'],
-  ])('%s identifies nobody', (_, names) => {
+  ])('%s identifies no member', (_, names) => {
     expect(identify(names).id).toBeNull();
   });
 

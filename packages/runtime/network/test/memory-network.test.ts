@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { MemoryNetwork, type Transport } from '../src/index.ts';
 import { eventually } from './members.ts';
 
-it('behaves as a transport inside one process, until a link is cut', async () => {
+it('the in-memory transport delivers messages until a link is cut', async () => {
   const network = new MemoryNetwork();
   const received: string[] = [];
   const open = (self: string): Transport =>

@@ -75,7 +75,7 @@ describe('certificates from openssl', () => {
     expect(allConnected(n1)).toBe(false);
   });
 
-  it('lose their connections when a second member that they name is added', async () => {
+  it('are disconnected when they become ambiguous because a second member that they name is added', async () => {
     const both = fromRoot('DNS:n2,DNS:n3');
     const [n1, n2] = [await member('n1', fromRoot('DNS:n1')), await member('n2', both)];
     introduce(n1, n2);

@@ -22,7 +22,7 @@ function heard(intervals: readonly number[], expected = 100) {
   return { detector, last: now };
 }
 
-it('is -log10 of the probability that a live peer is silent for so long', () => {
+it('phi is -log10 of the probability that a live peer is silent for so long', () => {
   const intervals = [60, 140, 80, 120, 100, 30, 170, 95];
   const { detector, last } = heard(intervals);
   const mean = intervals.reduce((sum, value) => sum + value) / intervals.length;
@@ -32,7 +32,7 @@ it('is -log10 of the probability that a live peer is silent for so long', () => 
   }
 });
 
-it('takes the values of every table of the normal distribution', () => {
+it('phi matches the quantiles of the normal distribution', () => {
   const { detector, last } = heard(Array.from({ length: 50 }, () => 100)); // the minimum deviation, 25
   const deviations = (z: number) => detector.phi(last + 100 + 25 * z);
   expect(deviations(0)).toBeCloseTo(Math.log10(2), 12);
@@ -41,7 +41,7 @@ it('takes the values of every table of the normal distribution', () => {
   expect(deviations(5.612001244174789)).toBeCloseTo(8, 10);
 });
 
-it('never falls during a silence, and does not underflow', () => {
+it('phi never falls during a silence, and does not underflow', () => {
   const { detector, last } = heard([100, 100, 100]);
   let before = -1;
   for (let silence = 0; silence < 5000; silence += 7) {

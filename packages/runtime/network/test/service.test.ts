@@ -55,7 +55,7 @@ describe('a client', () => {
     expect(node.asked).toEqual([['migrate', { to: 'raft' }]]);
   });
 
-  it('has thousands of requests open, answered in any order', async () => {
+  it('can have thousands of requests in flight, answered in any order', async () => {
     const node = new FakeNode();
     const waiting: (() => void)[] = [];
     node.gate = () => new Promise((resolve) => waiting.push(resolve));
@@ -69,7 +69,7 @@ describe('a client', () => {
     expect(order.slice(0, 3)).toEqual(['4999', '4998', '4997']);
   });
 
-  it('watches decisions from where it wants, until it leaves', async () => {
+  it('watches decisions from a chosen position until it cancels', async () => {
     const node = new FakeNode();
     const connection = client(await serve(node));
     for (const text of ['a', 'b', 'c']) await connection.propose({ value: bytes(text) });
@@ -86,7 +86,7 @@ describe('a client', () => {
     await eventually(() => expect(node.watching).toBe(0));
   });
 
-  it('receives other events too', async () => {
+  it('receives events other than decisions', async () => {
     const news = [
       { type: 'bearing', next: { epoch: 3, index: 2 ** 40 }, missed: true },
       { type: 'event', event: { type: 'leader', node: 'n1' } },
@@ -154,7 +154,7 @@ describe('a client', () => {
 });
 
 describe('the service', () => {
-  it('answers what is open before it closes, and takes nothing new', async () => {
+  it('finishes in-flight requests before it closes, and refuses new ones', async () => {
     const node = new FakeNode();
     let answer = (): void => {};
     node.gate = () => new Promise((resolve) => (answer = resolve));
@@ -211,7 +211,7 @@ describe('the service', () => {
     expect(service.refusals().get('HS-2211')).toMatchObject({ count: 6, from: '127.0.0.1' });
   });
 
-  it('takes new certificates without losing a client', async () => {
+  it('reloads certificates without disconnecting a client', async () => {
     const service = await serve(new FakeNode());
     const before = client(service);
     await before.status();
@@ -268,7 +268,7 @@ describe('the service', () => {
     await expect(client(service, { insecure: true }).admin('x', {})).rejects.toEqual(withCode('HS-2210'));
   });
 
-  it('certificates of clients open nothing between members', async () => {
+  it('a client certificate cannot open a peer transport', async () => {
     const handlers = { message: () => {}, suspicion: () => {}, changed: () => {} };
     const options = { self: 'robot', listen: '127.0.0.1:0', cluster: 'c', handlers };
     await expect(openTransport({ ...options, credentials: clientCredentials('robot') })).rejects.toEqual(
@@ -276,7 +276,7 @@ describe('the service', () => {
     );
   });
 
-  it('bounds the requests that are open and the proposals of a second', async () => {
+  it('limits in-flight requests and proposals per second', async () => {
     const node = new FakeNode();
     node.gate = () => new Promise(() => {});
     const now = { at: 0 };
@@ -298,7 +298,7 @@ describe('the service', () => {
     await expect(second.propose({ value: bytes('') })).rejects.toEqual(withCode('HS-2212'));
   });
 
-  it('bounds the bytes that are open', async () => {
+  it('limits in-flight bytes', async () => {
     const node = new FakeNode();
     node.gate = () => new Promise(() => {});
     const connection = client(await serve(node, { limits: { requestBytes: 3000 } }));
@@ -307,7 +307,7 @@ describe('the service', () => {
     await expect(connection.propose({ value: new Uint8Array(2000) })).rejects.toEqual(withCode('HS-2212'));
   });
 
-  it('bounds what one client has open on all of its connections, and what all clients have', async () => {
+  it('limits in-flight requests per client across its connections, and in total', async () => {
     const node = new FakeNode();
     const waiting: (() => void)[] = [];
     node.gate = () => new Promise((resolve) => waiting.push(resolve));
@@ -366,13 +366,13 @@ describe('the service', () => {
     expect(most).toBeLessThanOrEqual(2048);
   });
 
-  it('does not read a frame of more requests than a client puts into one', () => {
+  it('refuses a frame with more requests than a client can produce', () => {
     const empty = (count: number): Uint8Array => Buffer.alloc(2 * count, Uint8Array.of(0x0a, 0));
     expect(decodeRequests(empty(16_384))).toHaveLength(16_384);
     expect(() => decodeRequests(empty(16_385))).toThrow(RangeError);
   });
 
-  it('keeps nothing of a frame but the requests that are open', () => {
+  it("does not retain a frame's buffer through its in-flight requests", () => {
     const unknown = Buffer.concat([Buffer.from([0xa2, 0x06, 0xe8, 0x07]), new Uint8Array(1000)]); // field 100
     const small = encodeRequest(1, { case: 'propose', value: { value: bytes('v') } });
     const frame = new Uint8Array(Buffer.concat([small, encodeRequest(2, { case: 'watch', value: {} }), unknown]));
@@ -395,7 +395,7 @@ describe('the service', () => {
     expect(await watch).toMatchObject({ done: false });
   });
 
-  it('holds a bounded amount for a client that does not read', async () => {
+  it('bounds the buffer for a client that does not read', async () => {
     const node = new FakeNode();
     const service = await serve(node, { limits: { answerBytes: 1_000_000 } });
     for (let i = 0; i < 30; i++) node.log.push({ key: 'k', value: new Uint8Array(100_000) });

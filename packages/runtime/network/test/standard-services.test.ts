@@ -61,7 +61,7 @@ describe('a client that half-closes its stream', () => {
     expect(answersIn(received).filter((answer) => answer.outcome.case === outcome)).toHaveLength(2500);
   });
 
-  it('has its call ended if it asked nothing', async () => {
+  it('has its call ended if it sent no request', async () => {
     expect(await send(await open(new FakeNode()), CLIENT_METHOD, [], 'read-token').code).toBe(status.OK);
   });
 

@@ -39,7 +39,7 @@ it.each<StoreRequest>([
   { type: 'restore-begin', id: 1, exact: true, revision: 2 },
   { type: 'restore-chunk', id: 1, offset: 2 ** 33, bytes: value },
   { type: 'restore-commit', id: 1, length: 2 ** 33 },
-])('a $type request survives the wire (%#)', (request) => {
+])('a $type request survives a round trip (%#)', (request) => {
   const options = { session: { id: 5, sequence: 6 }, repeats: 7, level: 'eventual' };
   const message = received(encodeRequest(1, executeAsk(request, options)));
   expect([decodeStoreRequest(message), decodeExecuteOptions(message)]).toStrictEqual([request, options]);
@@ -60,7 +60,7 @@ it.each<StoreResult>([
   { type: 'restore-begin', offset: 1 },
   { type: 'restore-chunk', offset: 2 ** 33 },
   { type: 'restore-commit', keys: 4 },
-])('a $type response survives the wire (%#)', (result) => {
+])('a $type response survives a round trip (%#)', (result) => {
   const response = { ...result, revision: LARGE };
   expect(storeResponse(decodeAnswers(encodeAnswer(1, executedOutcome(response)))[0]!)).toStrictEqual(response);
 });

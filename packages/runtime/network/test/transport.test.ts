@@ -68,7 +68,7 @@ it('sends its handshake message first on each connection, and again when it chan
   expect(n2.received.map(({ channel }) => channel)).toEqual([100, 1, 2, 200, 3, 200, 4]);
 });
 
-it('sends what is queued before it closes, and tells the others', async () => {
+it('flushes its queue and notifies its peers before it closes', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   introduce(n1, n2);
   await connected(n1, n2);
@@ -78,7 +78,7 @@ it('sends what is queued before it closes, and tells the others', async () => {
   await eventually(() => expect(problemOf(n2, 'n1')).toContain('closed'));
 });
 
-it('dials nobody once it was closed', async () => {
+it('dials no peer after it was closed', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   introduce(n1, n2);
   await connected(n1, n2);
@@ -123,7 +123,7 @@ it('reconnects to a restarted peer at its new address', async () => {
   await arrived(second, 1);
 });
 
-it('takes new certificates, of a new authority too, without losing a connection', async () => {
+it('reloads certificates, even from a new CA, without losing a connection', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   introduce(n1, n2);
   await connected(n1, n2);
@@ -154,7 +154,7 @@ it('reports the suspicion level of a silent peer', async () => {
   expect(n1.suspicions.at(-1)?.peer).toBe('n2');
 });
 
-it.each([3, 32])('suspects from a threshold of %d on, and still shows the true phi', async (suspectThreshold) => {
+it.each([3, 32])('suspects a peer at a threshold of %d, and reports the unscaled phi', async (suspectThreshold) => {
   const told: { readonly phi: number; readonly shown: PeerState }[] = [];
   // The callback and the state refer to the same instant.
   const clock = { now: 0, stands: false };
@@ -235,7 +235,7 @@ it('notifies a removed member, whichever side dials', async () => {
   await eventually(() => expect(problemOf(n2, 'n1')).toBe('HS-2205: node "n1" does not list node "n2" as a member'));
 });
 
-it('dials when the peer asks it to, not when its next attempt is due', async () => {
+it('dials at once when the peer asks it to, without waiting for its backoff', async () => {
   // Attempts after the first, a tenth of a second away and more, never come.
   const time: TransportTime = {
     ...systemTime,
@@ -251,7 +251,7 @@ it('dials when the peer asks it to, not when its next attempt is due', async () 
   await connected(n1, n2);
 });
 
-it('does not talk to another member than it meant to reach', async () => {
+it('rejects a member other than the one that it dialed', async () => {
   const [n1, n3] = [await member('n1'), await member('n3')];
   n1.transport.connect([{ id: 'n2', address: n3.transport.address }]);
   await eventually(() => expect(problemOf(n1, 'n2')).toContain('names node "n3", not node "n2"'));
@@ -298,7 +298,7 @@ it('uses plaintext only on request, and only on loopback', async () => {
   await expect(openTransport({ ...options, listen: '127.0.0.1:0' })).rejects.toEqual(refused);
 });
 
-it('says why it cannot listen', async () => {
+it('reports why it cannot listen', async () => {
   const n1 = await member('n1');
   const refused = expect.objectContaining({ code: 'HS-2201' });
   await expect(openMember('n2', { listen: n1.transport.address })).rejects.toEqual(refused);

@@ -32,7 +32,7 @@ it('drops a batch that a later one has overtaken, and serves no agent without pr
   expect(inbox.receive(encodeBatch({ ...batch, sequence: 3 }))).toEqual(['absent']);
 });
 
-it('puts any ID into one literal subject token', () => {
+it('encodes any ID as one literal NATS subject token', () => {
   expect(new Subjects().agent('a.*.> b')).toMatch(/^hypersync\.agents\.default\.agent\.\d+\.[\w-]+$/);
   expect(() => new Subjects('a.>')).toThrow('A namespace must');
 });

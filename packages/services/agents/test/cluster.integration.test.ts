@@ -64,7 +64,7 @@ describe('three NATS servers', { timeout: 180_000 }, () => {
     expect((await gateway.find()).agents).toMatchObject([{ id: 'a', presence: 'online' }]);
   });
 
-  it('make a paused gateway give up the agent that was taken over, and keep the others', async () => {
+  it('make a paused gateway give up an agent that was taken over, and keep its others', async () => {
     const [sender, successor] = [await open(servers[1]!), await open(servers[2]!)];
     const { child, output } = await startProcess('c', 'd');
     expect(await ask(sender, 'c')).toBe(`c in ${child.pid}`);

@@ -40,7 +40,7 @@ describe('an interrupted deploy', () => {
     expect(standIn.find(container)!.id === containerId).toBe(done <= REPLACEMENT.indexOf('remove'));
   });
 
-  it('checks the fence before each call, and a new leader waits for a stop in progress', async () => {
+  it('checks the fencing token before each call, and a new leader waits for a stop in progress', async () => {
     const { rig, standIn } = await standInRig();
     const [a, b] = [await rig.agent('a'), await rig.agent('b')];
     await a.lead(1);
@@ -178,7 +178,7 @@ describe('a drain', () => {
   });
 });
 
-describe('the fence', () => {
+describe('the fencing token on the engine', () => {
   it('admits one of two agents that claim the same token at once', async () => {
     const { rig, standIn } = await standInRig();
     const [a, b] = [await rig.agent('a'), await rig.agent('b')];
@@ -244,7 +244,7 @@ describe('without an engine', () => {
     ]);
   });
 
-  it('a deploy that it interrupted is rolled back when it returns', async () => {
+  it('a deploy that the outage interrupted is rolled back when the engine returns', async () => {
     const { rig, standIn } = await standInRig();
     const a = await rig.agent('a', { checkMs: 20 });
     await a.lead(1);
@@ -259,7 +259,7 @@ describe('without an engine', () => {
     await expect.poll(() => [...standIn.containers.values()]).toMatchObject([{ id: containerId, state: 'running' }]);
   });
 
-  it('a drain takes place when it returns', async () => {
+  it('a drain takes place when the engine returns', async () => {
     const { rig, standIn } = await standInRig();
     const a = await rig.agent('a', { checkMs: 20, onDemotion: 'drain' });
     await a.lead(1);

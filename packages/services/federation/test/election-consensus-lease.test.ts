@@ -138,7 +138,7 @@ it('a mechanism without total order is refused at the start', async () => {
   await expect(join('a', { client: gossip.client() })).rejects.toMatchObject({ code: 'HS-2019' });
 });
 
-it('a forge is told who leads, and issues the lease token', async () => {
+it('the leader reports to a forge, which issues the lease token', async () => {
   const forge = (await testForge()).client();
   const a = await lead('a', { forge });
   await expect.poll(() => a.role.leaseToken()).not.toBeNull();

@@ -65,7 +65,7 @@ it('a witness takes over at its next poll after the leader has run its hooks and
   expect(await history()).not.toContain('split-brain-detected');
 });
 
-it('a leader that is cut off is replaced when it is stale, and the split brain is reported and heals', async () => {
+it('a partitioned leader is replaced when it is stale, and the split brain is reported and heals', async () => {
   const link = forge.client();
   const [a, b] = [await join('a', { forge: link, staleAfterMs: 1000 }), await join('b')];
   const heal = cut(link);
@@ -77,7 +77,7 @@ it('a leader that is cut off is replaced when it is stale, and the split brain i
   await expect.poll(() => [a, b].filter(({ role }) => role.amLeader())).toHaveLength(1);
 });
 
-it('a witness that is cut off elects itself without a newer token, and steps down when it is back', async () => {
+it('a partitioned witness elects itself without a newer token, and steps down when it reconnects', async () => {
   const link = forge.client();
   const [a, b] = [await join('a'), await join('b', { forge: link, staleAfterMs: 1000 })];
   const heal = cut(link);

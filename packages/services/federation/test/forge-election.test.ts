@@ -164,7 +164,7 @@ describe('split brain', () => {
     expect((await events()).join()).not.toContain('split');
   });
 
-  it('is not raised by an orderly handover, unless the old leader holds on', async () => {
+  it('is not raised by an orderly handover, unless the old leader keeps leading', async () => {
     const { client, advance, events } = await testForge();
     await client.report(vote('a'));
     await client.report(vote('b', { epoch: 200 }));

@@ -82,7 +82,7 @@ describe('the federation view', () => {
   it.each([
     ['light', 1280],
     ['dark', 390],
-  ] as const)('shows a split brain and its end legibly: %s, %i pixels wide', async (colorScheme, width) => {
+  ] as const)('shows a split brain and its end accessibly: %s, %i pixels wide', async (colorScheme, width) => {
     const { page, client, elect, skip } = await open({ colorScheme, viewport: { width, height: 900 } });
     const leadingTerm = await elect('web-1');
     await client.heartbeat(beat('web-1', { leadingTerm }));

@@ -94,7 +94,7 @@ function untar(bytes: Uint8Array): Map<string, { text: string; mode: string; mti
 }
 
 describe('a plugin', () => {
-  it('has the same bytes from two folders', async () => {
+  it('is reproducible from different checkout paths', async () => {
     expect((await plugin(FIRST())).sha512).toBe((await plugin(SECOND())).sha512);
   });
 
@@ -114,14 +114,14 @@ describe('a plugin', () => {
     for (const file of files.values()) expect(file).toMatchObject({ mode: '000644', uid: '', mtime: '' });
   });
 
-  it('lists what went in, and only that', async () => {
+  it('has an SBOM that lists exactly the bundled dependencies', async () => {
     const sbom = JSON.parse(untar((await plugin(FIRST())).tarball).get('package/sbom.cdx.json')?.text ?? '') as {
       components: { purl: string }[];
     };
     expect(sbom.components.map((entry) => entry.purl)).toEqual(['pkg:npm/kit@2.0.0']);
   });
 
-  it('carries the version that was asked for, in package.json and descriptor alike', async () => {
+  it('has the requested version in both package.json and its descriptor', async () => {
     const built = await plugin(FIRST(), '1.4.0');
     const files = untar(built.tarball);
     expect(built).toMatchObject({
@@ -135,10 +135,10 @@ describe('a plugin', () => {
   });
 
   it.each([
-    ['a module of Node', "import 'node:fs';", 'node:fs'],
-    ['a package that is not there', "import { x } from 'nowhere'; console.log(x);", 'nowhere'],
+    ['an import of a Node.js module', "import 'node:fs';", 'node:fs'],
+    ['an import of a missing package', "import { x } from 'nowhere'; console.log(x);", 'nowhere'],
     ['a computed import', 'const y = String(1); await import(y);', 'still imports'],
-    ['its own place on disk', 'console.log(import.meta.url);', 'import.meta'],
+    ['a use of import.meta', 'console.log(import.meta.url);', 'import.meta'],
   ])('is refused with %s', async (_name, line, words) => {
     const checkout = makeCheckout(mkdtempSync(join(box, 'bad-')));
     writeFileSync(join(checkout, 'plugin/src/index.ts'), `${line}\nexport default { descriptor: { id: 'toy' } };\n`);
@@ -159,7 +159,7 @@ it('an archive never truncates a name', async () => {
 });
 
 describe('the runtime', () => {
-  it('has the same bytes from two folders, its entries, and a chunk for what it loads late', async () => {
+  it('is reproducible from different checkout paths, and has its entry points and a chunk for lazy imports', async () => {
     const [one, two] = [await runtime(FIRST()), await runtime(SECOND())];
     expect(one.sha512).toBe(two.sha512);
     const code = one.files.map((file) => file.path).filter((path) => path.endsWith('.mjs'));
@@ -168,7 +168,7 @@ describe('the runtime', () => {
     expect(texts.join('\n')).not.toMatch(/from ['"]node:/);
   });
 
-  it('bundles what is evaluated from its text into one file each', async () => {
+  it('bundles each self-contained entry point into a single file', async () => {
     const checkout = makeCheckout(mkdtempSync(join(box, 'alone-')));
     const path = join(checkout, 'cli/package.json');
     writeFileSync(path, readFileSync(path, 'utf8').replace('"entries"', '"selfContained":["worker"],"entries"'));

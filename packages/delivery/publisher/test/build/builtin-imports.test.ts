@@ -4,7 +4,7 @@ import { rewriteBuiltinImports } from '../../src/build/builtin-imports.ts';
 const direct = (code: string) => rewriteBuiltinImports('x.mjs', code);
 const take = (name: string): string => `globalThis.process.getBuiltinModule("${name}")`;
 
-describe('imports of Node’s own modules', () => {
+describe('the rewriting of imports of Node.js modules', () => {
   it.each([
     ["import fs from 'node:fs';", `const fs = ${take('node:fs')};`],
     ["import * as path from 'path';", `const path = ${take('path')};`],
@@ -12,7 +12,7 @@ describe('imports of Node’s own modules', () => {
     ["import { default as os } from 'node:os';", `const os = ${take('node:os')};`],
     ["import e, { once } from 'events';", `const e = ${take('events')};\nconst { once } = ${take('events')};`],
     ['const u = f(__require("util"), 1);', `const u = f(${take('util')}, 1);`],
-  ])('%s', async (before, after) => {
+  ])('rewrites %s', async (before, after) => {
     expect(await direct(`${before}\nmore();`)).toBe(`${after}\nmore();`);
   });
 
@@ -23,11 +23,11 @@ describe('imports of Node’s own modules', () => {
     "const y = await import('node:fs');",
     'const k = __require("kerberos");',
     'const said = \'__require("util")\';',
-  ])('%s stays', async (code) => {
+  ])('leaves %s unchanged', async (code) => {
     expect(await direct(code)).toBe(code);
   });
 
-  it('give the same values, also when several stand in one file', async () => {
+  it('preserves the imported values, also with several imports in one file', async () => {
     const code = "import { sep } from 'node:path';\nimport os, { EOL } from 'node:os';\nexport { sep, EOL, os };";
     const load = (text: string): Promise<object> => import(`data:text/javascript,${encodeURIComponent(text)}`);
     const text = await direct(code);

@@ -54,7 +54,7 @@ describe('a mechanism in a folder outside the checkout', () => {
     expect(notes()).toHaveLength(2);
   });
 
-  it('has the same bytes in any place, with typed libraries and third-party code', async () => {
+  it('is reproducible from any path, with typed libraries and third-party code', async () => {
     const complete = (path: string): string => {
       mkdirSync(join(path, 'node_modules/old'), { recursive: true });
       const library = { name: 'old', version: '3.0.0', license: 'MIT OR ISC', main: 'main.js' };
@@ -76,7 +76,7 @@ describe('a mechanism in a folder outside the checkout', () => {
     expect(sbom).toContain('pkg:npm/%40hypersync/consensus-kit@');
   });
 
-  it('keeps the vendor’s license apart from ours', async () => {
+  it('keeps the vendor’s license separate from that of HyperSync', async () => {
     edit('package.json', '"license": "UNLICENSED",', '')();
     writeFileSync(join(folder, 'LICENSE'), 'All rights reserved.\n');
     const built = await build();
@@ -105,7 +105,7 @@ describe('a mechanism in a folder outside the checkout', () => {
     ['an import of Node.js', append("import 'node:fs';"), 'HS-1708', 'node:fs'],
     ['code that throws', append("if (plugin) throw new Error('early');"), 'HS-1708', 'early'],
     [
-      'the ID of one of ours',
+      'the ID of a built-in mechanism',
       () => ['mechanism.yaml', 'package.json'].forEach((name) => edit(name, 'sequencer', 'raft')()),
       'HS-1106',
       'already has a mechanism "raft"',

@@ -90,7 +90,7 @@ test('a license is revoked while routine renewals continue with the online keys 
   expect(readHeads(vendor.workspace.paths.tree).targets?.version).toBe(2);
 });
 
-test('without a command, it renews root and targets, even after they have expired', async () => {
+test('a ceremony without a command renews root and targets, even after they have expired', async () => {
   advance(400);
   await start();
   await complete('root-1', 'root-3', 'targets-1', 'targets-2');

@@ -30,7 +30,7 @@ afterAll(removeTemplates);
 const keyFile = (id: string): string => join(vendor.workspace.paths.keys, `${id}.pem`);
 
 describe('key files', () => {
-  it('are encrypted, private, and as many as the roles ask for', async () => {
+  it('are encrypted and private, and match the key counts of the roles', async () => {
     const fresh = await makeVendorBox();
     const folder = fresh.workspace.paths.keys;
     const files = readdirSync(folder).filter((name) => name.endsWith('.pem'));
@@ -53,7 +53,7 @@ describe('key files', () => {
     expect(ring.signer('root-2').id).toBe('root-2');
   });
 
-  it('do not open with another passphrase, and the error does not hold it', () => {
+  it('do not open with a wrong passphrase, which the error does not reveal', () => {
     const ring = openKeyring(vendor.workspace, secretOf('incorrect horse'));
     try {
       ring.signer('root-1');
@@ -64,7 +64,7 @@ describe('key files', () => {
     }
   });
 
-  it('are the keys that the workspace lists, or refused', () => {
+  it('are refused unless they match the keys that the workspace lists', () => {
     renameSync(keyFile('root-2'), keyFile('root-1'));
     const ring = openKeyring(vendor.workspace, vendor.passphrase);
     expect(() => ring.signer('root-1')).toThrow(
@@ -93,7 +93,7 @@ describe('init', () => {
       ...changes,
     });
 
-  it('does not make a second vendor in the same place', async () => {
+  it('refuses a directory that already has a vendor', async () => {
     const before = readTree(vendor.workspace.directory);
     await expect(again({ directory: vendor.workspace.directory })).rejects.toMatchObject({ code: 'HS-1702' });
     expect(readTree(vendor.workspace.directory)).toEqual(before);
@@ -115,7 +115,7 @@ describe('init', () => {
     expect(readTree(directory)).toEqual(before);
   });
 
-  it('overwrites no key file, also where the list of keys was lost', async () => {
+  it('overwrites no key file, even if the list of keys was lost', async () => {
     const { directory, paths } = vendor.workspace;
     rmSync(join(directory, 'vendor.json'));
     rmSync(join(paths.keys, 'keys.json'));
@@ -127,7 +127,7 @@ describe('init', () => {
     for (const [path, text] of before) if (path.endsWith('.pem')) expect(readTree(directory).get(path)).toBe(text);
   });
 
-  it('refuses a short passphrase, and a folder that is no workspace', async () => {
+  it('refuses a short passphrase, and a folder that is not a workspace', async () => {
     await expect(again({ passphrase: secretOf('short') })).rejects.toMatchObject({ code: 'HS-1706' });
     expect(() => openWorkspace({ directory: vendor.box, clock: vendor.clock })).toThrow(
       expect.objectContaining({ code: 'HS-1701' }),
@@ -205,7 +205,7 @@ describe('rotation', () => {
     await expect(verifyLicense(token.reveal(), keys)).resolves.toMatchObject({ customer: 'Globex' });
   });
 
-  it('of the root keeps customers whose installer is newer or older', async () => {
+  it('of the root keeps both older and newer installers working', async () => {
     for (let i = 0; i < 4; i++) await rotate('root');
     expect(statesOf('root')).toBe(
       'root-1 revoked, root-2 revoked, root-3 revoked, root-4 revoked, root-5 active, root-6 active, root-7 active',
@@ -251,7 +251,7 @@ describe('rotation', () => {
     expect(keys.map((key) => key.expires)).toEqual([new Date(NOW).toISOString(), null]);
   });
 
-  it('of the npm key: revoking one signs again what it signed', async () => {
+  it('of the npm key: revoking a key re-signs the packages that it signed', async () => {
     await rotate('npm', ['npm-1']);
     const read = (path: string): unknown => JSON.parse(readFileSync(join(vendor.workspace.paths.tree, path), 'utf8'));
     const { keys } = read('keys/npm-keys.json') as { keys: { keyid: string; key: string }[] };

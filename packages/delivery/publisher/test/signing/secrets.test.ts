@@ -40,7 +40,7 @@ describe('.gitignore', () => {
     },
   );
 
-  it('keeps its own lines, and is completed only once', async () => {
+  it('keeps existing lines, and is extended only once', async () => {
     writeFileSync(inWorkspace('.gitignore'), '*.jwt\r\ndist');
     await runSigning(vendor, 'publish');
     const text = readFileSync(inWorkspace('.gitignore'), 'utf8');

@@ -29,7 +29,7 @@ describe('with SoftHSM', { timeout: 120_000 }, () => {
   });
   afterAll(removeTemplates);
 
-  test('a vendor moves by rotation, stays in the token, and renews without a passphrase', async () => {
+  test('rotation moves keys into the token, later rotations keep them there, and renewal needs no passphrase', async () => {
     for (const role of ['root', 'snapshot', 'timestamp', 'plugins'])
       await succeed('keys', 'rotate', '--role', role, '--token', uri);
     await succeed('keys', 'rotate', '--role', 'plugins');

@@ -46,7 +46,7 @@ describe.each(MODES)('a %s bundle', (mode) => {
     expect(verified).toMatchObject({ timestamps: [{ time: expect.any(String) }], logEntries: [{ log: services.url }] });
   });
 
-  it('does not choose its own mode', () => {
+  it('is refused under a policy for the other signing mode', () => {
     expect(outcome(mode === 'keyless' ? 'public-key' : 'keyless', samples.bundles[mode])).toBe('HS-1213');
   });
 
@@ -65,7 +65,7 @@ it.each([
   expect(outcome('keyless', samples.bundles.keyless, { signer: { ...SIGNERS.keyless, ...change } })).toBe('HS-1214');
 });
 
-it('refuses a bundle in the first format that has only a promise', () => {
+it('refuses a version 0.1 bundle that has an inclusion promise but no proof', () => {
   const promised = fromUtf8(samples.edited('public-key', (own) => delete own.tlogEntries[0]?.inclusionProof));
   const bundle = toUtf8(promised.replace('bundle.v0.3+json', 'bundle+json;version=0.1'));
   expect(() => samples.verify('public-key', bundle)).toThrow('without an inclusion proof');
@@ -109,7 +109,7 @@ describe('cosign', () => {
   it.each([
     ['attest-blob', '--predicate', file('predicate.json', '{}'), '--type', 'https://acme.example/predicate'],
     ['sign-blob'],
-  ])('makes a bundle with %s that verifies here', { timeout: 120_000 }, (...command) => {
+  ])('creates a bundle with %s that HyperSync verifies', { timeout: 120_000 }, (...command) => {
     const prefix = command[0] ?? '';
     expect(cosign('generate-key-pair', '--output-key-prefix', prefix).status).toBe(0);
     const noServices = { mediaType: 'application/vnd.dev.sigstore.signingconfig.v0.2+json' };

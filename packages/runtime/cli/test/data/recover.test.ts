@@ -44,7 +44,7 @@ it('recover uses the --data-dir of a service, refuses while the node runs, and c
   expect(existsSync(join(data, 'before-recovery/1/begin'))).toBe(true);
 });
 
-it('neither recover nor serve touches the data of an application with a state machine of its own', async () => {
+it('recover and serve leave the data of a custom state machine untouched', async () => {
   const host = hostWith('raft');
   const [out, bindAddress] = [join(folder, 'embedded'), `127.0.0.1:${await freePort()}`];
   await programWith(

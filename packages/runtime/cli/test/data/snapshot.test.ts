@@ -131,7 +131,7 @@ describe('with the built-in store', () => {
   it.each([
     ['was damaged', (text: string) => text.replace('eHh4', 'eHh5')],
     ['has a compacted revision', (text: string) => text.replace(/"revision":\d+/, '"revision":1')],
-    ['is no snapshot', () => 'other\n'],
+    ['is not a snapshot', () => 'other\n'],
   ])('starts again if the partial file %s', async (_case, edit) => {
     const file = await interruptedSave(edit);
     expect(await served.snapshot('save', file)).toMatchObject({
@@ -141,7 +141,7 @@ describe('with the built-in store', () => {
     expect(readFileSync(file, 'utf8')).not.toMatch(/earlier|eHh5/);
   });
 
-  it('does not pass off an old partial file as a new backup', async () => {
+  it('does not present an old partial file as a new backup', async () => {
     const file = await interruptedSave();
     utimesSync(`${file}.partial`, 1, 1);
     expect((await served.snapshot('save', file)).out).toMatch(/was saved: 601 keys as of \d/);

@@ -129,7 +129,7 @@ describe('lock', () => {
   const file = (name: string): string => join(folder, name);
   const started = (name: string) => expect.poll(() => existsSync(file(name)), { timeout: 10_000 }).toBe(true);
 
-  it('passes its arguments untouched and a growing token, returns the exit status, and releases the lock', async () => {
+  it('passes its arguments unchanged and an increasing fencing token, returns the exit status, and releases the lock', async () => {
     const script = 'echo "$HYPERSYNC_FENCING_TOKEN $0" >> tokens; exit 7';
     for (const _ of [1, 2])
       expect(await run('lock', 'job', '--', 'sh', '-c', script, '$(x) --ttl')).toEqual({ code: 7, out: '', err: '' });

@@ -73,7 +73,7 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
     expect(readdirSync(temporary)).toEqual([]);
   }, 120_000);
 
-  it('reloads on SIGHUP, and stops in order on SIGTERM and SIGINT', async () => {
+  it('reloads on SIGHUP, and stops gracefully on SIGTERM and SIGINT', async () => {
     const seal = { DOMINION_SEAL: 'a-shared-secret' };
     const forge = start(seal, 'forge', '--listen', '127.0.0.1:0', '--data-dir', 'forge');
     await expect.poll(() => forge.lines, PATIENT).toMatchObject([{ kind: 'federation-forge' }]);

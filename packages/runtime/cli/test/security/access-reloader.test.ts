@@ -96,7 +96,7 @@ it('keeps the old tokens while their file is missing', async () => {
   expect(access.tokens).toHaveLength(2);
 });
 
-it('does not take a token file that is being rewritten in place', async () => {
+it('ignores a token file that is being rewritten in place', async () => {
   const { access, api, settle } = start();
   writeFileSync(join(folder, 'tokens'), '');
   await access.poll();
@@ -119,7 +119,7 @@ it('warns daily before the certificate expires, and still revokes tokens afterwa
   expect(access.tokens).toEqual([]);
 });
 
-it('takes a certificate from a CA whose clock is ahead once it is valid', async () => {
+it('applies a certificate from a CA with a fast clock once it becomes valid', async () => {
   const { access, lines, clock, settle } = start();
   clock.ahead = -DAY_MS;
   updateSecret(issue());
@@ -130,7 +130,7 @@ it('takes a certificate from a CA whose clock is ahead once it is valid', async 
   expect(access.credentials?.certificate).toBe(files['tls.crt']);
 });
 
-it('gives a listener that opens later what is in force', async () => {
+it('gives the current credentials to a listener that opens later', async () => {
   const { access } = start();
   updateSecret(issue());
   await access.reload();

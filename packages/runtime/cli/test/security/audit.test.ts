@@ -89,7 +89,7 @@ describe('signed checkpoints', () => {
     expect(await run('verify', ...SIGNED)).toMatchObject(failure('HS-2081', 'rewritten'));
   });
 
-  it('accept the record of a removal only under a signature', async () => {
+  it('accept the record of a removal only if it is signed', async () => {
     const { run, audit, files } = await maintained();
     const { number: through, hash } = (await run('query')).entries[1];
     await audit.record({ by: 'node', event: 'audit.pruned', facts: { through, hash } });
@@ -195,7 +195,7 @@ describe('queries', () => {
   });
 });
 
-it('refuses what the full-disk policy names, until the disk recovers', async () => {
+it('refuses the actions that the full-disk policy selects until the disk recovers', async () => {
   const { audit, disk, keeper, errors } = await maintained();
   const refused = (whenFull: Parameters<typeof refusingWhenFull>[2]): Action[] =>
     (['keys:write', 'keys:read', 'metrics:read'] as const).filter((action) => {

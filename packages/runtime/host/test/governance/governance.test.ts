@@ -33,7 +33,7 @@ describe('voting weights', () => {
     expect(new Set(votingWeights(inputs(size)).values())).toEqual(new Set([Math.floor(1_000_000 / size)]));
   });
 
-  it('come to 40% from stake, 40% from reputation and 20% from uptime', () => {
+  it('are 40% stake, 40% reputation and 20% uptime', () => {
     const [one, ...others] = inputs(10);
     const weightWith = (change: object) => votingWeights([{ ...one!, ...change }, ...others]).get('n0');
     expect([weightWith({ reputation: 0 }), weightWith({ uptime: 0 })]).toEqual([60_000, 80_000]);
@@ -46,7 +46,7 @@ describe('uptime', () => {
   const decide = (...reports: number[][]) => decideUptimes(members, new Map(reports.map((one, i) => [`n${i}`, one])));
   const honest = [900_000, 900_000, 900_000, 0];
 
-  it('stays within the honest reports', () => {
+  it('stays within the range of the honest reports', () => {
     expect([...decide([0, 0, 2 ** 40, 1_000_000], honest, honest).values()]).toEqual(honest);
   });
 
@@ -55,7 +55,7 @@ describe('uptime', () => {
   });
 });
 
-describe('the ledger', () => {
+describe('the stake ledger', () => {
   it('is part of the encoded genesis', () => {
     const genesis = {
       ...first,

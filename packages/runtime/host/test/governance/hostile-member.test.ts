@@ -92,7 +92,7 @@ describe('an authenticated but Byzantine member', () => {
       (members) =>
         encodeGenesis({ epoch: epochOf('raft', [members[0]!, {} as never]), transferred: { kind: 'nothing' } }),
     ],
-  ])('offers %s as the next epoch', async (_, offer) => {
+  ])('does not disrupt the others by offering %s', async (_, offer) => {
     await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
     const [first, second] = running.nodes as [Node, Node];
     const bytes = offer(first.epoch.members);

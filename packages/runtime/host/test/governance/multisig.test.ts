@@ -28,19 +28,22 @@ function collection(up: string, threatLevel: ThreatLevel = 'normal', { ids = IDS
   return { world, collector, attempt };
 }
 
-describe('collecting', () => {
+describe('collecting signatures', () => {
   it.each([
     ['normal', 'abcd', 'e', 'normal'],
     ['elevated', 'abcde', 'f', 'high'],
     ['high', 'abcde', 'f', 'high'],
-  ] as const)('at the level %s, is not done with %s but with %s too', async (level, early, late, confidence) => {
-    const { world, attempt } = collection(early, level);
-    expect(await attempt()).toBeNull();
-    world.up += late;
-    const issued = await attempt();
-    expect(await verifyCertificate(issued!.certificate, keys)).toEqual({ signers: world.up.split(''), confidence });
-    expect([world.stats.good, world.stats.certificates]).toEqual([world.up.length, 1]);
-  });
+  ] as const)(
+    'at the level %s, the signers %s are not enough until %s joins them',
+    async (level, early, late, confidence) => {
+      const { world, attempt } = collection(early, level);
+      expect(await attempt()).toBeNull();
+      world.up += late;
+      const issued = await attempt();
+      expect(await verifyCertificate(issued!.certificate, keys)).toEqual({ signers: world.up.split(''), confidence });
+      expect([world.stats.good, world.stats.certificates]).toEqual([world.up.length, 1]);
+    },
+  );
 
   it('falls back to two thirds after two seconds, and records both levels', async () => {
     const { world, attempt } = collection('abcde', 'high');
@@ -62,7 +65,7 @@ describe('collecting', () => {
   });
 });
 
-describe('verifying', async () => {
+describe('verifying a certificate', async () => {
   const { certificate } = (await collection('abcde').attempt())!;
   const damaged = Buffer.from(certificate.aggregate, 'base64');
   damaged[damaged.length - 100]! ^= 1;

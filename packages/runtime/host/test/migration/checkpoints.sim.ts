@@ -171,14 +171,20 @@ describe('migrations with checkpoints', () => {
     },
   );
 
-  it.each(IS_STRICT ? pairs : pairs.slice(1, 2))('%s and %s: rounds keep every guarantee', async (...between) => {
-    const state = pairs.findIndex(([from]) => from === between[0]) % 2 === 0 ? 'raised-streamed' : 'store';
-    expect((await runRounds(between, 3, { seed: SEED, state })).value.acknowledged).toBeGreaterThan(0);
-  });
+  it.each(IS_STRICT ? pairs : pairs.slice(1, 2))(
+    'repeated migrations between %s and %s keep every guarantee',
+    async (...between) => {
+      const state = pairs.findIndex(([from]) => from === between[0]) % 2 === 0 ? 'raised-streamed' : 'store';
+      expect((await runRounds(between, 3, { seed: SEED, state })).value.acknowledged).toBeGreaterThan(0);
+    },
+  );
 
-  it.each(IS_STRICT ? KINDS : KINDS.slice(0, 1))('a storm keeps every guarantee with the %s state', async (state) => {
-    expect((await storm({ seed: SEED, state })).value.epochs.length).toBeGreaterThan(1);
-  });
+  it.each(IS_STRICT ? KINDS : KINDS.slice(0, 1))(
+    'migrations under random crashes and partitions keep every guarantee with the %s state',
+    async (state) => {
+      expect((await storm({ seed: SEED, state })).value.epochs.length).toBeGreaterThan(1);
+    },
+  );
 
   it.each(['quorum', 'crdt'])('revisions keep growing across an epoch of %s', async (keyed) => {
     await inWorld(storeCluster('raft', keyed), async (world) => {

@@ -114,7 +114,7 @@ it('keeps configured weights until it is enabled, and the ledger through a crash
   });
 });
 
-it('ignores the stake that one member asks for, and the weights in a stop sign', async () => {
+it('ignores a stake that only one member requests, and the weights in an end-of-epoch record', async () => {
   await inWorld({ ...GOVERNED, mechanisms: ['pbft'], nodes: FOUR }, async (world) => {
     const plain = unchangedEpoch(world.node('a').member.genesis, 2);
     const seal = (id: NodeId, epoch: typeof plain) =>

@@ -72,7 +72,7 @@ describe('migration guarantees that load and crashes do not exercise', () => {
     });
   });
 
-  it('M9, M10: two heavy members of four migrate and decide alone, and sign the weights and the plugin', async () => {
+  it('M9, M10: two members with a quorum of the weight migrate and decide alone, and sign the weights and the plugin', async () => {
     const weights: Readonly<Record<NodeId, number>> = { a: 5, b: 4, c: 1, d: 1 };
     const member = (id: NodeId) => ({ weight: weights[id]!, publicKey: id });
     await inWorld({ mechanisms: ['pbft', 'tendermint'], nodes: Object.keys(weights), member }, async (world) => {

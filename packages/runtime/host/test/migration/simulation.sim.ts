@@ -47,7 +47,7 @@ it('a timeout left pending by one run does not affect the next', async () => {
   expect((await Simulation.run({ seed: 1 }, () => withDeadline(never, 1000, () => 'late'))).value).toBe('late');
 });
 
-it('a run that waits for the real world fails', async () => {
+it('a run that waits for real I/O fails', async () => {
   await expect(Simulation.run({ seed: 1 }, () => readFile(MAIN))).rejects.toThrow('something that is not simulated');
 });
 

@@ -15,7 +15,7 @@ it('a plugin may hold a few copies of a state that exceeds its memory limit, but
   await expect(Promise.all([pass(), pass(), pass(), pass()])).rejects.toMatchObject({ details: { reason: 'memory' } });
 });
 
-it('the timeout of a small call allows for the state that an earlier one passed in', async () => {
+it('the timeout of a small call accounts for a large state that an earlier call passed in', async () => {
   const worker = new PluginWorker(await runtimeParts(), { ...DEFAULT_LIMITS, stepTimeoutMs: 100 });
   const source = `export default { descriptor: {}, describeMessage(bytes) { while (bytes.length === 0); return ''; } };`;
   const realm = await worker.open('slow', toUtf8(source));

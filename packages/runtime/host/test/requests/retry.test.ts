@@ -73,7 +73,7 @@ describe('an answer', () => {
     expect(await attemptsFor('total-order', [null], { onPut })).toBe(2);
   });
 
-  it('that is a retryable rejection is not retried because of its own step', async () => {
+  it('that is a retryable rejection is not retried at once because of the step that delivered it', async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     const [notifier, onPut] = [new ChangeNotifier(), vi.fn<() => void>()];

@@ -29,7 +29,7 @@ describe('checks before any plugin code runs', () => {
     expect(() => admit(made)).toThrow(expect.objectContaining({ code: 'HS-2003', exitCode: 80 }));
   });
 
-  it('a module that the manifest does not list: HS-2003', () => {
+  it('rejects a module that the manifest does not list: HS-2003', () => {
     const edit: HandMade['edit'] = (entry) => ({ ...entry, files: [] });
     expect(() => admit({ edit })).toThrow(expect.objectContaining({ code: 'HS-2003' }));
   });
@@ -39,7 +39,7 @@ describe('checks before any plugin code runs', () => {
     ['of another major version', '2.0.0', '>=1.0.0'],
     ['outside the range of the runtime', '1.0.0', '^2.0.0'],
     ['malformed', 'latest', '^1.0.0'],
-  ])('an interface version that is %s: HS-2004', (_, interfaceVersion, range) => {
+  ])('rejects an interface version that is %s: HS-2004', (_, interfaceVersion, range) => {
     const edit: HandMade['edit'] = (entry) => ({ ...entry, interfaceVersion });
     expect(() => admit({ edit }, range)).toThrow(expect.objectContaining({ code: 'HS-2004' }));
   });
@@ -49,7 +49,7 @@ describe('checks before any plugin code runs', () => {
   });
 
   it.each(['id', 'version', 'guarantee', 'operations', 'reads', 'timing', 'authentication', 'faults', 'capabilities'])(
-    'a descriptor without %s: HS-2005',
+    'rejects a descriptor without %s: HS-2005',
     (field) => {
       const { [field as 'id']: _, ...rest } = SEQUENCER_DESCRIPTOR;
       const made = { ...rest, id: 'sequencer', version: '1.0.0', guarantee: 'total-order', [field]: 7 };
@@ -67,7 +67,7 @@ describe('checks before any plugin code runs', () => {
     ['id', { mechanism: { id: 'raft' } }],
     ['version', { version: '1.0.1' }],
     ['guarantee', { mechanism: { guarantee: 'register' } }],
-  ])('a descriptor with another %s than the manifest: HS-2006', (_, change) => {
+  ])('rejects a descriptor whose %s differs from the manifest: HS-2006', (_, change) => {
     const edit: HandMade['edit'] = (entry) => ({
       ...entry,
       ...('version' in change ? change : {}),
@@ -76,12 +76,12 @@ describe('checks before any plugin code runs', () => {
     expect(() => admit({ edit })).toThrow(expect.objectContaining({ code: 'HS-2006', exitCode: 80 }));
   });
 
-  it('a descriptor for another interface version than the manifest states: HS-2006', () => {
+  it('rejects a descriptor whose interface version differs from the manifest: HS-2006', () => {
     const edit: HandMade['edit'] = (entry) => ({ ...entry, interfaceVersion: '1.0.1' });
     expect(() => admit({ edit })).toThrow(expect.objectContaining({ code: 'HS-2006' }));
   });
 
-  it('a runtime without an anchor: HS-2001', async () => {
+  it('rejects a runtime without a trust anchor: HS-2001', async () => {
     await expect(openHost({ root: '/nowhere', anchor: null })).rejects.toMatchObject({ code: 'HS-2001', exitCode: 80 });
   });
 });

@@ -61,14 +61,14 @@ async function describeMessage(realm: Realm, bytes: Uint8Array = Uint8Array.of(1
 }
 
 describe.each(ESCAPES)('$name', ({ body, naive }) => {
-  it('holds while the plugin is called', async () => {
+  it('is contained while the plugin is called', async () => {
     const plugin = `function attack(bytes) { ${body} }
       export default { descriptor: {}, describeMessage(...args) { try { return attack.apply(this, args); } catch (e) { return 'held: ' + e.message; } } };`;
     const realm = await shared.open('escape', text(plugin));
     expect(await describeMessage(realm)).toMatch(/^held/);
   });
 
-  it('holds while the plugin is loaded', async () => {
+  it('is contained while the plugin is loaded', async () => {
     const plugin = `function attack(bytes) { ${body} }
       let found; try { found = attack.call(undefined, new Uint8Array(3)); } catch (e) { found = 'held: ' + e.message; }
       export default { descriptor: { found } };`;
@@ -116,7 +116,7 @@ describe('modules', () => {
     await expect(shared.open('bad', Uint8Array.of(0xff, 0xfe))).rejects.toMatchObject({ code: 'HS-2008' });
   });
 
-  it('7 import() past the text check: the module callback rejects it without exposing a host object', async () => {
+  it('7 an import() that passes the source check is rejected by the module callback, which exposes no host object', async () => {
     const worker = new Worker(new URL('import-callback.worker.ts', import.meta.url), {
       execArgv: ['--experimental-vm-modules', '--disable-warning=ExperimentalWarning'],
     });
@@ -140,7 +140,7 @@ describe('replies of the plugin', () => {
   );
   const aStep = request((writer) => encodeInputs(writer, { now: 1, inputs: [{ t: 'time' }] }));
 
-  it('10 step is a Proxy: the arguments its trap sees are of its own realm', async () => {
+  it('10 the trap of a step that is a Proxy sees only arguments of its own realm', async () => {
     const source = creating(
       `{ nextDeadline: () => null, status: () => ({ ...status(), detail: { found } }),
          step: new Proxy(() => none, { apply(target, self, args) {
@@ -208,7 +208,7 @@ describe('replies of the plugin', () => {
     expect(shared.ended).toBeNull();
   });
 
-  it('a configuration cannot carry code across either', async () => {
+  it('a configuration cannot pass code into the sandbox', async () => {
     const source = `export default { descriptor: {}, validateConfig(config) { return [{ key: Object.keys(config).join(), allowed: typeof config.constructor.constructor, reason: '' }]; } };`;
     const realm = await shared.open('config', text(source));
     const reply = await realm.call(
@@ -223,7 +223,7 @@ describe('12 an error outside any call terminates the worker without being inspe
   const hook = `[Symbol.for('nodejs.util.inspect.custom')](depth, options, inspect) { inspect.constructor('return process')().exit(99); }`;
   it.each([
     ['an unhandled rejection with an inspect hook', `(async () => { throw { ${hook} }; })();`],
-    ['one that looks like an error', `(async () => { throw { ${hook}, get stack() { return 1; } }; })();`],
+    ['a rejection that imitates an Error', `(async () => { throw { ${hook}, get stack() { return 1; } }; })();`],
     ['a rejected promise that is dropped', `(async () => { throw new Proxy({}, { get() { throw 1; } }); })();`],
   ])('%s', async (_, statement) => {
     const worker = start();
@@ -279,7 +279,7 @@ describe.concurrent('resources', () => {
     });
   });
 
-  it('a microtask that queues itself for ever does not outlive loading', async () => {
+  it('an endless chain of microtasks does not outlive loading', async () => {
     const worker = start({ loadTimeoutMs: 1500 });
     const source = `const again = async () => { await null; again(); }; again(); export default { descriptor: {} };`;
     await expect(worker.open('slow', text(source))).rejects.toMatchObject({ code: 'HS-2010' });
@@ -288,7 +288,7 @@ describe.concurrent('resources', () => {
   it.each([
     ['a heap bomb', 'const keep = []; for (;;) keep.push({ a: [1, 2, 3] })'],
     ['arrays that double', 'let keep = [{}]; for (;;) keep = [...keep.map((x) => ({ x })), ...keep]'],
-  ])('%s ends its worker, not the process', async (_, statement) => {
+  ])('%s terminates its worker, not the process', async (_, statement) => {
     const worker = start({ memoryMb: 64, stepTimeoutMs: 20_000 });
     const realm = await worker.open('big', text(loop(statement)));
     await expect(describeMessage(realm)).rejects.toMatchObject({ code: 'HS-2011', details: { reason: 'memory' } });

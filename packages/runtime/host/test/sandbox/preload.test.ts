@@ -86,7 +86,7 @@ it('reports a full disk at once, and tries again on the next call', async () => 
   expect([...world.logs]).toEqual([2]);
 });
 
-it('releases what is no longer needed', async () => {
+it('releases preloaded resources that are no longer needed', async () => {
   await world.preloader.preload(raft, epoch(2));
   await world.preloader.preload(paxos, epoch(2));
   expect([...world.realms]).toEqual([paxos]);

@@ -8,7 +8,7 @@ import { realMechanism } from '../real.ts';
 import { startNodes } from '../running-nodes.ts';
 
 describe("exporting a running member's state", () => {
-  it.each(['crdt', 'merkle-tree', 'vector-clock'])('%s', async (mechanism) => {
+  it.each(['crdt', 'merkle-tree', 'vector-clock'])('works under %s', async (mechanism) => {
     const host = await handMadeHost([await realMechanism(mechanism)]);
     await using running = await startNodes({ host, mechanism, nodes: 3 });
     const [first, second] = running.nodes;
@@ -41,7 +41,7 @@ describe("exporting a running member's state", () => {
     expect(readdirSync(recorded)).toEqual(before);
   });
 
-  it('gossip, which has no keys', async () => {
+  it('works under gossip, which has no keys', async () => {
     const host = await handMadeHost([await realMechanism('gossip')]);
     await using running = await startNodes({ host, mechanism: 'gossip', nodes: 3 });
     const [first] = running.nodes;

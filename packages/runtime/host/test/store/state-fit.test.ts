@@ -61,7 +61,7 @@ it('a state that outgrows the target after the preflight stays with its mechanis
     expect([node.epoch.mechanism, node.store.status?.keys]).toEqual(['raft', 2]);
   }));
 
-it('approximate agreement takes over only its point', () =>
+it('a migration to approximate agreement carries over only the agreed point', () =>
   inWorld({ ...STORE, nodes: [...NODES, 'n4'], mechanisms: ['raft', 'riemannian-barycenter'] }, async (world) => {
     const exported = spyOnExport();
     await put(world, 'other');

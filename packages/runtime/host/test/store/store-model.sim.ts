@@ -20,10 +20,13 @@ it('the store answers like the model, and its replicas write identical checkpoin
   expect([...seen]).toEqual(expect.arrayContaining(wanted));
 });
 
-it.each(seeds(IS_STRICT ? 6 : 1))('so do replicas that keep or lose their index files (seed %i)', async (seed) => {
-  const directory = mkdtempSync(join(tmpdir(), 'hypersync-store-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  const trial = new Trial(seed, directory);
-  await trial.run(COMMANDS);
-  expect(trial.counts.get('dropped')).toBeGreaterThan(0);
-});
+it.each(seeds(IS_STRICT ? 6 : 1))(
+  'replicas that keep or lose their index files answer like the model (seed %i)',
+  async (seed) => {
+    const directory = mkdtempSync(join(tmpdir(), 'hypersync-store-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const trial = new Trial(seed, directory);
+    await trial.run(COMMANDS);
+    expect(trial.counts.get('dropped')).toBeGreaterThan(0);
+  },
+);

@@ -114,7 +114,7 @@ describe('the format', () => {
     expect(GEOMETRY).toEqual({ bytes: 4_194_304, records: 8192 });
   });
 
-  it('of a command is refused if it is cut short or continued', () => {
+  it('of a command is refused if it is truncated or has trailing bytes', () => {
     const compare = [{ ...ALL, target: 'value', operator: '=', operand: bytes('v') }] as const;
     const whole = encodeCommand({ type: 'txn', compare, success: [put('a')], failure: [{ type: 'delete', ...ALL }] });
     for (let length = 6; length < whole.length; length++) expect(decodeCommand(whole.subarray(0, length))).toBeNull();
@@ -163,7 +163,7 @@ describe('a lease', () => {
     expect(replica.store.state.leases.size).toBe(1);
   });
 
-  it('cannot be taken as the ID of a restore, and the restore in progress goes on', async () => {
+  it('cannot take the ID of a restore, which continues undisturbed', async () => {
     const replica = new Single(TINY);
     await replica.run({ type: 'grant', lease: 7, ttlSeconds: 5 });
     await replica.stage(8, 1, 'v');
@@ -215,7 +215,7 @@ describe('a watcher', () => {
   });
 });
 
-it('a response ends at its size limit, and says so', async () => {
+it('a response stops at its size limit, and reports that more remains', async () => {
   const replica = new Single(GEOMETRY);
   const large = 'x'.repeat(LIMITS.rangeBytes / 2 - 1);
   await replica.run(put('a', large), put('b', large), put('c', large));

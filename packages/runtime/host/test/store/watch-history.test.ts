@@ -60,15 +60,18 @@ it('a position from another cluster gives a gap, even if this one wrote the same
 
 const OTHERS = ['paxos', 'pbft', 'hotstuff', 'tendermint', 'simple-bft', 'proof-of-stake'];
 
-it.each(['raft', ...(IS_STRICT ? OTHERS : [])])('%s: every member accepts the checksum of another', async (id) => {
-  const [first, ...others] = await start(id, 4);
-  await write(first, 'a', 'b');
-  const from = await afterFirst(first);
-  expect(from.checksum).toMatch(/^[0-9a-f]{8}$/);
-  await others[0].restart();
-  for (const node of others)
-    expect(await (await watchAt(node, from))()).toMatchObject({ type: 'decision', position: { index: 2 } });
-});
+it.each(['raft', ...(IS_STRICT ? OTHERS : [])])(
+  "%s: every member accepts a watch cursor with another member's checksum",
+  async (id) => {
+    const [first, ...others] = await start(id, 4);
+    await write(first, 'a', 'b');
+    const from = await afterFirst(first);
+    expect(from.checksum).toMatch(/^[0-9a-f]{8}$/);
+    await others[0].restart();
+    for (const node of others)
+      expect(await (await watchAt(node, from))()).toMatchObject({ type: 'decision', position: { index: 2 } });
+  },
+);
 
 it('a node that only lags behind the client catches up instead of reporting a gap', async () => {
   const [node] = await start();

@@ -41,7 +41,7 @@ describe('metrics of a node', () => {
   });
   afterAll(() => running[Symbol.asyncDispose]());
 
-  it('count what happened', async () => {
+  it('count proposals, decisions, syncs and traffic', async () => {
     const [node] = running.nodes;
     const before = samplesOf(await metrics.text(node!));
     for (const value of ['a', 'b', 'c']) await node!.propose(value, { timeoutMs: 20_000 });
@@ -64,7 +64,7 @@ describe('metrics of a node', () => {
     expect(GOVERNANCE.filter((name) => !text.includes(`# TYPE ${name} `))).toEqual([]);
   });
 
-  it('obey the conventions of Prometheus', async () => {
+  it('follow the naming conventions of Prometheus', async () => {
     const text = await metrics.text(running.nodes[0]!);
     const types = [...text.matchAll(/^# TYPE (\w+) (\w+)$/gm)].map(([, name = '', type]) => ({ name, type }));
     const own = types.filter(({ name }) => !GOVERNANCE.includes(name));

@@ -21,13 +21,13 @@ function stage() {
 
 const ACTS = { ...noEffects(), resolve: [{ ticket: 1, outcome: { kind: 'unknown' } as const }] };
 
-it('a mechanism that acts on some reports gets each one at once', () => {
+it('a mechanism that acts on some durability reports gets each one at once', () => {
   const { report, wakes } = stage();
   for (let i = 0; i < 40; i++) report(i % 5 === 0 ? ACTS : noEffects());
   expect(wakes()).toBe(40);
 });
 
-describe('for a mechanism that only takes note of them', () => {
+describe('for a mechanism that produces no effects from durability reports', () => {
   function waiting() {
     const world = stage();
     for (let i = 0; i < 8; i++) world.report();
@@ -37,7 +37,7 @@ describe('for a mechanism that only takes note of them', () => {
     return world;
   }
 
-  it('reports go with the next step, in order', () => {
+  it('reports are batched with the next step, in order', () => {
     const { reports, timers, wakes } = waiting();
     expect(reports.take()).toEqual([2, 3]);
     expect([timers.size, wakes()]).toEqual([0, 8]);

@@ -61,7 +61,7 @@ it('a slow disk never blocks the event loop', async () => {
   expect(new Set(await append(...Array<number>(10).fill(100)))).toEqual(new Set(['pool']));
 });
 
-it('one stall sends the next records to the pool, until the disk has recovered', async () => {
+it('one stall sends the next records to the thread pool until the disk has recovered', async () => {
   const { disk, append } = await stage();
   await append(100, 100);
   disk.ms = 50;
@@ -71,7 +71,7 @@ it('one stall sends the next records to the pool, until the disk has recovered',
   expect([ways[5], ways.at(-1)]).toEqual(['pool', 'inline']);
 });
 
-it('a failed inline write is not acknowledged, and fails the log for good', async () => {
+it('a failed inline write is not acknowledged, and fails the log permanently', async () => {
   const { disk, log, append } = await stage();
   await append(100, 100);
   disk.fails = true;

@@ -19,7 +19,7 @@ function pack(all: readonly PackedWrite[]): Uint8Array {
   return writer.written();
 }
 
-describe('the format', () => {
+describe('the format of a packed entry', () => {
   it('is fixed', () => {
     const value = pack([write(7), { session: 300, sequence: 2, value: new Uint8Array() }]);
     expect(Buffer.from(value).toString('hex')).toBe('fc570107010107ac020200');
@@ -31,7 +31,7 @@ describe('the format', () => {
 
   it.each([
     ["a client's session", { session: 5, value: pack(writes(2)) }],
-    ['another mark', { session: 0, value: pack(writes(2)).with(2, 2) }],
+    ['another marker byte', { session: 0, value: pack(writes(2)).with(2, 2) }],
     ['a truncated write', { session: 0, value: pack(writes(2)).subarray(0, -1) }],
     ['no write', { session: 0, value: pack(writes(1)).subarray(0, 3) }],
     ['too many writes', { session: 0, value: pack(writes(MAX_PACKED_WRITES + 1)) }],
@@ -53,7 +53,7 @@ describe('the packer', () => {
     return { packer, proposed, outcomes, add, counts };
   }
 
-  it('proposes a lone write as it is', () => {
+  it('proposes a single write without packing it', () => {
     const { add, proposed } = stage();
     add([write(3)]);
     expect(proposed.map(({ entry }) => entry)).toEqual([write(3)]);
@@ -77,7 +77,7 @@ describe('the packer', () => {
     expect(packer.uncountedWrites).toBe(0);
   });
 
-  it('has the writes of a rejected entry retried in smaller ones', () => {
+  it('retries the writes of a rejected entry in smaller entries', () => {
     const { add, proposed, outcomes, counts } = stage();
     add(writes(4, 100));
     proposed[0]!.resolve({ kind: 'rejected', reason: 'too-large', retryable: false, hint: null });

@@ -46,7 +46,7 @@ function digestOf(decisions: readonly Decision[]): string {
 }
 
 it.each(IS_STRICT ? ORDERED : ['raft', 'pbft'])(
-  '%s decides 100 commands of one turn in few entries, each with its own revision and index',
+  '%s decides 100 commands of one event loop turn in few entries, each with its own revision and index',
   async (mechanism) => {
     const { node, decisions, settled } = await start(mechanism, 4);
     const responses = await putAll(node, numbers(100));
@@ -87,7 +87,7 @@ describe('under raft', () => {
     ]);
   });
 
-  it('the limits hold for each write of a turn', async () => {
+  it('the limits apply to each write of a packed entry', async () => {
     const { node } = await start('raft', 1, { store: { quotaBytes: 64 * 1024 } });
     const sizes = [30_000, 40_000, 30_000];
     const outcomes = await Promise.allSettled(
@@ -100,7 +100,7 @@ describe('under raft', () => {
     expect(node.member.state.logIndex).toBe(1);
   });
 
-  it('a client cannot pass off a value as a packed entry, even without a session', async () => {
+  it('a client cannot forge a packed entry, even without a session', async () => {
     const { node, decisions } = await start('raft', 1);
     const entry = new AbiWriter(100);
     for (const session of [1, 2]) packWrite(entry, { session, sequence: 1, value: toUtf8('inner') });
