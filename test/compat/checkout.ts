@@ -1,6 +1,6 @@
 /** @file Source trees that the suite compares: the working tree, and a released commit built from git history. */
 import { execFile } from 'node:child_process';
-import { globSync, readFileSync, rmSync } from 'node:fs';
+import { globSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -45,6 +45,13 @@ export class Checkout {
     return manifests.map((path) => readPackage(join(this.root, dirname(path))));
   }
 
+  /** Finds a package by name, because the layout of `packages/` differs between releases. */
+  packageDirectory(name: string): string {
+    const found = this.packages().find((one) => one.name === name);
+    if (found === undefined) throw new Error(`${this.root} has no package "${name}".`);
+    return found.directory;
+  }
+
   /** Maps the name of each command-line program to the path of its entry script. */
   programs(): ReadonlyMap<string, string> {
     const entries = this.packages().flatMap(({ directory, bin = {} }) =>
@@ -71,7 +78,21 @@ export async function checkOut({ version, commit }: Release): Promise<Checkout> 
     });
     await execute('tar', ['-xf', archive], { cwd: directory });
     rmSync(archive);
-    await execute('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--no-audit'], { cwd: directory });
+    await linkInstalledPackages(directory);
+    await execute('npm', ['install', '--no-save', '--ignore-scripts', '--prefer-offline'], { cwd: directory });
   });
   return new Checkout(root);
+}
+
+/** Hard-links the packages that both lock files pin to the same bytes, so that npm installs only the others. */
+async function linkInstalledPackages(checkout: string): Promise<void> {
+  if (statSync(checkout).dev !== statSync(join(CURRENT.root, 'node_modules')).dev) return;
+  type Lock = { readonly packages: Readonly<Record<string, { readonly integrity?: string }>> };
+  const released = (readJson(checkout, 'package-lock.json') as Lock).packages;
+  const installed = (readJson(CURRENT.root, 'node_modules/.package-lock.json') as Lock).packages;
+  const shared = Object.entries(released)
+    .filter(([path, { integrity }]) => integrity !== undefined && integrity === installed[path]?.integrity)
+    .map(([path]) => path)
+    .filter((path) => path.lastIndexOf('node_modules/') === 0);
+  if (shared.length > 0) await execute('cp', ['-al', '--parents', ...shared, checkout], { cwd: CURRENT.root });
 }

@@ -1,12 +1,13 @@
 /** @file A cluster of processes on loopback in which each node can run from a different installation. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import assert from 'node:assert/strict';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import type { Client } from '@hypersync/client';
-import { expect, onTestFinished } from 'vitest';
-import { freePort } from '../../packages/runtime/network/src/index.ts';
-import { temporaryDirectory } from './deployment.ts';
-import { output, runtimeOf, startServer, type Stop } from './programs.ts';
+import { freePort, issueCertificates, type KeyPair } from '../../packages/runtime/network/src/index.ts';
+import { Scratch } from './fixture.ts';
+import { output, runtimeOf, Shell, type Stop } from './programs.ts';
 
 /** How long a node may take to start, catch up or converge on a busy machine. */
 export const EVENTUALLY = { timeout: 60_000, interval: 100 };
@@ -18,37 +19,84 @@ interface Member {
   stop?: Stop;
 }
 
-const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;
+const ADDRESS = /127\.0\.0\.1:\d+/g;
 
-export class Cluster {
-  readonly directory = temporaryDirectory();
-  readonly #releasedRoot: string;
+/** Repeats an assertion until it holds. The fixture generator uses it too, so it does not depend on Vitest. */
+export async function eventually(check: () => unknown): Promise<void> {
+  for (const deadline = performance.now() + EVENTUALLY.timeout; ; await sleep(EVENTUALLY.interval)) {
+    try {
+      return void (await check());
+    } catch (error) {
+      if (performance.now() > deadline) throw error;
+    }
+  }
+}
+
+export class Cluster implements AsyncDisposable {
+  readonly directory: string;
+  readonly #scratch: Scratch;
+  readonly #clientRoot: string;
   readonly #members = new Map<string, Member>();
+  readonly #clients: Client[] = [];
 
-  private constructor(releasedRoot: string) {
-    this.#releasedRoot = releasedRoot;
+  private constructor(scratch: Scratch, clientRoot: string) {
+    this.#scratch = scratch;
+    this.directory = scratch.path;
+    this.#clientRoot = clientRoot;
   }
 
-  /** Writes certificates and configuration with the released runtime. The cluster stops when the running test ends. */
-  static async configure(releasedRoot: string, mechanism: string, size: number): Promise<Cluster> {
-    const cluster = new Cluster(releasedRoot);
-    onTestFinished(() => cluster.stop(cluster.ids, 'SIGKILL'));
-    const peers: string[] = [];
-    for (let i = 1; i <= size; i++) {
-      const config = join(cluster.directory, `n${i}/node.yaml`);
-      cluster.#members.set(`n${i}`, { config, clientAddress: await freeAddress(), apiAddress: await freeAddress() });
-      peers.push(`n${i}=${await freeAddress()}`);
-    }
-    const flags = ['--nodes', peers.join(), '--clients', 'app=admin', '--mechanism', mechanism];
-    await output(runtimeOf(releasedRoot), 'certs', ...flags, '--out', cluster.directory);
-    // `certs` derives these two ports from the peer port, where another test may already be listening.
-    for (const { config, clientAddress, apiAddress } of cluster.#members.values()) {
-      const text = readFileSync(config, 'utf8')
-        .replace(/(?<=client_address: ).*/, JSON.stringify(clientAddress))
-        .replace(/(?<=api_address: ).*/, JSON.stringify(apiAddress));
-      writeFileSync(config, text);
-    }
+  /** Writes certificates and configuration with the runtime at `root`, whose client library the cluster then uses. */
+  static async configure(root: string, mechanism: string, size: number): Promise<Cluster> {
+    const cluster = new Cluster(new Scratch(), root);
+    const ids = Array.from({ length: size }, (_, i) => `n${i + 1}`);
+    const nodes = ids.map((id, i) => `${id}=127.0.0.1:${7001 + i}`).join();
+    const flags = ['--nodes', nodes, '--clients', 'app=admin,shop=write', '--mechanism', mechanism];
+    await output(runtimeOf(root), 'certs', ...flags, '--out', cluster.directory);
+    await cluster.#assignPorts(ids);
     return cluster;
+  }
+
+  /** Opens a copy of a stored cluster with new TLS certificates, because the stored ones expire. */
+  static async open(stored: string, clientRoot: string): Promise<Cluster> {
+    const cluster = new Cluster(new Scratch(stored), clientRoot);
+    const ids = globSync('n?', { cwd: stored }).sort();
+    const { authority, nodes, clients } = issueCertificates({
+      nodes: ids.map((id) => ({ id, hosts: ['127.0.0.1'] })),
+      clients: [
+        { name: 'app', role: 'admin' },
+        { name: 'shop', role: 'write' },
+      ],
+    });
+    const replace = (folder: string, name: string, { certificate, key }: KeyPair): void => {
+      const files = { 'ca.crt': authority.certificate, [`${name}.crt`]: certificate, [`${name}.key`]: key };
+      for (const [file, text] of Object.entries(files)) writeFileSync(join(cluster.directory, folder, file), text);
+    };
+    for (const [id, pair] of nodes) replace(id, 'node', pair);
+    for (const [name, pair] of clients) replace(`clients/${name}`, 'client', pair);
+    await cluster.#assignPorts(ids);
+    return cluster;
+  }
+
+  /** Replaces every address in the configurations with a free one. */
+  async #assignPorts(ids: readonly string[]): Promise<void> {
+    const replacements = new Map<string, string>();
+    for (const id of ids) {
+      const config = join(this.directory, id, 'node.yaml');
+      const old = readFileSync(config, 'utf8');
+      for (const [address] of old.matchAll(ADDRESS)) {
+        if (!replacements.has(address)) replacements.set(address, `127.0.0.1:${await freePort()}`);
+      }
+      const text = old.replaceAll(ADDRESS, (address) => replacements.get(address)!);
+      writeFileSync(config, text);
+      const setting = (name: string): string => new RegExp(`${name}: "?([\\d.:]+)`).exec(text)![1]!;
+      this.#members.set(id, { config, clientAddress: setting('client_address'), apiAddress: setting('api_address') });
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const client of this.#clients) client.close();
+    await this.stop(this.ids, 'SIGKILL');
+    this.#scratch[Symbol.dispose]();
   }
 
   get ids(): readonly string[] {
@@ -56,18 +104,18 @@ export class Cluster {
   }
 
   /** Starts nodes from the installation at `root` and waits until each is ready. */
-  async start(ids: readonly string[], root: string): Promise<void> {
+  async start(ids: readonly string[], root: string, ...settings: readonly string[]): Promise<void> {
     const startOne = async (id: string): Promise<void> => {
       const member = this.#member(id);
       // A read under proof-of-stake waits for finality, which takes longer than the default timeout of one attempt.
-      const flags = ['--protocol-timeout', '30s'];
-      member.stop = await startServer(runtimeOf(root), 'serve', '--config', member.config, ...flags);
+      const flags = ['--protocol-timeout', '30s', ...settings];
+      member.stop = await new Shell().startServer(runtimeOf(root), 'serve', '--config', member.config, ...flags);
     };
     // Wait for every start before failing, so that no process is left running.
     for (const result of await Promise.allSettled(ids.map(startOne))) {
       if (result.status === 'rejected') throw result.reason;
     }
-    for (const id of ids) await expect.poll(async () => (await this.get(id, '/readyz')).status, EVENTUALLY).toBe(200);
+    for (const id of ids) await eventually(async () => assert.equal((await this.get(id, '/readyz')).status, 200));
   }
 
   async stop(ids: readonly string[], signal?: NodeJS.Signals): Promise<void> {
@@ -83,25 +131,31 @@ export class Cluster {
     return ['--config', this.#member(id).config];
   }
 
-  /** Connects the released client library to these nodes. The client is closed when the running test ends. */
-  async releasedClient(ids: readonly string[]): Promise<Client> {
-    const library = pathToFileURL(join(this.#releasedRoot, 'current/runtime/client.mjs')).href;
+  /** Connects a client to these nodes. It is closed with the cluster. */
+  async client(ids: readonly string[], identity = 'app'): Promise<Client> {
+    const library = pathToFileURL(join(this.#clientRoot, 'current/runtime/client.mjs')).href;
     const { connect } = (await import(library)) as typeof import('@hypersync/client');
-    const file = (name: string): string => readFileSync(join(this.directory, 'clients/app', name), 'utf8');
+    const file = (name: string): string => readFileSync(join(this.directory, 'clients', identity, name), 'utf8');
     const client = connect({
       addresses: ids.map((id) => this.#member(id).clientAddress),
       credentials: { ca: file('ca.crt'), certificate: file('client.crt'), key: file('client.key') },
       timeoutMs: EVENTUALLY.timeout,
     });
-    onTestFinished(() => client.close());
+    this.#clients.push(client);
     return client;
+  }
+
+  /** Proposes all entries at once, so that they share log entries from feature version 2 on. */
+  async write(entries: ReadonlyMap<string, string>): Promise<void> {
+    const client = await this.client(this.ids);
+    await Promise.all([...entries].map(([key, value]) => client.propose(key, value)));
   }
 
   /** Asserts that each of these nodes returns every entry. Replicas of a convergent mechanism get time to catch up. */
   async expectEntries(ids: readonly string[], entries: ReadonlyMap<string, string>): Promise<void> {
-    expect(entries.size).toBeGreaterThan(0);
+    assert.ok(entries.size > 0);
     const check = async (id: string): Promise<void> => {
-      const client = await this.releasedClient([id]);
+      const client = await this.client([id]);
       const pending = new Map(entries);
       const wrongKeys = async (): Promise<readonly string[]> => {
         for (const batch of Map.groupBy([...pending], (_, i) => Math.floor(i / 128)).values()) {
@@ -112,7 +166,7 @@ export class Cluster {
         }
         return [...pending.keys()];
       };
-      await expect.poll(wrongKeys, { ...EVENTUALLY, message: `keys that node "${id}" lost` }).toEqual([]);
+      await eventually(async () => assert.deepEqual({ node: id, lost: await wrongKeys() }, { node: id, lost: [] }));
     };
     await Promise.all(ids.map(check));
   }

@@ -1,19 +1,24 @@
 /** @file A vendor and a host as a release left them, and the same two after an upgrade to the working tree. */
-import { mkdtempSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
 import { madeOnce, removeTree } from '../e2e/harness/shared.ts';
 import { copyTree, type Run } from '../e2e/harness/vendor.ts';
-import { checkOut, CURRENT, type Checkout } from './checkout.ts';
-import { output, withRegistry } from './programs.ts';
-import type { Release } from './releases.ts';
+import { CURRENT, readJson, readPackage, type Checkout, type Package } from './checkout.ts';
+import { fixture, Scratch } from './fixture.ts';
+import { Shell, withFlags } from './programs.ts';
+import { RELEASES, type Release } from './releases.ts';
 
 /** The tier that contains every mechanism. */
 export const TIER = 'qm-imperium';
 
+export interface Build {
+  readonly name: string;
+  readonly version: string;
+  readonly sha512: string;
+}
+
 /** A directory with a vendor workspace, its installer, a license, an offline bundle and one host's installation. */
-export class Deployment {
+export class Deployment implements Disposable {
   readonly directory: string;
   readonly workspace: string;
   readonly tree: string;
@@ -22,8 +27,10 @@ export class Deployment {
   readonly license: string;
   readonly bundle: string;
   readonly root: string;
+  /** Runs programs at a time at which the deployment's metadata and license are valid. */
+  readonly shell: Shell;
 
-  constructor(directory: string) {
+  constructor(directory: string, shell: Shell) {
     this.directory = directory;
     this.workspace = join(directory, 'vendor');
     this.tree = join(directory, 'vendor/tree');
@@ -32,64 +39,122 @@ export class Deployment {
     this.license = join(directory, 'license.jwt');
     this.bundle = join(directory, 'bundle.tgz');
     this.root = join(directory, 'host');
+    this.shell = shell;
+  }
+
+  /** Fills an empty deployment with the programs of a checkout. */
+  async create(checkout: Checkout): Promise<void> {
+    writeFileSync(this.passphrase, 'a passphrase for throwaway test keys\n', { mode: 0o600 });
+    // Every command overrides this registry address.
+    await this.publish(checkout, 'init', '--vendor', 'Compatibility', '--registry', 'http://127.0.0.1:4873');
+    await this.publish(checkout, 'build');
+    await this.publish(checkout, 'publish');
+    await this.publish(checkout, 'installer', '--out', this.directory);
+    await this.publish(checkout, 'license', 'issue', '--customer', 'Customer', '--tier', TIER, '--out', this.license);
+    await this.shell.withRegistry(checkout, this.tree, async (url) => {
+      const flags = ['--tier', TIER, '--license', this.license, '--registry', url];
+      await this.install(this.installer, ...flags);
+      await this.install(this.installer, 'bundle', '--out', this.bundle, ...flags);
+    });
   }
 
   /** Runs the `hyper-publish` of a checkout in this workspace. */
   publish(checkout: Checkout, ...args: readonly string[]): Promise<Run['json']> {
     const flags = ['--workspace', this.workspace, '--passphrase-file', this.passphrase];
-    return output(checkout.program('hyper-publish'), ...args, ...flags);
+    return this.shell.output(checkout.program('hyper-publish'), ...withFlags(args, flags));
   }
 
-  /** Returns a copy that the running test may change. It is removed when the test ends. */
-  copy(): Deployment {
-    const copy = new Deployment(temporaryDirectory());
-    copyTree(this.directory, copy.directory);
-    return copy;
+  /** Runs an installer on this deployment's installation. */
+  install(installer: string, ...args: readonly string[]): Promise<Run['json']> {
+    return this.shell.output(installer, ...args, '--root', this.root);
   }
-}
 
-/** Returns a directory that is removed when the running test ends. */
-export function temporaryDirectory(): string {
-  const directory = mkdtempSync(join(tmpdir(), 'hypersync compat '));
-  onTestFinished(() => removeTree(directory));
-  return directory;
-}
-
-/** Everything in it was written by the released programs. It is shared between tests, so do not change it. */
-export async function releasedDeployment(release: Release): Promise<Deployment> {
-  const checkout = await checkOut(release);
-  return sharedDeployment(`released-${release.version}`, async (it) => {
-    writeFileSync(it.passphrase, 'a passphrase for one test run\n', { mode: 0o600 });
-    // Every command below overrides this registry address.
-    await it.publish(checkout, 'init', '--vendor', 'Compatibility', '--registry', 'http://127.0.0.1:4873');
-    await it.publish(checkout, 'build');
-    await it.publish(checkout, 'publish');
-    await it.publish(checkout, 'installer', '--out', it.directory);
-    await it.publish(checkout, 'license', 'issue', '--customer', 'Customer', '--tier', TIER, '--out', it.license);
-    await withRegistry(checkout, it.tree, async (url) => {
-      const flags = ['--tier', TIER, '--license', it.license, '--registry', url, '--root', it.root];
-      await output(it.installer, ...flags);
-      await output(it.installer, 'bundle', '--out', it.bundle, ...flags);
+  builds(): readonly Build[] {
+    const files = globSync('builds/*.json', { cwd: this.workspace }).sort();
+    return files.map((file) => {
+      const { name, version, sha512 } = readJson(this.workspace, file) as Build;
+      return { name, version, sha512 };
     });
+  }
+
+  /** Returns a copy that a test may change. Declare it with `using`. */
+  copy(env: Readonly<Record<string, string>> = {}): Deployment {
+    return new Deployment(new Scratch(this.directory).path, new Shell({ ...this.shell.env, ...env }));
+  }
+
+  [Symbol.dispose](): void {
+    removeTree(this.directory);
+  }
+}
+
+export function installedPackages(root: string): readonly Package[] {
+  const directories = ['runtime', ...globSync('plugins/*', { cwd: join(root, 'current') })];
+  return directories.map((directory) => readPackage(join(root, 'current', directory)));
+}
+
+export function versionsByName(packages: readonly Pick<Package, 'name' | 'version'>[]): Record<string, string> {
+  return Object.fromEntries(packages.map(({ name, version }) => [name, version]));
+}
+
+/** The version of each published package according to the working tree. */
+export function currentVersions(): Record<string, string> {
+  const packages = CURRENT.packages().map(({ name, version }) => ({ name: name.replace('/cli', '/runtime'), version }));
+  return versionsByName(packages.filter(({ name }) => /\/(runtime|mechanism-.+)$/.test(name)));
+}
+
+/**
+ * The fixture of a release, with a clock that starts at the time at which it was written. It is shared between tests,
+ * as are the deployments below, so do not change them.
+ */
+export async function releasedDeployment(release: Release): Promise<Deployment> {
+  const directory = await fixture(release, 'delivery');
+  // All test processes must use the same offset, or one would see metadata from its future.
+  const clock = await madeOnce(`clock-${release.version}`, async (folder) => {
+    const writtenAt = Date.parse(readFileSync(join(directory, 'written-at'), 'utf8'));
+    writeFileSync(join(folder, 'offset'), String(writtenAt - Date.now()));
+  });
+  return new Deployment(directory, Shell.shiftedBy(readJson(clock, 'offset') as number));
+}
+
+/** A copy of the released deployment whose builds are those of the working tree. Nothing new is published yet. */
+export async function rebuiltDeployment(release: Release): Promise<Deployment> {
+  const newest = RELEASES.at(-1)!;
+  return derive(`rebuilt-${release.version}`, await releasedDeployment(release), async (it) => {
+    const builds = join(it.workspace, 'builds');
+    rmSync(builds, { recursive: true });
+    if (release.version === newest.version) return void (await it.publish(CURRENT, 'build'));
+    // Only the runtime depends on the workspace, whose root of trust it embeds.
+    await it.publish(CURRENT, 'build', 'runtime');
+    const { workspace } = await rebuiltDeployment(newest);
+    for (const file of globSync('mechanism-*', { cwd: join(workspace, 'builds') })) {
+      writeFileSync(join(builds, file), readFileSync(join(workspace, 'builds', file)));
+    }
   });
 }
 
 /**
- * A copy of the released deployment in which the current publisher has published the working tree, and the released
- * installer has upgraded the host from the current registry. It is shared between tests, so do not change it.
+ * A copy of the released deployment in which the current publisher has published the working tree and built its
+ * installer, and that installer has upgraded the host. The installer was built first, so it accepts both releases.
  */
 export async function upgradedDeployment(release: Release): Promise<Deployment> {
-  const released = await releasedDeployment(release);
-  return sharedDeployment(`upgraded-${release.version}`, async (it) => {
-    copyTree(released.directory, it.directory);
-    await it.publish(CURRENT, 'build');
+  return derive(`upgraded-${release.version}`, await releasedDeployment(release), async (it) => {
+    rmSync(join(it.directory, 'hyper-install'), { recursive: true });
+    await it.publish(CURRENT, 'installer', '--out', it.directory);
+    copyTree(join((await rebuiltDeployment(release)).workspace, 'builds'), join(it.workspace, 'builds'));
     await it.publish(CURRENT, 'publish');
-    await withRegistry(CURRENT, it.tree, (url) =>
-      output(it.installer, 'upgrade', '--registry', url, '--root', it.root),
-    );
+    await it.shell.withRegistry(CURRENT, it.tree, (url) => it.install(it.installer, 'upgrade', '--registry', url));
   });
 }
 
-async function sharedDeployment(name: string, make: (deployment: Deployment) => Promise<void>): Promise<Deployment> {
-  return new Deployment(await madeOnce(name, (directory) => make(new Deployment(directory))));
+/** Returns the root of an installation of the working tree. */
+export async function currentInstallation(): Promise<string> {
+  return (await upgradedDeployment(RELEASES.at(-1)!)).root;
+}
+
+async function derive(name: string, base: Deployment, change: (it: Deployment) => Promise<void>): Promise<Deployment> {
+  const directory = await madeOnce(name, (folder) => {
+    copyTree(base.directory, folder);
+    return change(new Deployment(folder, base.shell));
+  });
+  return new Deployment(directory, base.shell);
 }

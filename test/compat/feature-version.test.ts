@@ -6,7 +6,7 @@ import { run } from '../e2e/harness/vendor.ts';
 import { Cluster } from './cluster.ts';
 import { releasedDeployment, upgradedDeployment } from './deployment.ts';
 import { output, runtimeOf } from './programs.ts';
-import { RELEASES } from './releases.ts';
+import { LIVE_RELEASES } from './releases.ts';
 
 /** Returns the digest of every file below a directory. */
 function contentsOf(directory: string): Readonly<Record<string, string>> {
@@ -15,56 +15,59 @@ function contentsOf(directory: string): Readonly<Record<string, string>> {
   return Object.fromEntries(paths.map((path) => [path, hash('sha256', readFileSync(path))]));
 }
 
-describe.for(RELEASES.filter(({ version }) => version === '0.1.0'))('a cluster formed by $version', (release) => {
-  it.for([
-    ['raft', 3],
-    ['pbft', 4],
-  ] as const)('raises its feature version once all members are upgraded, with %s', async ([mechanism, size]) => {
-    const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(release)];
-    const cluster = await Cluster.configure(released.root, mechanism, size);
-    const { ids } = cluster;
-    const [first, last] = [ids[0]!, ids.at(-1)!];
-    const hypersync = (...args: string[]) => output(runtimeOf(upgraded.root), ...args, ...cluster.configFlags(first));
-    const restart = async (id: string, root: string): Promise<void> => {
-      await cluster.stop([id]);
-      await cluster.start([id], root);
-    };
-    await cluster.start(ids, released.root);
-    const client = await cluster.releasedClient(ids);
-    const entries = new Map<string, string>();
-    const write = async (prefix: string): Promise<void> => {
-      // Enough for a snapshot, so that the state is in both a snapshot and the log.
-      for (let i = 0; i < 50; i++) {
-        const [key, value] = [`${prefix}/${i}`, `${i}`.repeat(40_000)];
-        await client.propose(key, value);
-        entries.set(key, value);
-      }
-    };
-    await write('released');
-    expect(await hypersync('feature-version')).toMatchObject({ reason: expect.stringContaining(`"${first}"`) });
+describe.for(LIVE_RELEASES.filter(({ featureVersion }) => featureVersion === 1))(
+  'a cluster formed by $version',
+  (release) => {
+    it.for([
+      ['raft', 3],
+      ['pbft', 4],
+    ] as const)('raises its feature version once all members are upgraded, with %s', async ([mechanism, size]) => {
+      const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(release)];
+      await using cluster = await Cluster.configure(released.root, mechanism, size);
+      const { ids } = cluster;
+      const [first, last] = [ids[0]!, ids.at(-1)!];
+      const hypersync = (...args: string[]) => output(runtimeOf(upgraded.root), ...args, ...cluster.configFlags(first));
+      const restart = async (id: string, root: string): Promise<void> => {
+        await cluster.stop([id]);
+        await cluster.start([id], root);
+      };
+      await cluster.start(ids, released.root);
+      const client = await cluster.client(ids);
+      const entries = new Map<string, string>();
+      const write = async (prefix: string): Promise<void> => {
+        // Enough for a snapshot, so that the state is in both a snapshot and the log.
+        for (let i = 0; i < 50; i++) {
+          const [key, value] = [`${prefix}/${i}`, `${i}`.repeat(40_000)];
+          await client.propose(key, value);
+          entries.set(key, value);
+        }
+      };
+      await write('released');
+      expect(await hypersync('feature-version')).toMatchObject({ reason: expect.stringContaining(`"${first}"`) });
 
-    for (const id of ids) await restart(id, upgraded.root);
-    await write('upgraded');
-    await restart(last, released.root);
-    await cluster.expectEntries([last], entries);
-    const refusal = `Node \\"${last}\\" runs a release that does not support feature version 2`;
-    await expect(hypersync('feature-version', 'raise', '--yes')).rejects.toThrow(refusal);
+      for (const id of ids) await restart(id, upgraded.root);
+      await write('upgraded');
+      await restart(last, released.root);
+      await cluster.expectEntries([last], entries);
+      const refusal = `Node \\"${last}\\" runs a release that does not support feature version 2`;
+      await expect(hypersync('feature-version', 'raise', '--yes')).rejects.toThrow(refusal);
 
-    await restart(last, upgraded.root);
-    expect(await hypersync('feature-version', 'raise', '--yes')).toMatchObject({ featureVersion: 2, changed: true });
-    await write('raised');
-    await cluster.expectEntries(ids, entries);
+      await restart(last, upgraded.root);
+      expect(await hypersync('feature-version', 'raise', '--yes')).toMatchObject({ featureVersion: 2, changed: true });
+      await write('raised');
+      await cluster.expectEntries(ids, entries);
 
-    await cluster.stop([last]);
-    const dataDir = join(cluster.directory, last, 'data');
-    const before = contentsOf(dataDir);
-    const refused = await run(process.execPath, [runtimeOf(released.root), 'serve', ...cluster.configFlags(last)]);
-    expect(refused).toMatchObject({
-      code: 78,
-      stderr: expect.stringContaining('the data of a newer HyperSync release'),
+      await cluster.stop([last]);
+      const dataDir = join(cluster.directory, last, 'data');
+      const before = contentsOf(dataDir);
+      const refused = await run(process.execPath, [runtimeOf(released.root), 'serve', ...cluster.configFlags(last)]);
+      expect(refused).toMatchObject({
+        code: 78,
+        stderr: expect.stringContaining('the data of a newer HyperSync release'),
+      });
+      expect(contentsOf(dataDir)).toEqual(before);
+      await cluster.start([last], upgraded.root);
+      await cluster.expectEntries([last], entries);
     });
-    expect(contentsOf(dataDir)).toEqual(before);
-    await cluster.start([last], upgraded.root);
-    await cluster.expectEntries([last], entries);
-  });
-});
+  },
+);

@@ -5,15 +5,15 @@ import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { run } from '../e2e/harness/vendor.ts';
 import { checkOut, CURRENT, type Checkout } from './checkout.ts';
-import { RELEASES } from './releases.ts';
+import { LIVE_RELEASES } from './releases.ts';
 import { commandLineSurface } from './surface/command-line.ts';
 import { restSurface, schemaSurface } from './surface/json.ts';
 import { missing } from './surface/missing.ts';
 import { protobufSurface } from './surface/protobuf.ts';
 import { breakingTypeChanges, tsconfig } from './surface/types.ts';
 
-async function errorSurface({ root }: Checkout) {
-  const base = pathToFileURL(join(root, 'packages/base/src/index.ts')).href;
+async function errorSurface(checkout: Checkout) {
+  const base = pathToFileURL(join(checkout.packageDirectory('@hypersync/base'), 'src/index.ts')).href;
   const { ERRORS, EXIT_CODES } = (await import(base)) as typeof import('@hypersync/base');
   return [
     ...Object.entries(ERRORS).map(([code, { exit, http }]) => `${code}: exit code ${exit}, HTTP ${http}`),
@@ -21,7 +21,10 @@ async function errorSurface({ root }: Checkout) {
   ];
 }
 
-describe.for(RELEASES)('the interfaces of $version', (release) => {
+/** The working tree's surfaces by kind. Listing its commands starts a process for each, so do that once. */
+const currentSurfaces = new Map<string, Promise<readonly string[]>>();
+
+describe.for(LIVE_RELEASES)('the interfaces of $version', (release) => {
   let released: Checkout;
   beforeAll(async () => void (released = await checkOut(release)));
 
@@ -35,15 +38,17 @@ describe.for(RELEASES)('the interfaces of $version', (release) => {
     ['JSON field', schemaSurface],
     ['protobuf field', protobufSurface],
     ['error code', errorSurface],
-  ] as const)('every %s still exists', async ([, surface]) => {
-    const [before, after] = await Promise.all([surface(released), surface(CURRENT)]);
+  ] as const)('every %s still exists', async ([kind, surface]) => {
+    const current = currentSurfaces.get(kind) ?? Promise.resolve(surface(CURRENT));
+    currentSurfaces.set(kind, current);
+    const [before, after] = await Promise.all([surface(released), current]);
     expect(missing(before, after)).toEqual([]);
   });
 
   it('its examples and mechanisms compile against the current packages', async () => {
     const project = mkdtempSync(join(tmpdir(), 'hypersync-compat-'));
     onTestFinished(() => rmSync(project, { recursive: true }));
-    const files = released.find('packages/{examples,mechanisms/*}/src/**/*.ts');
+    const files = released.find('packages/**/{examples,mechanisms/*}/src/**/*.ts');
     expect(files.length).toBeGreaterThan(0);
     for (const file of files) cpSync(join(released.root, file), join(project, file));
     symlinkSync(join(CURRENT.root, 'node_modules'), join(project, 'node_modules'));

@@ -8,11 +8,59 @@ import type { Checkout } from './checkout.ts';
 
 export type Stop = (signal?: NodeJS.Signals) => Promise<void>;
 
-/** Runs a program with `--output json` and returns its result. Throws if it fails. */
-export async function output(script: string, ...args: readonly string[]): Promise<Run['json']> {
-  const { code, json, stdout, stderr } = await run(process.execPath, [script, ...args, '--output', 'json']);
-  if (code !== 0) throw new Error(`${script} ${args.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
-  return json;
+/** Runs programs with additional environment variables. */
+export class Shell {
+  readonly env: Readonly<Record<string, string>>;
+
+  constructor(env: Readonly<Record<string, string>> = {}) {
+    this.env = env;
+  }
+
+  /** Returns a shell whose programs have a wall clock that is ahead by `offsetMs`. */
+  static shiftedBy(offsetMs: number): Shell {
+    return new Shell({ NODE_OPTIONS: `--import=${new URL(`clock.mjs?${offsetMs}`, import.meta.url).href}` });
+  }
+
+  /** Runs a program with `--output json` and returns its result. Throws if it fails. */
+  async output(script: string, ...args: readonly string[]): Promise<Run['json']> {
+    const line = [script, ...withFlags(args, ['--output', 'json'])];
+    const { code, json, stdout, stderr } = await run(process.execPath, line, this.env);
+    if (code !== 0) throw new Error(`${script} ${args.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
+    return json;
+  }
+
+  /** Starts a server and resolves once it has printed its first line. */
+  async startServer(script: string, ...args: readonly string[]): Promise<Stop> {
+    const env = { ...process.env, ...this.env };
+    const child = spawn(process.execPath, [script, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
+    let log = '';
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (log += text));
+    const closed = once(child, 'close');
+    const [first] = await Promise.race([once(child.stdout, 'data'), closed]);
+    if (!Buffer.isBuffer(first)) throw new Error(`${script} ${args.join(' ')} exited with ${first}:\n${log}`);
+    return async (signal = 'SIGTERM') => {
+      child.kill(signal);
+      await closed;
+    };
+  }
+
+  /** Serves a registry tree with the `hyper-registry` of a checkout while `use` runs. */
+  async withRegistry<T>(checkout: Checkout, tree: string, use: (url: string) => Promise<T>): Promise<T> {
+    const port = String(await freePort());
+    const url = `http://127.0.0.1:${port}`;
+    const flags = ['--tree', tree, '--port', port, '--origin', url, '--log-level', 'silent'];
+    const stop = await this.startServer(checkout.program('hyper-registry'), 'serve', ...flags);
+    try {
+      return await use(url);
+    } finally {
+      await stop();
+    }
+  }
+}
+
+/** Runs a program on the real clock. See `Shell.output`. */
+export function output(script: string, ...args: readonly string[]): Promise<Run['json']> {
+  return new Shell().output(script, ...args);
 }
 
 /** Returns the `hypersync` program of an installation. */
@@ -20,29 +68,7 @@ export function runtimeOf(root: string): string {
   return join(root, 'current/runtime/runtime.mjs');
 }
 
-/** Starts a server and resolves once it has printed its first line. */
-export async function startServer(script: string, ...args: readonly string[]): Promise<Stop> {
-  const child = spawn(process.execPath, [script, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
-  let log = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (log += text));
-  const closed = once(child, 'close');
-  const [first] = await Promise.race([once(child.stdout, 'data'), closed]);
-  if (!Buffer.isBuffer(first)) throw new Error(`${script} ${args.join(' ')} exited with ${first}:\n${log}`);
-  return async (signal = 'SIGTERM') => {
-    child.kill(signal);
-    await closed;
-  };
-}
-
-/** Serves a registry tree with the `hyper-registry` of a checkout while `use` runs. */
-export async function withRegistry<T>(checkout: Checkout, tree: string, use: (url: string) => Promise<T>): Promise<T> {
-  const port = String(await freePort());
-  const url = `http://127.0.0.1:${port}`;
-  const flags = ['--tree', tree, '--port', port, '--origin', url, '--log-level', 'silent'];
-  const stop = await startServer(checkout.program('hyper-registry'), 'serve', ...flags);
-  try {
-    return await use(url);
-  } finally {
-    await stop();
-  }
+/** Adds flags to a command line, before its `--` if it has one. */
+export function withFlags(args: readonly string[], flags: readonly string[]): readonly string[] {
+  return args.toSpliced(args.includes('--') ? args.indexOf('--') : args.length, 0, ...flags);
 }

@@ -1,10 +1,20 @@
 export interface Release {
   readonly version: string;
   readonly commit: string;
+  /** The newest cluster feature version that the release supports. */
+  readonly featureVersion: number;
 }
 
-/** Every released commit. Each test of the compatibility suite runs once for each entry. */
+/** Every released commit, oldest first. Each has fixtures in `fixtures/<version>`. */
 export const RELEASES: readonly Release[] = [
-  // Add one line for each release.
-  { version: '0.1.0', commit: 'ed3201405f03' },
+  { version: '0.1.0', commit: 'ed3201405f03', featureVersion: 1 },
+  { version: '0.2.0', commit: 'af9a812178dd', featureVersion: 2 },
 ];
+
+/** The releases whose programs the tests run: the oldest and the newest. */
+export const LIVE_RELEASES: readonly Release[] = [RELEASES[0]!, RELEASES.at(-1)!];
+
+/** Whether a release has what 0.2.0 added, such as the state on disk, the forge, buckets and ceremonies. */
+export function isSince020({ featureVersion }: Release): boolean {
+  return featureVersion >= 2;
+}

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { versionsOf } from '../e2e/harness/versions.ts';
 import { Cluster, EVENTUALLY } from './cluster.ts';
 import { releasedDeployment, upgradedDeployment } from './deployment.ts';
-import { RELEASES } from './releases.ts';
+import { LIVE_RELEASES } from './releases.ts';
 import { fieldsOf } from './surface/json.ts';
 import { missing } from './surface/missing.ts';
 
@@ -63,19 +63,19 @@ async function nodeSurface(cluster: Cluster, id: string) {
   return lines;
 }
 
-describe.for(RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
+describe.for(LIVE_RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
   it.for([
     ['raft', 3],
     ['pbft', 4],
     ['crdt', 3],
   ] as const)('loses no write and no metric with %s', async ([mechanism, size]) => {
     const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(release)];
-    const cluster = await Cluster.configure(released.root, mechanism, size);
+    await using cluster = await Cluster.configure(released.root, mechanism, size);
     const { ids } = cluster;
     await cluster.start(ids, released.root);
     // Each client prefers a different node and fails over to the others.
     const rotations = ids.map((_, i) => [...ids.slice(i), ...ids.slice(0, i)]);
-    const writers = new Writers(await Promise.all(rotations.map((order) => cluster.releasedClient(order))));
+    const writers = new Writers(await Promise.all(rotations.map((order) => cluster.client(order))));
     await writers.expectProgress();
     const surface = async () => (await Promise.all(ids.map((id) => nodeSurface(cluster, id)))).flat();
     const before = await surface();

@@ -1,122 +1,133 @@
-import { globSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, it } from 'vitest';
-import { Cluster } from './cluster.ts';
-import { releasedDeployment, upgradedDeployment } from './deployment.ts';
+import { describe, expect, it } from 'vitest';
+import type { Run } from '../e2e/harness/vendor.ts';
+import { Cluster, eventually } from './cluster.ts';
+import * as content from './content.ts';
+import { currentInstallation } from './deployment.ts';
+import { fixture } from './fixture.ts';
 import { output, runtimeOf } from './programs.ts';
-import { RELEASES } from './releases.ts';
+import { isSince020, RELEASES, type Release } from './releases.ts';
 
-/** Every mechanism that stores keys and values. */
-const KEY_VALUE_MECHANISMS = [
-  ['vector-clock', 3],
-  ['crdt', 3],
-  ['merkle-tree', 3],
-  ['quorum', 3],
-  ['raft', 3],
-  ['paxos', 3],
-  ['simple-bft', 4],
-  ['proof-of-stake', 4],
-  ['pbft', 4],
-  ['tendermint', 4],
-  ['hotstuff', 4],
-] as const;
+const MIGRATED_ENTRIES = new Map([...content.SMALL_ENTRIES, ...content.LARGE_ENTRIES]);
 
-async function write(cluster: Cluster, prefix: string, count: number, padding = 0) {
-  const client = await cluster.releasedClient(cluster.ids);
-  const entries = Array.from({ length: count }, (_, i) => [`${prefix}/${i}`, `värde ${i}`.padEnd(padding)] as const);
-  await Promise.all(entries.map(([key, value]) => client.propose(key, value)));
-  return new Map<string, string>(entries);
+async function open(release: Release, name: string): Promise<Cluster> {
+  return Cluster.open(join(await fixture(release, 'clusters'), name), await currentInstallation());
 }
 
-describe.for(RELEASES)('what $version stored', (release) => {
-  let released: string;
-  let current: string;
-  beforeAll(async () => {
-    released = (await releasedDeployment(release)).root;
-    current = (await upgradedDeployment(release)).root;
-  });
+async function start(cluster: Cluster): Promise<void> {
+  await cluster.start(cluster.ids, await currentInstallation());
+}
 
-  async function releasedCluster(mechanism: string, size: number) {
-    const cluster = await Cluster.configure(released, mechanism, size);
-    await cluster.start(cluster.ids, released);
-    return cluster;
-  }
+async function hypersync(...args: readonly string[]): Promise<Run['json']> {
+  return output(runtimeOf(await currentInstallation()), ...args);
+}
 
-  /** Kills every node and starts it with the current runtime, so that the data can only come from the disk. */
-  async function restartUpgraded(cluster: Cluster) {
-    await cluster.stop(cluster.ids, 'SIGKILL');
-    await cluster.start(cluster.ids, current);
-  }
+/** Returns what the released runtime printed about the cluster's snapshot and audit log. */
+function recordedOutput({ directory }: Cluster): Run['json'] {
+  return JSON.parse(readFileSync(join(directory, 'output.json'), 'utf8').replaceAll('<dir>', directory));
+}
 
-  it.for(KEY_VALUE_MECHANISMS)('the data directories of %s open with every key', async ([mechanism, size]) => {
-    const cluster = await releasedCluster(mechanism, size);
-    const before = await write(cluster, 'before', 20);
-    await cluster.expectEntries(cluster.ids, before);
-    await restartUpgraded(cluster);
-    await cluster.expectEntries(cluster.ids, new Map([...before, ...(await write(cluster, 'after', 5))]));
-  });
+async function expectLease(cluster: Cluster): Promise<void> {
+  const client = await cluster.client(cluster.ids);
+  const entry = await client.kv.get(content.LEASED_KEY);
+  expect(entry?.value.text()).toBe('up');
+  expect(await client.leases.get(entry!.lease)).toMatchObject({ ttlSeconds: content.LEASE_SECONDS });
+  await client.leases.revoke(entry!.lease);
+  expect(await client.kv.get(content.LEASED_KEY)).toBeUndefined();
+}
 
-  it.for([
-    ['gossip', 3, 'a rumor'],
-    ['geometric-consensus', 5, '[0.5, 2]'],
-    ['riemannian-barycenter', 4, '[0, 0, 1]'],
-  ] as const)(
-    'the data directories of %s, which has no keys, open with its value',
-    async ([mechanism, size, value]) => {
-      const cluster = await releasedCluster(mechanism, size);
-      const clients = await Promise.all(cluster.ids.map((id) => cluster.releasedClient([id])));
-      await Promise.all(clients.map((client) => client.submit(value)));
-      await cluster.expectEntries(cluster.ids, new Map([['value', value]]));
-      await restartUpgraded(cluster);
-      await cluster.expectEntries(cluster.ids, new Map([['value', value]]));
+describe.for(RELEASES)('the data that $version stored', (release) => {
+  it.concurrent.for(content.storedClusters(release))(
+    '$mechanism at feature version $featureVersion serves all stored data from every node',
+    async ({ name, value }) => {
+      await using cluster = await open(release, name);
+      await start(cluster);
+      if (value !== undefined) {
+        await cluster.expectEntries(cluster.ids, new Map([['value', value]]));
+        return;
+      }
+      const added = content.entries('after', 5);
+      await cluster.write(added);
+      await cluster.expectEntries(cluster.ids, new Map([...content.SMALL_ENTRIES, ...added]));
     },
   );
 
-  it('data directories open after a migration and after log compaction', async () => {
-    const cluster = await releasedCluster('paxos', 3);
-    const migrated = await write(cluster, 'migrated', 20);
-    await output(runtimeOf(released), 'migrate', 'start', '--to', 'raft', ...cluster.configFlags('n1'));
-    const checkpoints = () => globSync('n?/**/*.image', { cwd: cluster.directory });
-    let compacted = await write(cluster, 'large', 16, 100_000);
-    for (let round = 0; round < 100 && checkpoints().length < 3; round++) {
-      compacted = await write(cluster, 'large', 16, 100_000 + round);
+  describe.for(Array.from({ length: release.featureVersion }, (_, i) => i + 1))('at feature version %i', (version) => {
+    it('data directories open after a migration and log compaction, and the audit chain continues', async () => {
+      await using cluster = await open(release, `migrated-v${version}`);
+      const flags = cluster.configFlags('n1');
+      const { audit } = recordedOutput(cluster);
+      expect(await hypersync('audit', 'verify', ...flags)).toMatchObject(audit);
+      expect(globSync('n1/data/**/*.image', { cwd: cluster.directory })).not.toEqual([]);
+      await start(cluster);
+      expect(await (await cluster.get('n1', '/v1/cluster/mechanism')).json()).toMatchObject({ epoch: 2 });
+      await cluster.expectEntries(cluster.ids, MIGRATED_ENTRIES);
+      if (version >= 2) {
+        const { kv } = await cluster.client(cluster.ids);
+        const latest = await kv.get(content.VERSIONED_KEY);
+        expect([latest?.value.text(), latest?.version]).toEqual(['new', 2]);
+        expect((await kv.get(content.VERSIONED_KEY, { revision: latest!.createRevision }))?.value.text()).toBe('old');
+        await expectLease(cluster);
+      }
+
+      await hypersync('migrate', 'start', '--to', 'paxos', ...flags);
+      await cluster.stop(cluster.ids);
+      const after = await hypersync('audit', 'verify', ...flags, '--head', `${audit.head.number}:${audit.head.hash}`);
+      expect(after.entries).toBeGreaterThan(audit.entries);
+    });
+
+    it('a backup verifies and restores into a new cluster', async () => {
+      await using source = await open(release, `migrated-v${version}`);
+      const file = join(source.directory, 'backup.snapshot');
+      expect(await hypersync('snapshot', 'verify', file)).toMatchObject(recordedOutput(source).snapshot);
+      await using target = await Cluster.configure(await currentInstallation(), 'raft', 1);
+      await start(target);
+      await hypersync('snapshot', 'restore', file, ...(version >= 2 ? ['--exact'] : []), ...target.configFlags('n1'));
+      await target.expectEntries(target.ids, MIGRATED_ENTRIES);
+      if (version < 2) return;
+      expect(await (await target.client(target.ids)).kv.get(content.VERSIONED_KEY)).toMatchObject({ version: 2 });
+      await expectLease(target);
+    });
+  });
+});
+
+describe.for(RELEASES.filter(isSince020))('the compliance data that $version stored', (release) => {
+  it('data keys decrypt personal data on every node, and an erased subject stays erased', async () => {
+    await using cluster = await open(release, 'compliance');
+    await start(cluster);
+    for (const id of cluster.ids) {
+      const personalData = (...args: string[]): Promise<Run['json']> =>
+        hypersync('personal-data', ...args, ...cluster.configFlags(id));
+      await eventually(async () =>
+        expect((await personalData('status')).keys).toMatchObject({ complete: true, liveKeys: 1, destroyedKeys: 1 }),
+      );
+      expect(await personalData('export', content.KEPT_SUBJECT[0])).toMatchObject({
+        values: [{ value: content.PERSONAL_VALUE }],
+      });
     }
-    expect(checkpoints().length).toBeGreaterThanOrEqual(3);
-    await restartUpgraded(cluster);
-    expect(await (await cluster.get('n1', '/v1/cluster/mechanism')).json()).toMatchObject({ epoch: 2 });
-    await cluster.expectEntries(cluster.ids, new Map([...migrated, ...compacted]));
+    const erased = await hypersync('personal-data', 'export', content.ERASED_SUBJECT[0], ...cluster.configFlags('n1'));
+    expect(erased.values).toEqual([]);
   });
 
-  it('a snapshot verifies and restores into a new cluster', async () => {
-    const source = await releasedCluster('raft', 3);
-    const entries = await write(source, 'saved', 50);
-    const file = join(source.directory, 'backup.snapshot');
-    await source.expectEntries(['n1'], entries);
-    await output(runtimeOf(released), 'snapshot', 'save', file, ...source.configFlags('n1'));
-    await source.stop(source.ids);
-
-    const verified = await output(runtimeOf(released), 'snapshot', 'verify', file);
-    expect(await output(runtimeOf(current), 'snapshot', 'verify', file)).toMatchObject(verified);
-    const target = await Cluster.configure(released, 'raft', 3);
-    await target.start(target.ids, current);
-    await output(runtimeOf(current), 'snapshot', 'restore', file, ...target.configFlags('n1'));
-    await target.expectEntries(target.ids, entries);
+  it('the access policy allows and denies the same requests', async () => {
+    await using cluster = await open(release, 'compliance');
+    await start(cluster);
+    const { kv } = await cluster.client(cluster.ids, 'shop');
+    await kv.put('tenants/acme/cart', 'full');
+    for (const key of ['tenants/acme/invoices/1', 'tenants/other/cart']) {
+      await expect(kv.put(key, 'paid')).rejects.toMatchObject({ code: 'HS-2211' });
+    }
   });
 
-  it('an audit log verifies, and an upgraded node continues its hash chain', async () => {
-    const cluster = await releasedCluster('raft', 3);
-    const verify = (root: string, ...flags: string[]) =>
-      output(runtimeOf(root), 'audit', 'verify', ...cluster.configFlags('n1'), ...flags);
-    await write(cluster, 'before', 5);
-    await output(runtimeOf(released), 'migrate', 'start', '--to', 'paxos', ...cluster.configFlags('n1'));
-    await cluster.stop(cluster.ids);
-    const before = await verify(released);
-    expect(await verify(current)).toMatchObject(before);
-
-    await cluster.start(cluster.ids, current);
-    await output(runtimeOf(current), 'migrate', 'start', '--to', 'raft', ...cluster.configFlags('n1'));
-    await cluster.stop(cluster.ids);
-    const after = await verify(current, '--head', `${before.head.number}:${before.head.hash}`);
-    expect(after.entries).toBeGreaterThan(before.entries);
+  it('audit checkpoints verify with their key, and a legal hold stays in force', async () => {
+    await using cluster = await open(release, 'compliance');
+    const vault = join(cluster.directory, 'vault/n1');
+    expect(globSync('*', { cwd: vault })).not.toEqual([]);
+    const checkpoints = ['--checkpoints', vault, '--public-key', join(cluster.directory, 'audit.pub')];
+    await hypersync('audit', 'verify', ...checkpoints, ...cluster.configFlags('n1'));
+    expect(await hypersync('audit', 'holds', ...cluster.configFlags('n1'))).toMatchObject({
+      holds: [{ name: 'case-17' }],
+    });
   });
 });

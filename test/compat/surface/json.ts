@@ -46,7 +46,7 @@ export function schemaSurface(checkout: Checkout): readonly string[] {
 /** Covers each REST route with its operation ID, parameters, statuses and body fields. */
 export function restSurface(checkout: Checkout): readonly string[] {
   type Document = { readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>> };
-  const document = readJson(checkout.root, ...checkout.find('packages/**/api/openapi.json')) as Document;
+  const document = readJson(checkout.packageDirectory('@hypersync/api'), 'openapi.json') as Document;
   const bodyFields = ({ content = {} }: Body, name: string): readonly string[] => [
     name,
     ...Object.entries(content).flatMap(([type, { schema }]) => schemaFields(schema, `${name} ${type} $`, document)),

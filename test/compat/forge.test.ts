@@ -1,0 +1,22 @@
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { readJson } from './checkout.ts';
+import { currentInstallation } from './deployment.ts';
+import { fixture, Scratch } from './fixture.ts';
+import { isSince020, RELEASES } from './releases.ts';
+import { electionReport, withForge } from './services.ts';
+
+it.for(RELEASES.filter(isSince020))(
+  'the forge database of $version keeps its leader, history and lease key, and terms keep rising',
+  async (release) => {
+    using copy = new Scratch(await fixture(release, 'services'));
+    const recorded = readJson(copy.path, 'forge.json') as { readonly leader: { readonly term: number } };
+    await withForge(await currentInstallation(), join(copy.path, 'forge'), async (forge) => {
+      const stored = { leader: await forge.leader(), history: await forge.history(), keys: await forge.keys() };
+      expect(stored).toMatchObject(recorded);
+      expect(stored.history.entries).not.toEqual([]);
+      const { leader } = await forge.report(electionReport('third', 3));
+      expect(leader).toMatchObject({ leader: 'third', term: recorded.leader.term + 1 });
+    });
+  },
+);

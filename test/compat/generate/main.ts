@@ -1,0 +1,41 @@
+// Writes the fixtures of a release with that release's own programs:
+//   node test/compat/generate/main.ts VERSION
+import { copyFileSync, existsSync } from 'node:fs';
+import { homedir, hostname } from 'node:os';
+import { join } from 'node:path';
+import { setup } from '../../e2e/harness/shared.ts';
+import { checkOut, CURRENT } from '../checkout.ts';
+import { archivePath, fixture, Scratch, writeArchive, type ArchiveName } from '../fixture.ts';
+import { isSince020, RELEASES, type Release } from '../releases.ts';
+import { writeClusters } from './clusters.ts';
+import { writeDelivery } from './delivery.ts';
+import { writeServices } from './services.ts';
+
+/** Writes the archives that do not exist yet. Delete one to write it again. */
+async function generate(release: Release): Promise<void> {
+  const forbidden = [CURRENT.root, `${homedir()}/.`, `"${hostname()}"`];
+  const write = async (name: ArchiveName, fill: (directory: string) => Promise<void>): Promise<void> => {
+    const path = archivePath(release, name);
+    if (existsSync(path)) return;
+    using scratch = new Scratch();
+    await fill(scratch.path);
+    console.log(`${path}: ${writeArchive(path, scratch.path, forbidden)} bytes`);
+  };
+  await write('delivery', async (directory) => writeDelivery(release, await checkOut(release), directory));
+  const root = join(await fixture(release, 'delivery'), 'host');
+  if (isSince020(release)) await write('services', (directory) => writeServices(root, directory));
+  await write('clusters', (directory) => writeClusters(release, root, directory));
+}
+
+const release = RELEASES.find(({ version }) => version === process.argv[2]);
+if (release === undefined) throw new Error('Pass a version that test/compat/releases.ts lists.');
+const cleanUp = setup();
+try {
+  // An installation's launchers record the path of Node, which must not be one in the maintainer's checkout.
+  using scratch = new Scratch();
+  copyFileSync(process.execPath, join(scratch.path, 'node'));
+  process.execPath = join(scratch.path, 'node');
+  await generate(release);
+} finally {
+  cleanUp();
+}

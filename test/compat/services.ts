@@ -1,0 +1,73 @@
+/** @file Runs the forge and NATS on a given data directory, and loads an installation's libraries. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { pathToFileURL } from 'node:url';
+import { freePort } from '../../packages/runtime/network/src/index.ts';
+import type * as Federation from '../../packages/services/federation/src/index.ts';
+import { FORGE_SEAL } from './content.ts';
+import { runtimeOf, Shell } from './programs.ts';
+
+export function importLibrary<T>(root: string, name: string): Promise<T> {
+  return import(pathToFileURL(join(root, `current/runtime/${name}.mjs`)).href) as Promise<T>;
+}
+
+/** Runs the forge of the installation at `root` while `use` runs, and kills it. */
+export async function withForge<T>(
+  root: string,
+  directory: string,
+  use: (client: Federation.ForgeClient) => Promise<T>,
+): Promise<T> {
+  const { ForgeClient, Seals } = await importLibrary<typeof Federation>(root, 'federation');
+  const address = `127.0.0.1:${await freePort()}`;
+  const client = new ForgeClient({ address: `http://${address}`, seals: new Seals([FORGE_SEAL]) });
+  const flags = ['--listen', address, '--data-dir', directory];
+  const shell = new Shell({ DOMINION_SEAL: FORGE_SEAL });
+  const stop = await shell.startServer(runtimeOf(root), 'federation', 'forge', ...flags);
+  try {
+    return await use(client);
+  } finally {
+    client.close();
+    await stop('SIGKILL');
+  }
+}
+
+/** Returns the report of an agent that has elected itself. */
+export function electionReport(nodeId: string, epoch: number): Federation.ConsensusReport {
+  return {
+    environment: 'production',
+    nodeId,
+    instanceId: `${nodeId}-1`,
+    method: 'highest-epoch',
+    epoch,
+    priority: 0,
+    preferred: false,
+    address: null,
+    staleAfterMs: 300_000,
+    contactIntervalMs: 10_000,
+    leadingTerm: null,
+    leader: nodeId,
+  };
+}
+
+/** Runs `nats-server` with JetStream while `use` runs. */
+export async function withNats<T>(directory: string, use: (url: string) => Promise<T>): Promise<T> {
+  const port = String(await freePort());
+  // Debian installs the server in /usr/sbin.
+  const env = { PATH: `${process.env['PATH']}:/usr/sbin` };
+  const args = ['-js', '-sd', directory, '-a', '127.0.0.1', '-p', port];
+  const child = spawn('nats-server', args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  await once(child, 'spawn');
+  const closed = once(child, 'close');
+  try {
+    for await (const line of createInterface(child.stderr)) {
+      if (line.includes('Server is ready')) return await use(`nats://127.0.0.1:${port}`);
+    }
+    throw new Error('nats-server exited before it was ready.');
+  } finally {
+    child.stderr.resume();
+    child.kill();
+    await closed;
+  }
+}

@@ -1,0 +1,115 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { copyTree, type Run } from '../e2e/harness/vendor.ts';
+import { BUCKET_TREE, serveBucket } from './bucket.ts';
+import { CURRENT } from './checkout.ts';
+import {
+  currentVersions,
+  installedPackages,
+  releasedDeployment,
+  TIER,
+  upgradedDeployment,
+  versionsByName,
+  type Deployment,
+} from './deployment.ts';
+import { Scratch } from './fixture.ts';
+import { output, runtimeOf } from './programs.ts';
+import { isSince020, RELEASES } from './releases.ts';
+import { breakingLibraryChanges } from './surface/libraries.ts';
+
+/** Returns what the released programs printed about the deployment. */
+function recordedOutput({ directory }: Deployment): Run['json'] {
+  return JSON.parse(readFileSync(join(directory, 'output.json'), 'utf8').replaceAll('<deployment>', directory));
+}
+
+describe.for(RELEASES)('the vendor and the host that $version stored', (release) => {
+  let released: Deployment;
+  let upgraded: Deployment;
+  beforeAll(async () => {
+    released = await releasedDeployment(release);
+    upgraded = await upgradedDeployment(release);
+  });
+
+  it('the current publisher lists the same keys and licenses', async () => {
+    using copy = released.copy();
+    expect(await copy.publish(CURRENT, 'keys', 'list')).toMatchObject(recordedOutput(copy).keys);
+    expect(await copy.publish(CURRENT, 'license', 'show')).toMatchObject(recordedOutput(copy).licenses);
+  });
+
+  it('the current installer reports the same packages, evidence and generations', async () => {
+    using copy = released.copy();
+    for (const command of ['verify', 'generations']) {
+      expect(await copy.install(upgraded.installer, command)).toMatchObject(recordedOutput(copy)[command]);
+    }
+  });
+
+  it('the current programs publish from the workspace, upgrade the installation and roll it back', async () => {
+    using copy = upgraded.copy();
+    await copy.shell.output(CURRENT.program('hyper-registry'), 'fsck', '--tree', copy.tree);
+    expect(versionsByName(installedPackages(copy.root))).toEqual(currentVersions());
+    await copy.install(copy.installer, 'rollback', '--to', '1');
+    expect(versionsByName(installedPackages(copy.root))).toEqual(versionsByName(released.builds()));
+  });
+
+  it('the installed libraries keep their exports and types', async () => {
+    expect(await breakingLibraryChanges(released.root, upgraded.root)).toEqual([]);
+  });
+
+  it('the current installer installs the offline bundle with the license', async () => {
+    using host = new Scratch();
+    const flags = ['--tier', TIER, '--license', released.license, '--offline', released.bundle, '--root', host.path];
+    expect(await released.shell.output(upgraded.installer, ...flags)).toMatchObject({ selfTest: { ok: true } });
+    expect(versionsByName(installedPackages(host.path))).toEqual(versionsByName(released.builds()));
+  });
+
+  it('the current runtime opens the installation and runs every plugin', async () => {
+    using copy = released.copy();
+    const result = await output(runtimeOf(upgraded.root), 'self-test', '--root', copy.root);
+    expect(result.mechanisms).toHaveLength(installedPackages(released.root).length - 1);
+  });
+});
+
+describe.for(RELEASES.filter(isSince020))('the evidence, bucket and ceremony that $version stored', (release) => {
+  it('the stored ML-DSA key and evidence policy admit every package of an upgrade', async () => {
+    using copy = (await upgradedDeployment(release)).copy();
+    const { runtime, plugins } = await copy.install(copy.installer, 'verify');
+    const packages = [runtime, ...plugins];
+    expect(packages).toHaveLength(installedPackages(copy.root).length);
+    for (const { additionalEvidence } of packages) expect(additionalEvidence.mlDsaKey).toBe('plugins-ml-dsa-1');
+  });
+
+  it('the current registry serves every tarball from the bucket, and the current publisher commits to it', async () => {
+    const released = await releasedDeployment(release);
+    using objects = new Scratch(join(released.directory, 'bucket'));
+    using bucket = await serveBucket(objects.path);
+    using copy = released.copy(bucket.env);
+    copyTree(join(copy.directory, 'vendor-with-bucket'), copy.workspace);
+    const [yanked] = copy.builds();
+    await copy.publish(CURRENT, 'yank', `${yanked!.name}@${yanked!.version}`, '--level', 'warn', '--reason', 'a test');
+    await copy.shell.output(CURRENT.program('hyper-registry'), 'fsck', '--tree', BUCKET_TREE);
+    await copy.shell.withRegistry(CURRENT, BUCKET_TREE, async (url) => {
+      const headers = { authorization: `Bearer ${readFileSync(copy.license, 'utf8').trim()}` };
+      expect(await (await fetch(`${url}/${yanked!.name}`, { headers })).text()).toContain('a test');
+      for (const { name, version, sha512 } of copy.builds()) {
+        const response = await fetch(`${url}/${name}/-/${name.split('/')[1]}-${version}.tgz`, { headers });
+        const digest = await crypto.subtle.digest('SHA-512', await response.arrayBuffer());
+        expect(Buffer.from(digest).toString('hex'), name).toBe(sha512);
+      }
+    });
+  });
+
+  it('the current publisher adds the missing signature to a ceremony and publishes its change', async () => {
+    using copy = (await releasedDeployment(release)).copy();
+    copyTree(join(copy.directory, 'vendor-in-ceremony'), copy.workspace);
+    const file = join(copy.directory, 'ceremony.json');
+    const packument = (): string =>
+      readFileSync(join(copy.tree, 'packages/@hypersync/mechanism-gossip/packument.json'), 'utf8');
+    expect(packument()).not.toContain('decided in a ceremony');
+    const key = join(copy.workspace, 'keys/targets-2.pem');
+    await copy.publish(CURRENT, 'keys', 'ceremony', 'sign', file, '--key', key, '--yes');
+    await copy.publish(CURRENT, 'keys', 'ceremony', 'finish', file);
+    expect(packument()).toContain('decided in a ceremony');
+    await copy.shell.output(CURRENT.program('hyper-registry'), 'fsck', '--tree', copy.tree);
+  });
+});

@@ -1,0 +1,31 @@
+/** @file Compares the type declarations of the libraries in two installations. */
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Package } from '../checkout.ts';
+import { installedPackages } from '../deployment.ts';
+import { Scratch } from '../fixture.ts';
+import { importLibrary } from '../services.ts';
+import { breakingTypeChanges } from './types.ts';
+
+export async function breakingLibraryChanges(releasedRoot: string, currentRoot: string): Promise<readonly string[]> {
+  using scratch = new Scratch();
+  const released = installedPackages(releasedRoot).map((one) => withOwnModuleNames(one, scratch.path));
+  const problems: string[] = [];
+  for (const problem of breakingTypeChanges(released, installedPackages(currentRoot))) {
+    // The declarations offer a constructor even for a class that the library exports only as a type.
+    const [, library, name = ''] = /^@hypersync\/runtime\/([\w-]+): (\w+)\(argument/.exec(problem) ?? [];
+    if (library === undefined || name in (await importLibrary<object>(releasedRoot, library))) problems.push(problem);
+  }
+  return problems;
+}
+
+/** Copies a package's declarations. The compiler would merge ambient modules of one name, and then find no change. */
+function withOwnModuleNames(original: Package, parent: string): Package {
+  const directory = join(parent, original.name);
+  mkdirSync(directory, { recursive: true });
+  for (const file of globSync('*.d.ts', { cwd: original.directory })) {
+    const text = readFileSync(join(original.directory, file), 'utf8');
+    writeFileSync(join(directory, file), text.replaceAll(`'${original.name}/`, `'released/${original.name}/`));
+  }
+  return { ...original, directory };
+}
