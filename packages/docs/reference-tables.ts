@@ -39,7 +39,7 @@ function restApi(): string {
     MARK,
     '# REST API',
     '',
-    '[openapi.json](../../api/openapi.json) defines schemas such as `Cluster`; each node serves it at `/openapi.json`. Errors are',
+    '[openapi.json](../../runtime/api/openapi.json) defines schemas such as `Cluster`; each node serves it at `/openapi.json`. Errors are',
     'problem details (RFC 9457) with an error code. [TLS and access](../operations/access.md) explains credentials and roles.',
     '',
     ...sections,
