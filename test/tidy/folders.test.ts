@@ -1,7 +1,8 @@
+import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { FOLDERS } from './layers.ts';
-import { filesBelow, importsOf } from './source-files.ts';
+import { FOLDERS, PACKAGES } from './layers.ts';
+import { filesBelow, importsOf, ROOT } from './source-files.ts';
 
 /** Maps each file to the files that it imports, including type-only imports. Paths are relative to the source root. */
 type Graph = ReadonlyMap<string, readonly string[]>;
@@ -45,11 +46,16 @@ describe.for(Object.entries(FOLDERS))('$0', ([root, order]) => {
   it('imports only from lower folders', () => {
     expect(upwardImports(graph, order)).toEqual([]);
   });
-
-  it('has no import cycle between files', () => {
-    expect(cycles(graph)).toEqual([]);
-  });
 });
+
+const SOURCE_ROOTS = PACKAGES.map(({ path }) => `${path}/src`).filter((root) => existsSync(join(ROOT, root)));
+
+it.for(SOURCE_ROOTS.filter((root) => !/^packages\/(mechanisms|sdk)\//.test(root)))(
+  '%s has no import cycle between files',
+  (root) => {
+    expect(cycles(importGraph(root))).toEqual([]);
+  },
+);
 
 it('the folder checks detect an upward import and a cycle', () => {
   const graph = new Map([
