@@ -51,7 +51,7 @@ export function serializeLockFile(lock: LockFile): Uint8Array {
  * @throws HS-1105 unless the bytes are exactly the canonical encoding, so that no modification goes unnoticed.
  */
 export function parseLockFile(bytes: Uint8Array, source: string): LockFile {
-  const lock = readInstallationDocument<LockFile>('lock', bytes, source);
+  const lock = readInstallationDocument('lock', bytes, source) as LockFile;
   if (!bytesEqual(serializeLockFile(lock), bytes)) {
     throw new HyperSyncError(codes.lockFileNotCanonical, `${source} is not in canonical form, so it has been edited.`);
   }

@@ -28,7 +28,7 @@ export interface RevocationList {
 }
 
 export function parseRevocationList(bytes: Uint8Array, source: string): RevocationList {
-  return readInstallationDocument<RevocationList>('revocations', bytes, source);
+  return readInstallationDocument('revocations', bytes, source) as RevocationList;
 }
 
 /** Returns the yank of a package version, or null if it is not yanked. */

@@ -33,5 +33,5 @@ export interface SignerPolicy {
 }
 
 export function parseSignerPolicy(bytes: Uint8Array, source: string): SignerPolicy {
-  return readInstallationDocument<SignerPolicy>('signer-policy', bytes, source);
+  return readInstallationDocument('signer-policy', bytes, source) as SignerPolicy;
 }

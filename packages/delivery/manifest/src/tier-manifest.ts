@@ -92,5 +92,5 @@ export interface TierManifest {
  * @throws HS-1003, HS-1008 or HS-1103.
  */
 export function parseTierManifest(bytes: Uint8Array, source: string): TierManifest {
-  return readInstallationDocument<TierManifest>('tier-manifest', bytes, source);
+  return readInstallationDocument('tier-manifest', bytes, source) as TierManifest;
 }

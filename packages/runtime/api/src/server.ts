@@ -75,7 +75,7 @@ export function createServer(deps: ServerDeps): FastifyInstance {
     // Fastify's own 503 would make an EventSource give up on a node that is only restarting.
     return503OnClosing: false,
     routerOptions: { maxParamLength: 3 * LIMITS.storeKeyBytes },
-    frameworkErrors: (error: unknown, _request: unknown, reply: FastifyReply) => refuse(reply, error, logger),
+    frameworkErrors: (error, _request, reply) => void refuse(reply, error, logger),
   });
   const limiter = new ConnectionLimiter(app.server, LIMITS.connections, (why, from) =>
     authenticator.refusals.add(codes.handshakeFailed, why, from),

@@ -38,7 +38,7 @@ export interface EvidencePolicy {
 }
 
 export function parseEvidencePolicy(bytes: Uint8Array, source: string): EvidencePolicy {
-  return readInstallationDocument<EvidencePolicy>('evidence-policy', bytes, source);
+  return readInstallationDocument('evidence-policy', bytes, source) as EvidencePolicy;
 }
 
 /** Returns the kinds of additional bundle that a package needs to meet a demand. */

@@ -30,7 +30,7 @@ export interface SignedEvidence {
 
 /** Parses `evidence.json` without verifying its signatures. */
 export function parseSignedEvidence(bytes: Uint8Array, source: string): SignedEvidence {
-  return readInstallationDocument<SignedEvidence>('signed-evidence', bytes, source);
+  return readInstallationDocument('signed-evidence', bytes, source) as SignedEvidence;
 }
 
 /** Returns the bytes that endorse `key` as the anchor key at `index`, which counts from 0. */

@@ -59,16 +59,9 @@ export function conform(value: unknown, schema: Schema, path: string): unknown {
 /** Returns the path of the violation below the root, and what is wrong. */
 function describeViolation(error: DefinedError): string {
   const path = error.instancePath.replaceAll(/\/(\d+)(?=\/|$)/g, '[$1]').replaceAll('/', '.');
-  switch (error.keyword) {
-    case 'required':
-      return `${path}.${error.params.missingProperty} is missing`;
-    case 'type':
-      return `${path} must be of type ${[error.params.type].flat().join(' or ')}`;
-    case 'enum':
-      return `${path} must be one of ${error.params.allowedValues.join(', ')}`;
-    case 'pattern':
-      return `${path} must match ${error.params.pattern}`;
-    default:
-      return `${path} ${error.message}`;
-  }
+  if (error.keyword === 'required') return `${path}.${error.params.missingProperty} is missing`;
+  if (error.keyword === 'type') return `${path} must be of type ${[error.params.type].flat().join(' or ')}`;
+  if (error.keyword === 'enum') return `${path} must be one of ${error.params.allowedValues.join(', ')}`;
+  if (error.keyword === 'pattern') return `${path} must match ${error.params.pattern}`;
+  return `${path} ${error.message}`;
 }
