@@ -360,8 +360,8 @@ it('L01 no flag, variable or file can replace the trust anchor', async () => {
     expect(await host.json(...command), command.join(' ')).toMatchObject({ json: { error: { code: 'HS-1201' } } });
   }
   host.overrides = {};
-  const stranger = await createFakeVendor();
-  host.registry = () => new Host(stranger).registry({} as never);
+  const otherVendor = await createFakeVendor();
+  host.registry = () => new Host(otherVendor).registry({} as never);
   expect((await host.json('--tier', 'core')).json.error.code).toMatch(/^HS-12/);
   nothingOnDisk();
 });

@@ -208,7 +208,7 @@ export const CRASH_ROWS: readonly AttackRow[] = [
         expected: 'accepted',
         check: ({ current }, run) => {
           if (current !== 'generations/1') throw new Error(`${current} is in place`);
-          if (!/recovered: /.test(run.stderr)) throw new Error(`nothing was said: ${run.stderr}`);
+          if (!/recovered: /.test(run.stderr)) throw new Error(`no recovery was reported: ${run.stderr}`);
         },
       },
       {

@@ -80,8 +80,8 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
       {
         label: 'a registry of another vendor with its own root',
         arrange: async ({ host }) => {
-          const stranger = await createFakeVendor();
-          host.registry = () => fakeRegistry(stranger);
+          const otherVendor = await createFakeVendor();
+          host.registry = () => fakeRegistry(otherVendor);
         },
         expected: 'HS-1205',
       },

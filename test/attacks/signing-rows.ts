@@ -65,9 +65,9 @@ export const SIGNING_ROWS: readonly AttackRow[] = [
       {
         label: 'a root of foreign keys',
         arrange: ({ vendor }) => {
-          const strangers = [fakeTufKey(), fakeTufKey(), fakeTufKey()];
-          vendor.repository.keys['root'] = strangers;
-          vendor.repository.rotateRoot({ signers: { root: strangers } });
+          const foreignKeys = [fakeTufKey(), fakeTufKey(), fakeTufKey()];
+          vendor.repository.keys['root'] = foreignKeys;
+          vendor.repository.rotateRoot({ signers: { root: foreignKeys } });
         },
         expected: 'HS-1202',
       },

@@ -11,7 +11,7 @@ import type { Lan } from './lan.ts';
 
 /** Size of the disk that the disk-full fault fills, in MiB. Several times the size of the log. */
 const SMALL_DISK = 192;
-const OWN_CLOCK = fileURLToPath(new URL('own-clock.mjs', import.meta.url));
+const CLOCK_OFFSET = fileURLToPath(new URL('clock-offset.mjs', import.meta.url));
 
 export const hasSmallDisk = (_: string, i: number, all: readonly string[]): boolean => i === all.length - 1;
 
@@ -115,19 +115,19 @@ export class HostCluster {
    * @param within A command prefix to start the node with.
    */
   async serve(host: string, flags: readonly string[] = [], within: readonly string[] = []): Promise<void> {
-    const [command, ...space] = [...this.lan.on(host), ...within, process.execPath, '--import', OWN_CLOCK];
+    const [command, ...space] = [...this.lan.on(host), ...within, process.execPath, '--import', CLOCK_OFFSET];
     const child = spawn(command, [...space, this.#programOf(host), 'serve', '--output', 'json', ...flags], {
       env: { ...process.env, ...this.#settingsOf(host) },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     this.#processes.set(host, child);
-    let said = '';
+    let recentOutput = '';
     for (const output of [child.stdout, child.stderr])
-      output.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-16_000)));
-    this.#outputs.set(host, () => said);
+      output.setEncoding('utf8').on('data', (text: string) => (recentOutput = (recentOutput + text).slice(-16_000)));
+    this.#outputs.set(host, () => recentOutput);
     const first = once(createInterface({ input: child.stdout }), 'line');
     const ended = once(child, 'exit').then(([code]) =>
-      Promise.reject(new Error(`${host} ended with ${code}: ${said}`)),
+      Promise.reject(new Error(`${host} ended with ${code}: ${recentOutput}`)),
     );
     const [line] = (await Promise.race([first, ended])) as [string];
     if ((JSON.parse(line) as { readonly kind: string }).kind === 'error') await ended;

@@ -102,7 +102,7 @@ const apart: Fault = {
   },
 };
 
-const badLine: Fault = {
+const degradedLink: Fault = {
   name: '20 to 60 ms delay and 2 % packet loss each way',
   lacks: (lan) => lan.lacks('disturb'),
   async strike({ cluster, host }) {
@@ -204,7 +204,7 @@ const damaged: Fault = {
       () => 'nothing',
       (thrown: Error) => thrown.message,
     );
-    if (!refused.includes('HS-2024')) throw new Error(`${host} starts with a damaged log: it said ${refused}`);
+    if (!refused.includes('HS-2024')) throw new Error(`${host} starts with a damaged log: it reported ${refused}`);
     return async () => {
       await cluster.command(first, 'members', 'remove', host);
       for (const name of readdirSync(cluster.dataOf(host)))
@@ -291,8 +291,8 @@ const hostileMember = attacked('flooded by a malicious member', 'HS-2207', ({ cl
   return Attacker.member(as, credentials, target, random);
 });
 
-const stranger = attacked('flooded by an unauthenticated peer', 'HS-2208', ({ random }, target) =>
-  Attacker.stranger(target, random),
+const unauthenticatedFlood = attacked('flooded by an unauthenticated peer', 'HS-2208', ({ random }, target) =>
+  Attacker.unauthenticated(target, random),
 );
 
 const migrated: Fault = {
@@ -340,7 +340,7 @@ export const FAULTS: readonly Fault[] = [
   unplugged,
   mute,
   apart,
-  badLine,
+  degradedLink,
   clock,
   full,
   outrun,
@@ -348,13 +348,13 @@ export const FAULTS: readonly Fault[] = [
   damaged,
   expired,
   hostileMember,
-  stranger,
+  unauthenticatedFlood,
   migrated,
   upgraded,
 ];
 
 /** Process and network faults that take only seconds, for the one-minute test. */
-export const QUICK_FAULTS: readonly Fault[] = [moved, torn, frozen, unplugged, mute, apart, badLine, clock];
+export const QUICK_FAULTS: readonly Fault[] = [moved, torn, frozen, unplugged, mute, apart, degradedLink, clock];
 
 /** Splits faults into those that this network and machine support, and a reason for each of the others. */
 export function sortOut(

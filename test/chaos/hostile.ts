@@ -32,7 +32,7 @@ export class Attacker {
 
   /** An attacker with a member's certificate. It sends malformed frames and random payloads, and never reads. */
   static member(as: string, credentials: Credentials, target: Target, random: Prng): Attacker {
-    const said = {
+    const introduction = {
       'hypersync-from': as,
       'hypersync-to': target.id,
       'hypersync-cluster': 'hypersync',
@@ -43,7 +43,7 @@ export class Attacker {
     return new Attacker((attacker) => {
       const opened = dial({
         ...options,
-        metadata: { ...said, 'hypersync-lane': random.pick(['bulk', 'control', '?']) },
+        metadata: { ...introduction, 'hypersync-lane': random.pick(['bulk', 'control', '?']) },
       });
       attacker.#streams.add(opened);
       opened.stream.pause();
@@ -61,13 +61,13 @@ export class Attacker {
       attacker.#keep(session.socket);
       session.on('error', () => {});
       session
-        .request({ ':method': 'POST', ':path': METHOD, 'content-type': 'application/grpc', ...said })
+        .request({ ':method': 'POST', ':path': METHOD, 'content-type': 'application/grpc', ...introduction })
         .on('error', () => {});
     });
   }
 
   /** An attacker without a certificate. Its connections stay idle, send random bytes, or start a TLS handshake. */
-  static stranger({ address }: Target, random: Prng): Attacker {
+  static unauthenticated({ address }: Target, random: Prng): Attacker {
     const [host = '', port = ''] = address.split(':');
     const options = { host, port: Number(port), rejectUnauthorized: false, ALPNProtocols: ['h2'] };
     return new Attacker((attacker) => {

@@ -2,7 +2,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { HyperSyncError } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import { expect, it } from 'vitest';
-import { HISTORY, judge } from './judge.ts';
+import { HISTORY, checkHistory } from './check-history.ts';
 import { BUSY, Load } from './load.ts';
 
 it('the final read detects a single lost write, and fails if it gets no answer', async () => {
@@ -25,8 +25,10 @@ it('the final read detects a single lost write, and fails if it gets no answer',
 it('the history check rejects a read that misses an acknowledged write, and saves that history', () => {
   const write = { client: 0, op: 'write', key: 'x', value: 1, call: 1, return: 2 } as const;
   const read = { client: 1, op: 'read', key: 'x', call: 3, return: 4 } as const;
-  expect(judge({ lines: [write, { ...read, output: 1 }] })).toMatch(/^linearizable/);
-  expect(() => judge({ lines: [write, { ...read, output: null }] })).toThrow('no order explains');
+  expect(checkHistory({ lines: [write, { ...read, output: 1 }] })).toMatch(/^linearizable/);
+  expect(() => checkHistory({ lines: [write, { ...read, output: null }] })).toThrow(
+    'the history is not linearizable; it is saved',
+  );
   expect(readFileSync(HISTORY, 'utf8')).toContain('"output":null');
   rmSync(HISTORY);
 });

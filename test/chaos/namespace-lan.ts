@@ -1,5 +1,5 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { BadLine } from './bad-line.ts';
+import { DegradedLink } from './degraded-link.ts';
 import { ip } from './ip.ts';
 import type { Ability, Lan, Service } from './lan.ts';
 import { missingPrograms } from './programs.ts';
@@ -90,8 +90,8 @@ export class NamespaceLan implements Lan {
     ip('netns', 'exec', this.#spaceOf(host), 'ss', '--kill', '--tcp', 'state', 'established');
   }
 
-  disturb(host: string): Promise<BadLine> {
-    return BadLine.open(this.#bridge, this.#linkOf(host));
+  disturb(host: string): Promise<DegradedLink> {
+    return DegradedLink.open(this.#bridge, this.#linkOf(host));
   }
 
   async remove(): Promise<void> {

@@ -3,7 +3,7 @@ import { Prng } from '@hypersync/consensus-kit';
 import type { Vendor } from '../e2e/harness/vendor.ts';
 import { HostCluster } from './cluster.ts';
 import type { Fault } from './faults.ts';
-import { judge, judgeStore } from './judge.ts';
+import { checkHistory, assertStoreHistory } from './check-history.ts';
 import type { Lan } from './lan.ts';
 import { Load, type Pace } from './load.ts';
 import { StoreLoad } from './store-load.ts';
@@ -79,7 +79,7 @@ export class Trial {
         rounds.push(round);
       }
     }
-    await this.#judgeAgain();
+    await this.#checkHistoryAgain();
     return rounds;
   }
 
@@ -113,8 +113,8 @@ export class Trial {
       const gap = load.gapSince(start);
       await load.stop();
       await storeLoad.settle();
-      await this.#judge(load);
-      judgeStore(storeLoad.history);
+      await this.#checkHistory(load);
+      assertStoreHistory(storeLoad.history);
       const { transactions, watches, leases, holds } = storeLoad.history;
       const changes = watches.reduce((sum, watch) => sum + watch.changes.length, 0);
       const store = { transactions: transactions.length, changes, leases: leases.length, locks: holds.length };
@@ -145,12 +145,12 @@ export class Trial {
   }
 
   /** Checks that the acknowledged writes of all earlier rounds are still present. */
-  async #judgeAgain(): Promise<void> {
-    for (const load of this.#loads) await this.#judge(load);
+  async #checkHistoryAgain(): Promise<void> {
+    for (const load of this.#loads) await this.#checkHistory(load);
   }
 
-  async #judge(load: Load): Promise<void> {
+  async #checkHistory(load: Load): Promise<void> {
     await load.readAll(this.#random.pick(this.#clients));
-    judge(load);
+    checkHistory(load);
   }
 }

@@ -155,10 +155,10 @@ describe('a stock Verdaccio', () => {
   });
 
   it('rejects a wrong token, and the installer reports it', async () => {
-    const refused = await install('stock-stranger', '--tier', 'CORE', ...stock(written('wrong')));
+    const refused = await install('stock-wrong-token', '--tier', 'CORE', ...stock(written('wrong')));
     expect(refused.status).not.toBe(0);
     expect(JSON.parse(refused.stdout)).toMatchObject({ kind: 'error' });
-    expect(readdirSync(lab.folder)).not.toContain('stock-stranger');
+    expect(readdirSync(lab.folder)).not.toContain('stock-wrong-token');
   });
 });
 

@@ -84,13 +84,13 @@ function publisherOf(folder: string): Publisher {
         timeout: PUBLISHER_MS,
       },
     );
-    let said = '';
+    let output = '';
     for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding('utf8').on('data', (text: string) => (said += text));
+      stream.setEncoding('utf8').on('data', (text: string) => (output += text));
     }
     const [status] = (await once(child, 'close')) as [number | null];
     const ending = status === null ? `did not end within ${PUBLISHER_MS / 1000} s` : `ended with ${status}`;
-    if (status !== 0) throw new Error(`hyper-publish ${args.join(' ')} ${ending}:\n${said}`);
+    if (status !== 0) throw new Error(`hyper-publish ${args.join(' ')} ${ending}:\n${output}`);
   };
 }
 

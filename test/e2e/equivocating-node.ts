@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createNode } from '../../packages/runtime/host/src/index.ts';
 import { bundle } from '../../packages/runtime/host/test/bundle.ts';
-import { handMadeHost } from '../../packages/runtime/host/test/hand-made.ts';
+import { fixtureHost } from '../../packages/runtime/host/test/fixture-host.ts';
 import type { NodeConfigurationFile } from '../../packages/runtime/settings/src/node-configuration-file.ts';
 import { parseYaml } from '../../packages/delivery/document-parser/src/parse-yaml.ts';
 import plugin from './equivocating-plugin.ts';
@@ -18,7 +18,7 @@ const read = (name: string): string => readFileSync(join(dirname(path), name), '
 const source = await bundle('test/e2e/equivocating-plugin.ts');
 
 await createNode({
-  host: await handMadeHost([{ source, descriptor: plugin.descriptor }]),
+  host: await fixtureHost([{ source, descriptor: plugin.descriptor }]),
   nodeId: consensus.node_id,
   bindAddress: consensus.bind_address,
   peers: consensus.peers.map((peer) => ({ id: peer.id!, address: peer.address!, publicKey: peer.public_key! })),

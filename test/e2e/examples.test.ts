@@ -7,7 +7,7 @@ import { run } from './harness/vendor.ts';
 
 vi.setConfig(AT_ONCE);
 
-const ROOM = fileURLToPath(new URL('../../packages/examples', import.meta.url));
+const EXAMPLES_DIR = fileURLToPath(new URL('../../packages/examples', import.meta.url));
 
 const EXAMPLES = [
   { name: 'robot-fleet', mechanism: 'simple-bft', ids: ['r1', 'r2', 'r3', 'r4'] },
@@ -24,7 +24,7 @@ afterAll(() => host?.remove());
 it.concurrent.each(EXAMPLES)('the example $name prints what its README shows', async ({ name, ...cluster }) => {
   const configurations = await host.configure(name, cluster);
   const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
-  const program = join(ROOM, 'src', name, 'main.ts');
+  const program = join(EXAMPLES_DIR, 'src', name, 'main.ts');
   const { code, stdout, stderr } = await run(process.execPath, [program, dirname(dirname(configurations[0]!))]);
   await Promise.all(nodes.map((node) => node.end('SIGTERM')));
   expect([code, stderr]).toEqual([0, '']);

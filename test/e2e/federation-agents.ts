@@ -22,7 +22,7 @@ export interface Act {
 
 const DEPLOY_TOKEN = 'the-deploy-token-of-the-federation-test';
 const DEPLOY_PAUSE_MS = 100;
-const OWN_CLOCK = new URL('../chaos/own-clock.mjs', import.meta.url).href;
+const OWN_CLOCK = new URL('../chaos/clock-offset.mjs', import.meta.url).href;
 
 /** Starts a `hypersync federation` server that is killed when the test ends, and returns it once it listens. */
 export async function startServer(

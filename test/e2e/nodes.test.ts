@@ -163,9 +163,9 @@ it.concurrent('admits clients by token and certificate until they are revoked, a
   expect(await codeOf('read', 'color', '--clients', address, ...byToken)).toBe('HS-2210');
   expect(await codeOf('members', '--api', node.first.api, ...byToken)).toBe('HS-2301');
   expect(await codeOf('read', 'color', '--clients', address, ...byCertificate)).toBe('fine');
-  const stranger = connect(Number(/bind_address: "127.0.0.1:(\d+)"/.exec(configuration)?.[1]), '127.0.0.1');
+  const unauthenticated = connect(Number(/bind_address: "127.0.0.1:(\d+)"/.exec(configuration)?.[1]), '127.0.0.1');
   await once(
-    stranger
+    unauthenticated
       .resume()
       .on('error', () => {})
       .end('no TLS'),
@@ -217,9 +217,9 @@ describe.concurrent('members that lost their data', () => {
     const forgetful = host.start(['serve', '--config', third, ...ANY_PORT]);
     const gone = once(forgetful, 'exit');
     // It is told so at once, when it may not have started as a whole yet.
-    let said = '';
-    for (const stream of [forgetful.stdout!, forgetful.stderr!]) stream.on('data', (text) => (said += String(text)));
-    await vi.waitFor(() => expect(said).toContain('HS-2024'), { timeout: 60_000 });
+    let logged = '';
+    for (const stream of [forgetful.stdout!, forgetful.stderr!]) stream.on('data', (text) => (logged += String(text)));
+    await vi.waitFor(() => expect(logged).toContain('HS-2024'), { timeout: 60_000 });
     forgetful.kill('SIGKILL');
     await gone;
     expect(await write(others[0]!, 'color', 'red')).toMatchObject({ success: true });
@@ -297,8 +297,8 @@ describe.concurrent('a cluster without a mechanism', () => {
     const lines = processes.map((child) => once(createInterface({ input: child.stdout! }), 'line'));
     const apis = await Promise.all(
       processes.map(async (child) => {
-        const [said] = (await once(createInterface({ input: child.stderr! }), 'line')) as [string];
-        return /--api (\S+)$/.exec(said)?.[1] ?? said;
+        const [logged] = (await once(createInterface({ input: child.stderr! }), 'line')) as [string];
+        return /--api (\S+)$/.exec(logged)?.[1] ?? logged;
       }),
     );
     const selected = await host.hypersync('select', 'raft', '--api', apis.join());

@@ -138,9 +138,9 @@ await script('deploy.sh', '--tier', 'QM Venture', '--values', values);
 await assertRevision('1');
 passed('deploy.sh installs; the pods are admitted');
 
-const stranger = kubernetesSource(await sourceAs('default'), () => Promise.resolve());
-await assert.rejects(stranger.list(new AbortController().signal), /status 403/);
-await assert.rejects(stranger.change(new AbortController().signal), /status 403/);
+const unauthorized = kubernetesSource(await sourceAs('default'), () => Promise.resolve());
+await assert.rejects(unauthorized.list(new AbortController().signal), /status 403/);
+await assert.rejects(unauthorized.change(new AbortController().signal), /status 403/);
 const discovery = discover(await sourceAs((await pods())[0]!.spec.serviceAccountName), {
   found: (peers) => (found = peers),
   failed: ({ message }) => failures.push(message),
@@ -176,7 +176,7 @@ passed('the API server was killed and is back: rollback.sh goes back, and discov
 discovery.stop();
 await kubectl('create role lists --verb=list --resource=endpointslices');
 await kubectl('create rolebinding lists --role=lists --serviceaccount=ours:default');
-await eventually(() => stranger.list(new AbortController().signal));
+await eventually(() => unauthorized.list(new AbortController().signal));
 let complaints = 0;
 discover(await sourceAs('default'), { found: () => {}, failed: () => complaints++ });
 await eventually(() => assert.notEqual(complaints, 0));

@@ -215,9 +215,9 @@ describe('an invalid bundle is refused, and nothing is installed', () => {
     await online.json('bundle', '--tier', 'core', '--out', FILE);
     carry(made());
     expect((await install()).json.error.code).toBe('HS-1615');
-    const stranger = await createFakeVendor();
-    online.registry = new Host(stranger).registry;
-    online.overrides = { anchor: stranger.anchor };
+    const otherVendor = await createFakeVendor();
+    online.registry = new Host(otherVendor).registry;
+    online.overrides = { anchor: otherVendor.anchor };
     await online.json('bundle', '--tier', 'core', '--out', FILE);
     carry(made());
     expect((await isolated.json('--tier', 'core', '--offline', FILE)).json.error.code).toBe('HS-1205');

@@ -7,24 +7,24 @@ it('the oldest supported Node.js matches engines in package.json', async () => {
   expect(project.engines.node).toBe(`>=${OLDEST_NODE}`);
 });
 
-function refusal(node: string): { readonly code: number | null; readonly said: string } {
-  let said = '';
-  const stderr = { write: (text: string) => (said += text) };
+function refusal(node: string): { readonly code: number | null; readonly output: string } {
+  let output = '';
+  const stderr = { write: (text: string) => (output += text) };
   const code = refuseOldNode('hyper-install', { versions: { node }, execPath: '/usr/bin/node', stderr });
-  return { code, said };
+  return { code, output };
 }
 
 it.each(['18.19.0', '20.20.2', '24.14.9', '23.99.0'])(
   'rejects Node.js %s with the text of the error table',
   (version) => {
-    const { code, said } = refusal(version);
+    const { code, output } = refusal(version);
     const { title, hint, exit } = ERRORS['HS-1601'];
     expect(code).toBe(exit);
     for (const words of [title, hint, `/usr/bin/node is version ${version}`, `Node.js ${OLDEST_NODE} or newer`])
-      expect(said).toContain(words);
+      expect(output).toContain(words);
   },
 );
 
 it.each([`${OLDEST_NODE}.0`, '24.21.0', '26.0.0', process.versions.node])('accepts Node.js %s silently', (version) => {
-  expect(refusal(version)).toEqual({ code: null, said: '' });
+  expect(refusal(version)).toEqual({ code: null, output: '' });
 });

@@ -23,11 +23,12 @@ it('the migration guide matches the host’s rules for every pair of mechanisms'
   for (const from of all) {
     const row = cells(page.split('\n').find((line) => line.startsWith(`| **${from.id}**`))!);
     for (const to of all.filter(({ id }) => id !== from.id)) {
-      const said = row[columns.indexOf(to.id)]!;
+      const documented = row[columns.indexOf(to.id)]!;
       const move = judgeMove(from, to);
       const expected = { direct: 'yes', refused: '**no**', consent: null }[move.kind];
-      if (move.kind === 'consent') expect(said.split(' ').map((letter) => losses.get(letter))).toEqual(move.losses);
-      else expect(said, `${from.id} to ${to.id}`).toBe(expected);
+      if (move.kind === 'consent')
+        expect(documented.split(' ').map((letter) => losses.get(letter))).toEqual(move.losses);
+      else expect(documented, `${from.id} to ${to.id}`).toBe(expected);
       moves++;
     }
   }

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createNode, type NewNode, type Node } from '@hypersync/host';
 import { afterAll, expect, it } from 'vitest';
-import { handMadeHost } from '../../runtime/host/test/hand-made.ts';
-import { realMechanism } from '../../runtime/host/test/real.ts';
+import { fixtureHost } from '../../runtime/host/test/fixture-host.ts';
+import { realMechanism } from '../../runtime/host/test/real-mechanism.ts';
 import { freePort } from '../../runtime/network/src/primitives/free-port.ts';
 import { Sum } from '../src/embedded-sum/sum.ts';
 
@@ -14,7 +14,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const text = (bytes: Uint8Array | null | undefined): string => Buffer.from(bytes ?? []).toString();
 
 it('three nodes with a custom state machine agree on the sum, also after a restart and the loss of two', async () => {
-  const host = await handMadeHost([await realMechanism('raft')]);
+  const host = await fixtureHost([await realMechanism('raft')]);
   const peers = await Promise.all(
     ['n1', 'n2', 'n3'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })),
   );

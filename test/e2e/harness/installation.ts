@@ -11,17 +11,18 @@ export async function copyInstallation(root: string): Promise<Run> {
   const folder = await madeOnce('installation', install);
   mkdirSync(root);
   copyTree(join(folder, 'root'), root);
-  return JSON.parse(readFileSync(join(folder, 'said.json'), 'utf8')) as Run;
+  return JSON.parse(readFileSync(join(folder, 'result.json'), 'utf8')) as Run;
 }
 
 async function install(folder: string): Promise<void> {
   const vendor = await Vendor.create();
   try {
     const [license, registry] = await Promise.all([vendor.license('QM Imperium'), vendor.serveAt('127.0.0.1')]);
-    const said = await vendor.install('root', '--tier', 'QM Imperium', '--license', license, ...registry);
-    if (said.code !== 0) throw new Error(`hyper-install ended with ${said.code}:\n${said.stdout}${said.stderr}`);
+    const result = await vendor.install('root', '--tier', 'QM Imperium', '--license', license, ...registry);
+    if (result.code !== 0)
+      throw new Error(`hyper-install ended with ${result.code}:\n${result.stdout}${result.stderr}`);
     copyTree(vendor.path('root'), join(folder, 'root'));
-    writeFileSync(join(folder, 'said.json'), JSON.stringify(said));
+    writeFileSync(join(folder, 'result.json'), JSON.stringify(result));
   } finally {
     await vendor.close();
   }

@@ -72,8 +72,8 @@ describe('a license', () => {
   });
 
   it("is refused when a foreign key signed it under the vendor's key ID (L01)", async () => {
-    const stranger = keyPair('license-1');
-    await expect(verifyLicense(await issueLicense(TERMS, stranger.signer), KEYS)).rejects.toMatchObject({
+    const foreignKey = keyPair('license-1');
+    await expect(verifyLicense(await issueLicense(TERMS, foreignKey.signer), KEYS)).rejects.toMatchObject({
       code: 'HS-1306',
     });
   });
@@ -97,7 +97,7 @@ describe('a license', () => {
 });
 
 describe('a license that a newer one may supersede (L05)', () => {
-  const judge = async (kept: Partial<LicenseTerms>, signer = vendor.signer): Promise<void> => {
+  const checkAgainstSaved = async (kept: Partial<LicenseTerms>, signer = vendor.signer): Promise<void> => {
     const license = await verifyLicense(await issueLicense({ ...TERMS, sequence: 4 }, vendor.signer), KEYS);
     refuseSuperseded(license, await issueLicense({ ...TERMS, ...kept }, signer), KEYS);
   };
@@ -106,7 +106,11 @@ describe('a license that a newer one may supersede (L05)', () => {
     ['a newer one is saved', { sequence: 5, serial: 'HS-0002' }],
     ['a newer one is saved, although it was revoked', { sequence: 5, serial: 'HS-0666' }],
   ])('is refused: %s', async (_, kept) => {
-    await expect(judge(kept)).rejects.toMatchObject({ code: 'HS-1310', exitCode: 77, details: { later: 5 } });
+    await expect(checkAgainstSaved(kept)).rejects.toMatchObject({
+      code: 'HS-1310',
+      exitCode: 77,
+      details: { later: 5 },
+    });
   });
 
   it.each([
@@ -114,11 +118,11 @@ describe('a license that a newer one may supersede (L05)', () => {
     ['one with the same sequence number', { sequence: 4, serial: 'HS-0002' }],
     ['one of another customer', { sequence: 5, customer: 'Robots & Daughters' }],
   ])('is accepted if the saved one was %s', async (_, kept) => {
-    await judge(kept);
+    await checkAgainstSaved(kept);
   });
 
   it('is accepted if the newer one is malformed or not signed by a published key', async () => {
-    await judge({ sequence: 5 }, keyPair('license-1').signer);
+    await checkAgainstSaved({ sequence: 5 }, keyPair('license-1').signer);
     const license = await verifyLicense(await issueLicense(TERMS, vendor.signer), KEYS);
     for (const kept of ['', 'a.b.c', 'x'.repeat(100_000)]) refuseSuperseded(license, kept, KEYS);
   });

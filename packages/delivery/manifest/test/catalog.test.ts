@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { configurationProblems, effectiveConfig, loadCatalog, TIERS } from '../src/index.ts';
 
-const ROOM = dirname(createRequire(import.meta.url).resolve('@hypersync/manifests/tier-mapping.json'));
+const MANIFESTS_DIR = dirname(createRequire(import.meta.url).resolve('@hypersync/manifests/tier-mapping.json'));
 
 describe('the manifests of this repository', () => {
   const catalog = loadCatalog();
@@ -40,7 +40,7 @@ describe('the manifests of this repository', () => {
   });
 
   test('every file in manifests/ is read', () => {
-    const files = readdirSync(ROOM, { recursive: true, encoding: 'utf8' }).filter((name) =>
+    const files = readdirSync(MANIFESTS_DIR, { recursive: true, encoding: 'utf8' }).filter((name) =>
       /\.(ya?ml|json)$/.test(name),
     );
     expect(files.length).toBe(
@@ -76,7 +76,7 @@ describe('the validation of edited manifests', () => {
   let copy: string;
   beforeEach(() => {
     copy = mkdtempSync(join(tmpdir(), 'manifests-'));
-    cpSync(ROOM, copy, { recursive: true });
+    cpSync(MANIFESTS_DIR, copy, { recursive: true });
   });
   afterEach(() => rmSync(copy, { recursive: true, force: true }));
 
@@ -296,7 +296,7 @@ describe('the validation of edited manifests', () => {
   test('names a missing file and an unexpected file', () => {
     rmSync(join(copy, 'profiles/raft.yaml'));
     expect(refusal()).toMatchObject({ code: 'HS-1107', message: 'profiles/raft.yaml is missing.' });
-    cpSync(join(ROOM, 'profiles/raft.yaml'), join(copy, 'profiles/raft.yaml'));
+    cpSync(join(MANIFESTS_DIR, 'profiles/raft.yaml'), join(copy, 'profiles/raft.yaml'));
     writeFileSync(join(copy, 'defaults/rafft.yaml'), '');
     expect(refusal()).toMatchObject({
       code: 'HS-1107',

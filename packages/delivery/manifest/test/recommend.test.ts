@@ -12,7 +12,7 @@ import {
 const catalog = loadCatalog();
 const source = (id: string) => catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
 
-function judge(wanted: Partial<Requirements>): readonly Recommendation[] {
+function recommendFor(wanted: Partial<Requirements>): readonly Recommendation[] {
   return recommend(catalog, {
     nodes: 3,
     consistency: 'order',
@@ -35,13 +35,13 @@ describe('recommend', () => {
     ['causal consistency', { consistency: 'causal' }, 'vector-clock'],
     ['approximate agreement', { consistency: 'approximate', faults: 'byzantine', nodes: 4 }, 'riemannian-barycenter'],
   ] as const)('picks the best mechanism for %s', (_, wanted, mechanism) => {
-    const [first] = judge(wanted);
+    const [first] = recommendFor(wanted);
     expect(first).toMatchObject({ mechanism, fits: true });
   });
 
   it('gives the reasons why each other mechanism does not fit', () => {
     const reasons = new Map(
-      judge({ faults: 'byzantine', nodes: 3, tier: 'basic', roundTripMs: 150 }).map((one) => [
+      recommendFor({ faults: 'byzantine', nodes: 3, tier: 'basic', roundTripMs: 150 }).map((one) => [
         one.mechanism,
         one.reasons,
       ]),
@@ -63,12 +63,12 @@ describe('recommend', () => {
   });
 
   it('names the lowest tier that allows the node count', () => {
-    const [first] = judge({ nodes: 13, tier: 'basic' }).filter(({ mechanism }) => mechanism === 'raft');
+    const [first] = recommendFor({ nodes: 13, tier: 'basic' }).filter(({ mechanism }) => mechanism === 'raft');
     expect(first).toMatchObject({ fits: false, tier: 'pro', reasons: ['needs the PRO tier for 13 nodes'] });
   });
 
   it('excludes mechanisms that need a larger machine', () => {
-    const reasons = judge({ memoryBytes: 2 ** 20, cpuCores: 0.1 }).flatMap((one) => one.reasons);
+    const reasons = recommendFor({ memoryBytes: 2 ** 20, cpuCores: 0.1 }).flatMap((one) => one.reasons);
     expect(reasons).toContain('needs 512 MiB');
     expect(reasons).toContain('needs 1 core');
   });

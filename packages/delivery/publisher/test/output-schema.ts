@@ -2,11 +2,11 @@ import { Ajv2020, type AnySchemaObject } from 'ajv/dist/2020.js';
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 
-const ROOM = new URL('../../../../schemas/', import.meta.url);
+const SCHEMAS_DIR = new URL('../../../../schemas/', import.meta.url);
 
 const ajv = new Ajv2020({ allErrors: true });
-for (const name of readdirSync(ROOM).filter((file) => file.startsWith('output-'))) {
-  const schema = JSON.parse(readFileSync(new URL(name, ROOM), 'utf8')) as AnySchemaObject;
+for (const name of readdirSync(SCHEMAS_DIR).filter((file) => file.startsWith('output-'))) {
+  const schema = JSON.parse(readFileSync(new URL(name, SCHEMAS_DIR), 'utf8')) as AnySchemaObject;
   ajv.addSchema(schema, name.replace('.schema.json', ''));
 }
 

@@ -106,12 +106,12 @@ function writerIn(folder: string) {
 }
 
 function writeMechanism(write: ReturnType<typeof writerIn>, id: string, text: string): void {
-  const room = `packages/mechanisms/${id}`;
+  const packageDir = `packages/mechanisms/${id}`;
   const manifest = { name: `@hypersync/mechanism-${id}`, version: '1.0.0', license: 'Apache-2.0', type: 'module' };
-  write(`${room}/package.json`, JSON.stringify(manifest));
-  write(`${room}/README.md`, `# ${id}\n`);
+  write(`${packageDir}/package.json`, JSON.stringify(manifest));
+  write(`${packageDir}/README.md`, `# ${id}\n`);
   write(
-    `${room}/src/index.ts`,
+    `${packageDir}/src/index.ts`,
     `const descriptor = { id: '${id}', version: 'unset', interfaceVersion: '1.0.0' };\nexport default { descriptor, create: () => null };\n${text}`,
   );
 }

@@ -220,10 +220,10 @@ describe('a forged lock file is rejected even with a matching checksum manifest'
   });
 
   it('an intact generation of another vendor', async () => {
-    const stranger = await smallVendor();
+    const otherVendor = await smallVendor();
     const root = freshRoot();
-    await installFake(stranger, 'core', root);
-    await verify(root, stranger);
+    await installFake(otherVendor, 'core', root);
+    await verify(root, otherVendor);
     await expect(verify(root, vendor)).rejects.toMatchObject({ exitCode: 80 });
   });
 });

@@ -170,8 +170,8 @@ describe('certificates in place of tokens', () => {
     expect(await codeFor('POST', '/v1/cluster/migration', ops)).toBe('HS-2311');
     expect(await codeFor('POST', '/v1/cluster/migration', by(tls))).toBe('HS-2311');
     expect(await codeFor('GET', '/v1/tiers', {})).toBe('HS-2301');
-    const stranger = issueCertificates({ nodes: [], clients });
-    expect(await codeFor('GET', '/v1/tiers', by(stranger.clients.get('ops')!))).toBe('HS-2301');
+    const foreignCa = issueCertificates({ nodes: [], clients });
+    expect(await codeFor('GET', '/v1/tiers', by(foreignCa.clients.get('ops')!))).toBe('HS-2301');
     // A token takes precedence, so a wrong one fails even with a valid certificate.
     const headers = { authorization: 'Bearer secret-other' };
     expect(await codeFor('GET', '/v1/tiers', { ...ops, headers })).toBe('HS-2301');

@@ -95,10 +95,10 @@ describe('the API over a cluster', () => {
   });
 
   it('lets the plugin validate a configuration', async () => {
-    const judge = (config: object) =>
+    const validate = (config: object) =>
       ask(running.apis[0]!, '/v1/mechanisms/raft/validate', { body: { config, nodes: 3 } });
-    expect((await judge({ electionTimeoutMs: 2000 })).body).toMatchObject({ valid: true, judge: 'plugin' });
-    const { body } = await judge({ electionTimeoutMs: 1, no: 1 });
+    expect((await validate({ electionTimeoutMs: 2000 })).body).toMatchObject({ valid: true, judge: 'plugin' });
+    const { body } = await validate({ electionTimeoutMs: 1, no: 1 });
     const keys = (body['problems'] as { key: string }[]).map(({ key }) => key);
     expect(body['valid']).toBe(false);
     expect(keys).toEqual(expect.arrayContaining(['electionTimeoutMs', 'no']));
@@ -112,13 +112,13 @@ describe('the API over a cluster', () => {
       worker.once('exit', () => open--);
     };
     process.on('worker', count);
-    const judge = () => ask(running.apis[0]!, '/v1/mechanisms/raft/validate', { body: {} });
-    const answers = await Promise.all(Array.from({ length: 20 }, judge));
+    const validate = () => ask(running.apis[0]!, '/v1/mechanisms/raft/validate', { body: {} });
+    const answers = await Promise.all(Array.from({ length: 20 }, validate));
     process.off('worker', count);
     expect(most).toBe(1);
     const codes = answers.map(({ body }) => body['code'] ?? 'judged');
     expect(new Set(codes)).toEqual(new Set(['judged', 'HS-2305']));
-    expect((await judge()).body['valid']).toBe(true);
+    expect((await validate()).body['valid']).toBe(true);
   });
 
   it('returns all events if the requested number is from before a restart', async () => {

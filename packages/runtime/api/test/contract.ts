@@ -13,10 +13,10 @@ interface PublishedAnswer {
 
 /** Both documents, as a client would get them. */
 const published = [openApi31(), openApi30()].map((document) => JSON.parse(JSON.stringify(document)) as Document);
-const judges = [new Ajv2020({ strict: false, allErrors: true }), new Ajv({ strict: false, allErrors: true })];
-for (const [i, judge] of judges.entries()) {
-  judge.addFormat('date-time', /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/);
-  judge.addSchema({ $id: 'doc', ...published[i] }, 'doc');
+const validators = [new Ajv2020({ strict: false, allErrors: true }), new Ajv({ strict: false, allErrors: true })];
+for (const [i, validator] of validators.entries()) {
+  validator.addFormat('date-time', /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/);
+  validator.addSchema({ $id: 'doc', ...published[i] }, 'doc');
 }
 const compiled = new Map<string, ValidateFunction>();
 
@@ -40,9 +40,9 @@ export function complaints(request: { method: string; path: string }, answer: An
     if (answer.status < 400) answered.add(operation.operationId);
     if (answer.body === null) return [];
     const path = `${pointer}/responses/${answer.status}/content/${escaped(type)}/schema`;
-    const validate = compiled.get(`${i}${path}`) ?? judges[i]!.compile({ $ref: `doc#${path}` });
+    const validate = compiled.get(`${i}${path}`) ?? validators[i]!.compile({ $ref: `doc#${path}` });
     compiled.set(`${i}${path}`, validate);
-    return validate(answer.body) ? [] : [`${where}: ${judges[i]!.errorsText(validate.errors)}`];
+    return validate(answer.body) ? [] : [`${where}: ${validators[i]!.errorsText(validate.errors)}`];
   });
 }
 

@@ -6,8 +6,8 @@ import type { Host, Node } from '@hypersync/host';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
 import type { ClientToken, Role } from '@hypersync/network';
 import { openPersonalData } from '../../cli/src/commands/personal-data/service.ts';
-import { handMadeHost, type HandMade } from '../../host/test/hand-made.ts';
-import { realMechanism } from '../../host/test/real.ts';
+import { fixtureHost, type PluginFixture } from '../../host/test/fixture-host.ts';
+import { realMechanism } from '../../host/test/real-mechanism.ts';
 import { startNodes } from '../../host/test/running-nodes.ts';
 import { expect } from 'vitest';
 import { openApi, type Api, type ApiOptions } from '../src/index.ts';
@@ -22,14 +22,14 @@ export interface Running extends AsyncDisposable {
   readonly apis: readonly Api[];
 }
 
-async function made(id: string): Promise<HandMade> {
+async function made(id: string): Promise<PluginFixture> {
   const source = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
   const config = effectiveConfig(catalog, 'advanced', id);
   return { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile: source.profile }) };
 }
 
 export async function hostWith(...mechanisms: readonly string[]): Promise<Host> {
-  return handMadeHost(await Promise.all(mechanisms.map(made)), { tier: 'pro', title: 'PRO', maxNodes: 24 });
+  return fixtureHost(await Promise.all(mechanisms.map(made)), { tier: 'pro', title: 'PRO', maxNodes: 24 });
 }
 
 export async function startRunning(

@@ -1,8 +1,8 @@
 import type { Host } from '@hypersync/host';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { describe, expect, it } from 'vitest';
-import { handMadeHost, SEQUENCER } from '../../host/test/hand-made.ts';
-import { realMechanism } from '../../host/test/real.ts';
+import { fixtureHost, SEQUENCER } from '../../host/test/fixture-host.ts';
+import { realMechanism } from '../../host/test/real-mechanism.ts';
 import { sequencerSource } from '../../host/test/sequencer.ts';
 import { program } from './program.ts';
 
@@ -15,18 +15,18 @@ async function json(host: Promise<Host> | null, ...argv: string[]): Promise<unkn
 
 describe('--output json matches the schema of its kind', () => {
   it('for list', async () => {
-    expect(await json(handMadeHost(), 'list')).toMatchObject({ kind: 'mechanism-list', schemaVersion: 1 });
+    expect(await json(fixtureHost(), 'list')).toMatchObject({ kind: 'mechanism-list', schemaVersion: 1 });
   });
 
   it('for a passing and a failing self-test', async () => {
-    expect(await json(handMadeHost(), 'self-test')).toMatchObject({ kind: 'self-test', ok: true });
+    expect(await json(fixtureHost(), 'self-test')).toMatchObject({ kind: 'self-test', ok: true });
     const source = sequencerSource((text) => text.replace('this.open.set(input.ticket, input);', 'throw null;'));
-    const broken = handMadeHost([{ ...SEQUENCER, source }]);
+    const broken = fixtureHost([{ ...SEQUENCER, source }]);
     expect(await json(broken, 'self-test')).toMatchObject({ kind: 'self-test', ok: false });
   });
 
   it('for an error', async () => {
-    expect(await json(handMadeHost(), 'run')).toMatchObject({ kind: 'error', error: { code: 'HS-1002' } });
+    expect(await json(fixtureHost(), 'run')).toMatchObject({ kind: 'error', error: { code: 'HS-1002' } });
   });
 
   it.each([
@@ -47,7 +47,7 @@ describe('--output json matches the schema of its kind', () => {
     ['vector-clock', { class: 'causal', dot: { counter: 1 } }],
     ['merkle-tree', { class: 'convergent' }],
   ])('for run of %s, with the position type of its guarantee class', async (id, position) => {
-    const host = handMadeHost([await realMechanism(id)]);
+    const host = fixtureHost([await realMechanism(id)]);
     const told = await json(host, 'run', '--mechanism', id, '--nodes', '3', '--key', 'color', '--propose', 'blue');
     expect(told).toMatchObject({
       kind: 'run',

@@ -52,8 +52,8 @@ it('forms a cluster from six variables, and restarts a node without its peers', 
   await space.succeed(variables[0]!, 'propose color blue');
   expect((await space.succeed(variables[1]!, 'read color')).out).toMatch(/^blue/);
   await Promise.all(nodes.map((node) => node.stop()));
-  const stranger = { ...variables[1]!, CONSENSUS_PEERS: '127.0.0.1:1' };
-  expect((await space.run(stranger, 'recover --force-new-cluster')).err).toContain('127.0.0.1:1 is not known');
+  const withUnknownPeer = { ...variables[1]!, CONSENSUS_PEERS: '127.0.0.1:1' };
+  expect((await space.run(withUnknownPeer, 'recover --force-new-cluster')).err).toContain('127.0.0.1:1 is not known');
   expect(await space.serve(variables[2]!).started).toContain('is running raft');
 }, 60_000);
 

@@ -8,10 +8,10 @@ describe('a frozen node that accepts connections and stops responding', () => {
   let server: Server;
   let api = '';
   /** What it sends before it freezes. */
-  let said = '';
+  let partialBody = '';
   beforeEach(async () => {
-    said = '';
-    server = createServer((_request, response) => void (said !== '' && response.write(said)));
+    partialBody = '';
+    server = createServer((_request, response) => void (partialBody !== '' && response.write(partialBody)));
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     api = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   });
@@ -29,12 +29,12 @@ describe('a frozen node that accepts connections and stops responding', () => {
   };
 
   it.each(['', '{"node":'])('times out, even in the middle of a response: %j', async (words) => {
-    said = words;
+    partialBody = words;
     await expect(remote().request('GET', '/v1/cluster')).rejects.toMatchObject(silent);
   });
 
   it('times out in the middle of a stream', async () => {
-    said = 'one\ntw';
+    partialBody = 'one\ntw';
     const lines = remote().lines('/v1/snapshot');
     expect(await lines.next()).toEqual({ done: false, value: 'one' });
     await expect(lines.next()).rejects.toMatchObject(silent);

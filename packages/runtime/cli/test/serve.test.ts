@@ -145,7 +145,7 @@ describe('a node of hypersync serve', () => {
     writeFileSync(configuration, written.replace(/api_address: .*/, `api_address: "0.0.0.0:${port}"`));
     const node = await serve({});
     expect(await program(null, 'members', '--config', configuration)).toMatchObject({ code: 0 });
-    const stranger = await program(
+    const anonymous = await program(
       null,
       'members',
       '--api',
@@ -153,7 +153,7 @@ describe('a node of hypersync serve', () => {
       '--ca',
       join(folder, 'ca.crt'),
     );
-    expect(stranger.err).toContain('HS-2301');
+    expect(anonymous.err).toContain('HS-2301');
     expect(await node.stop()).toBe(0);
   });
 

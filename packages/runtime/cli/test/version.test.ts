@@ -12,11 +12,11 @@ function versionOf(folder: string): string {
 }
 
 it('every program reports the version of its own package', async () => {
-  const said: string[] = [];
-  const out = { write: (text: string) => void said.push(text.trim()) };
+  const output: string[] = [];
+  const out = { write: (text: string) => void output.push(text.trim()) };
   const argv = ['--version'];
   readCommandLine(argv, out, out);
   installerLine(argv, out, out);
   await runRegistry({ argv, stdout: out, stderr: out, clock: systemClock, stop: async () => {} });
-  expect(said).toEqual(['packages/runtime/cli', 'installer', 'registry'].map(versionOf));
+  expect(output).toEqual(['packages/runtime/cli', 'installer', 'registry'].map(versionOf));
 });

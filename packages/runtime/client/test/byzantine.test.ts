@@ -34,8 +34,8 @@ async function clientOf(timeoutMs: number, ...nodes: readonly [string, Partial<C
 }
 
 it('a Byzantine node at two addresses has one vote', async () => {
-  const liar = { read: async () => holding('a lie') };
-  const client = await clientOf(2000, ['a', liar], ['a', liar], ['b', { read: async () => holding('true') }]);
+  const byzantine = { read: async () => holding('a lie') };
+  const client = await clientOf(2000, ['a', byzantine], ['a', byzantine], ['b', { read: async () => holding('true') }]);
   await expect(client.read('k')).rejects.toMatchObject({ code: 'HS-2215' });
 });
 

@@ -316,10 +316,12 @@ describe('a client', () => {
   }, 20_000);
 
   describe('with Byzantine fault tolerance', () => {
-    const liar = { position: { ...position, index: 9 }, values: [toUtf8('a lie')] };
-    const careful = async (count: number, liars: number, timeoutMs = 5000): Promise<Client> => {
+    const forgedReply = { position: { ...position, index: 9 }, values: [toUtf8('a lie')] };
+    const careful = async (count: number, byzantineCount: number, timeoutMs = 5000): Promise<Client> => {
       const nodes = await Promise.all(
-        Array.from({ length: count }, (_, i) => node(undefined, undefined, i < liars ? liar : undefined)),
+        Array.from({ length: count }, (_, i) =>
+          node(undefined, undefined, i < byzantineCount ? forgedReply : undefined),
+        ),
       );
       const client = connect({
         addresses: nodes.map(({ service }) => service.address),
@@ -350,8 +352,8 @@ describe('a client', () => {
     it('fails without f + 1 matching replies, and requires 2f + 1 addresses', async () => {
       const [honest, one, other] = [
         await node(),
-        await node(undefined, undefined, liar),
-        await node(undefined, undefined, { ...liar, values: [toUtf8('another lie')] }),
+        await node(undefined, undefined, forgedReply),
+        await node(undefined, undefined, { ...forgedReply, values: [toUtf8('another lie')] }),
       ];
       const addresses = [honest, one, other].map(({ service }) => service.address);
       // An address that is listed twice still has one vote.

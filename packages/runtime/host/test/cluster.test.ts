@@ -4,13 +4,13 @@ import type { Cluster } from '../src/embedded/cluster.ts';
 import type { NodeEvent } from '../src/epoch/node-event.ts';
 import type { Lagged } from '../src/primitives/event-stream.ts';
 import { startCluster, type ClusterOptions } from '../src/embedded/start-cluster.ts';
-import { handMadeHost, SEQUENCER } from './hand-made.ts';
+import { fixtureHost, SEQUENCER } from './fixture-host.ts';
 import { sequencerSource } from './sequencer.ts';
 
 const running: Cluster[] = [];
 
 async function start(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
-  const host = options.host ?? (await handMadeHost());
+  const host = options.host ?? (await fixtureHost());
   const cluster = await startCluster({ mechanism: 'sequencer', nodes: 3, workers: 'shared', ...options, host });
   running.push(cluster);
   return cluster;
@@ -159,7 +159,7 @@ describe('faults of a plugin', () => {
 
   it('stop only the affected node, which can be restarted', async () => {
     const cluster = await start({
-      host: await handMadeHost([crashing]),
+      host: await fixtureHost([crashing]),
       workers: 'per-node',
       limits: { stepTimeoutMs: 1000 },
     });
@@ -176,7 +176,7 @@ describe('faults of a plugin', () => {
 
   it('an endless loop stops only its own node if each node has a worker', async () => {
     const cluster = await start({
-      host: await handMadeHost([crashing]),
+      host: await fixtureHost([crashing]),
       workers: 'per-node',
       limits: { stepTimeoutMs: 1000 },
     });
@@ -191,7 +191,7 @@ describe('faults of a plugin', () => {
         'this.deliver(index + 1, value, out);\n          if',
       ),
     );
-    const cluster = await start({ host: await handMadeHost([{ ...SEQUENCER, source: skipping }]), nodes: 1 });
+    const cluster = await start({ host: await fixtureHost([{ ...SEQUENCER, source: skipping }]), nodes: 1 });
     await expect(cluster.propose('x', { timeoutMs: 2000 })).rejects.toMatchObject({ code: 'HS-2020' });
     expect(cluster.state('n1').applied).toBe(0);
   });

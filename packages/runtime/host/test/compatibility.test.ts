@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { quorumOf } from '../src/epoch/quorum.ts';
 import { requiredAuthorizers } from '../src/migration/compatibility.ts';
 import { reportOf } from '../src/node/report.ts';
-import { handMadeHost } from './hand-made.ts';
-import { realMechanism } from './real.ts';
+import { fixtureHost } from './fixture-host.ts';
+import { realMechanism } from './real-mechanism.ts';
 import { startNodes } from './running-nodes.ts';
 
 const faults = (model: 'crash' | 'byzantine', numerator: number, denominator: number) => {
@@ -64,7 +64,7 @@ it.each([
   ['paxos', { writeQuorum: 3 }],
   ['quorum', { writePercent: 100 }],
 ])('%s: reports no remaining fault tolerance if the quorum is all members', async (mechanism, config) => {
-  const host = await handMadeHost([await realMechanism(mechanism)]);
+  const host = await fixtureHost([await realMechanism(mechanism)]);
   await using running = await startNodes({ host, mechanism, nodes: 3, each: () => ({ config }) });
   expect(await reportOf(running.nodes[0]!)).toMatchObject({ mayStillFail: 0 });
 });

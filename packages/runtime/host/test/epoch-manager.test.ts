@@ -11,8 +11,8 @@ import { encodeEpoch } from '../src/epoch/epoch.ts';
 import type { NodeDeps } from '../src/lifecycle/deps.ts';
 import { reportOf } from '../src/node/report.ts';
 import { KeyValue } from '../src/state/key-value.ts';
-import { handMadeHost } from './hand-made.ts';
-import { realMechanism } from './real.ts';
+import { fixtureHost } from './fixture-host.ts';
+import { realMechanism } from './real-mechanism.ts';
 import { faultyNodes } from './faulty-nodes.ts';
 
 /**
@@ -40,7 +40,7 @@ function failsOnce(
 }
 
 it('a member whose mechanism is not running does not count toward fault tolerance', async () => {
-  const host = await handMadeHost([await realMechanism('raft')]);
+  const host = await fixtureHost([await realMechanism('raft')]);
   let isBroken = false;
   await using nodes = await faultyNodes(host, 'raft', (id, { openRealm }) => ({
     openRealm: async (plugin) => {
@@ -67,7 +67,7 @@ it('a member whose mechanism is not running does not count toward fault toleranc
 });
 
 it('a node restarts although convictions have left fewer members than the minimum cluster size', async () => {
-  const host = await handMadeHost([await realMechanism('raft', { minNodes: 4 })]);
+  const host = await fixtureHost([await realMechanism('raft', { minNodes: 4 })]);
   const dataDir = mkdtempSync(join(tmpdir(), 'hypersync-present-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const members = ['a', 'b', 'c'].map((id) => ({ id, address: '127.0.0.1:1', weight: 1, publicKey: '' }));
@@ -84,7 +84,7 @@ it('a node restarts although convictions have left fewer members than the minimu
 });
 
 it('a leader transfers leadership before it takes a large snapshot', async () => {
-  const host = await handMadeHost([await realMechanism('raft')]);
+  const host = await fixtureHost([await realMechanism('raft')]);
   const snapshot = (): Uint8Array => new Uint8Array(9_000_000);
   await using nodes = await faultyNodes(host, 'raft', () => ({
     machine: Object.assign(new KeyValue(), { snapshot }),
@@ -98,7 +98,7 @@ it('a leader transfers leadership before it takes a large snapshot', async () =>
 });
 
 it('the snapshot threshold after a migration accounts for the size of the transferred state', async () => {
-  const host = await handMadeHost([await realMechanism('raft')]);
+  const host = await fixtureHost([await realMechanism('raft')]);
   let snapshots = 0;
   const snapshot = (): Uint8Array => (snapshots++, new Uint8Array(2_000_000));
   await using nodes = await faultyNodes(host, 'raft', () => ({
@@ -118,7 +118,7 @@ it('the snapshot threshold after a migration accounts for the size of the transf
 describe('an epoch transition', () => {
   let host: Host;
   beforeAll(async () => {
-    host = await handMadeHost(await Promise.all(['raft', 'paxos', 'crdt', 'quorum'].map((id) => realMechanism(id))));
+    host = await fixtureHost(await Promise.all(['raft', 'paxos', 'crdt', 'quorum'].map((id) => realMechanism(id))));
   });
 
   /** Starts nodes whose disks cannot store a second epoch while `isFull` returns true. */
@@ -250,7 +250,7 @@ describe('an epoch transition', () => {
       return {
         // This node receives no mechanism messages, so it misses the end of the epoch.
         network: (handlers) =>
-          network({ ...handlers, message: (...said) => void (said[1] === 0 && handlers.message(...said)) }),
+          network({ ...handlers, message: (...delivery) => void (delivery[1] === 0 && handlers.message(...delivery)) }),
         record: async (realm, _plugin, epoch) => {
           if (epoch === 1) return realm;
           tried.resolve();
@@ -331,8 +331,8 @@ describe('an epoch transition', () => {
       };
     });
     await nodes[0].migration.start({ mechanism: 'raft' });
-    const said = await early.promise;
-    await expect.poll(() => steps.some((step) => step.includes(said)), { timeout: 5000 }).toBe(true);
+    const delivery = await early.promise;
+    await expect.poll(() => steps.some((step) => step.includes(delivery)), { timeout: 5000 }).toBe(true);
   });
 
   it('drops the previous epoch on the last member to enter the next', async () => {
@@ -378,7 +378,7 @@ describe('an epoch transition', () => {
 });
 
 it('a node that was presumed removed serves again when a member connects', async () => {
-  const host = await handMadeHost([await realMechanism('raft')]);
+  const host = await fixtureHost([await realMechanism('raft')]);
   let isCut = false;
   let changed: (peer: PeerState) => void = () => {};
   await using nodes = await faultyNodes(host, 'raft', (id, { network }) => ({

@@ -161,12 +161,12 @@ it('counts a connected member as behind while it cannot enter the epoch that the
     expect(await commits(world.node('d'))).toBe(true);
     world.separate(['d']);
     await world.node('a').migration.start({ mechanism: 'raft' });
-    const makeRoom = world.fillDisk('d');
+    const freeSpace = world.fillDisk('d');
     world.heal();
     await world.simulation.pass(2 * SETTLE_MS);
     expect(stateOf(world, 'd', 'a').state).not.toBe('up');
     expect([world.node('a').health.mayStillFail, world.node('d').health.ready]).toEqual([0, false]);
-    makeRoom();
+    freeSpace();
     await world.simulation.pass(4 * MAX_LAG_MS);
     for (const id of NODES) expect(world.node(id).health).toMatchObject({ ready: true, mayStillFail: 1 });
   });

@@ -84,8 +84,8 @@ describe('the invariant checker', () => {
       [{ does: { sealed } }, { does: { deliver: [decide(5)] } }],
       'after the end of the epoch',
     ],
-  ])('reports %s', (_name, calls, said) => {
-    expect(broken(calls)).toEqual([expect.stringContaining(said)]);
+  ])('reports %s', (_name, calls, violation) => {
+    expect(broken(calls)).toEqual([expect.stringContaining(violation)]);
   });
 
   it('reports a disagreement between the recordings of two members', () => {

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { handMadeHost } from './hand-made.ts';
-import { realMechanism } from './real.ts';
+import { fixtureHost } from './fixture-host.ts';
+import { realMechanism } from './real-mechanism.ts';
 import { startNodes } from './running-nodes.ts';
 
 it(
   'a migration that times out says that it may still finish, and then does',
   { tags: ['slow'], timeout: 60_000 },
   async () => {
-    const host = await handMadeHost([await realMechanism('simple-bft')]);
+    const host = await fixtureHost([await realMechanism('simple-bft')]);
     await using cluster = await startNodes({ host, mechanism: 'simple-bft', nodes: 4 });
     const [first, second] = cluster.nodes;
     await first!.propose('first', { timeoutMs: 30_000 });

@@ -1,7 +1,7 @@
 import { loadCatalog } from '@hypersync/manifest';
 import { expect, it } from 'vitest';
 import { checkGrowth, checkNodes, type NodeLimits } from '../src/plugins/node-limits.ts';
-import { SEQUENCER, verifiedPlugin } from './hand-made.ts';
+import { SEQUENCER, verifiedPlugin } from './fixture-host.ts';
 
 const DAY = 86_400_000;
 const license = {

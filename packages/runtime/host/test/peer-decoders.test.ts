@@ -70,17 +70,17 @@ it('peer messages and genesis records survive a round trip', () => {
 
 it('arbitrary bytes are either rejected or decode to a message that survives a round trip', () => {
   const sent = fc.oneof(bytes, damaged(messages.map(encodePeerMessage)));
-  const isPlain = (said: Uint8Array): void => {
-    const message = decodePeerMessage(said);
+  const isPlain = (input: Uint8Array): void => {
+    const message = decodePeerMessage(input);
     if (message !== null) expect(decodePeerMessage(encodePeerMessage(message))).toEqual(message);
   };
   fc.assert(fc.property(sent, isPlain), { numRuns: 5000 });
 });
 
 it('a damaged genesis is either rejected with HS-2050 or well-formed', () => {
-  const isWhole = (said: Uint8Array): void => {
+  const isWhole = (input: Uint8Array): void => {
     try {
-      const { epoch } = decodeGenesis(said, 'it');
+      const { epoch } = decodeGenesis(input, 'it');
       for (const { id, weight } of epoch.members) expect([typeof id, weight > 0]).toEqual(['string', true]);
     } catch (error) {
       if (!isHyperSyncError(error)) throw error;

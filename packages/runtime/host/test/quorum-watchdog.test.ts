@@ -3,8 +3,8 @@ import { openClientService } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
 import { clientHandler } from '../src/service/client-handler.ts';
 import { QuorumWatchdog } from '../src/service/quorum-watchdog.ts';
-import { handMadeHost } from './hand-made.ts';
-import { realMechanism } from './real.ts';
+import { fixtureHost } from './fixture-host.ts';
+import { realMechanism } from './real-mechanism.ts';
 import { startNodes } from './running-nodes.ts';
 
 describe('a node without a quorum', () => {
@@ -63,7 +63,7 @@ describe('a node without a quorum', () => {
   });
 
   it('reports the loss of its peers to clients', async () => {
-    const host = await handMadeHost([await realMechanism('raft')]);
+    const host = await fixtureHost([await realMechanism('raft')]);
     await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
     const [first, ...others] = running.nodes;
     const handler = clientHandler(first!);

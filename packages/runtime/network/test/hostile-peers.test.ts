@@ -48,7 +48,7 @@ const introduction = (from: string, to: Member) => ({
 function call(
   from: string,
   to: Member,
-  said: Readonly<Record<string, string>> = {},
+  overrides: Readonly<Record<string, string>> = {},
   tls = memberTlsOptions(from, credentialsOf(from)),
 ) {
   const opened = dial({
@@ -57,7 +57,7 @@ function call(
     mismatch: () => undefined,
     path: METHOD,
     frameBytes: 100_000,
-    metadata: { ...introduction(from, to), ...said },
+    metadata: { ...introduction(from, to), ...overrides },
   });
   dialled.push(opened);
   const { stream } = opened;
@@ -145,7 +145,7 @@ it('rejects a call from the side that must not dial, and unknown lanes', async (
 });
 
 /** Opens a raw HTTP/2 stream. The gRPC client would keep reading and close a rejected call; this does neither. */
-function openStream(to: Member, said: Readonly<Record<string, string>> = {}) {
+function openStream(to: Member, overrides: Readonly<Record<string, string>> = {}) {
   const { ca, certificate, key } = credentialsOf('n1');
   const options = { ca, cert: certificate, key, checkServerIdentity: () => undefined };
   const session = connectHttp2(`https://${to.transport.address}`, options);
@@ -156,7 +156,7 @@ function openStream(to: Member, said: Readonly<Record<string, string>> = {}) {
     ':path': METHOD,
     'content-type': 'application/grpc',
     ...introduction('n1', to),
-    ...said,
+    ...overrides,
   });
   stream.on('error', () => {});
   return { session, stream };

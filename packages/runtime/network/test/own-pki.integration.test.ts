@@ -129,8 +129,8 @@ describe('certificates from openssl', () => {
       /tls.crt fails a TLS handshake/,
       () => withIssuer(authority(root, { extensions: ['nameConstraints=permitted;DNS:example'] }), root, 'DNS:n1.test'),
     ],
-  ])('are refused with the file and the cause: %s', async (message, spoil) => {
-    await expect(check(spoil(fromRoot('DNS:n1')))).rejects.toMatchObject({
+  ])('are refused with the file and the cause: %s', async (message, corrupt) => {
+    await expect(check(corrupt(fromRoot('DNS:n1')))).rejects.toMatchObject({
       code: 'HS-2202',
       message: expect.stringMatching(message),
     });

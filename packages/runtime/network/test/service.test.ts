@@ -201,12 +201,12 @@ describe('the service', () => {
     expect(await may({ credentials: clientCredentials('robot') })).toEqual(writer);
     expect(await may({ credentials: nodeCredentials })).toEqual(admin);
     // Anyone who creates a CA can put any name into a certificate.
-    const stranger = issueCertificates({
+    const foreignCa = issueCertificates({
       nodes: [{ id: 'n1', hosts: [] }],
       clients: [{ name: 'boss', role: 'admin' }],
     });
-    expect(await may({ credentials: { ca, ...stranger.clients.get('boss')! } })).toEqual(nobody);
-    expect(await may({ credentials: { ca, ...stranger.nodes.get('n1')! } })).toEqual(nobody);
+    expect(await may({ credentials: { ca, ...foreignCa.clients.get('boss')! } })).toEqual(nobody);
+    expect(await may({ credentials: { ca, ...foreignCa.nodes.get('n1')! } })).toEqual(nobody);
     expect(service.refusals().get('HS-2210')?.count).toBeGreaterThan(1);
     expect(service.refusals().get('HS-2211')).toMatchObject({ count: 6, from: '127.0.0.1' });
   });

@@ -258,8 +258,8 @@ it('rejects a member other than the one that it dialed', async () => {
 });
 
 it('refuses a certificate of another authority, and everything older than TLS 1.3', async () => {
-  const stranger = issueCertificates({ nodes: [{ id: 'n1', hosts: [] }] });
-  const credentials = { ca: testAuthority.certificate, ...stranger.nodes.get('n1')! };
+  const foreignCa = issueCertificates({ nodes: [{ id: 'n1', hosts: [] }] });
+  const credentials = { ca: testAuthority.certificate, ...foreignCa.nodes.get('n1')! };
   const [n1, n2] = [await member('n1', { credentials }), await member('n2')];
   introduce(n1, n2);
   await eventually(() => expect(n2.transport.refusals().get('HS-2208')?.count).toBeGreaterThan(0));

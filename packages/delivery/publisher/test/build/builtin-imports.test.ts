@@ -22,7 +22,7 @@ describe('the rewriting of imports of Node.js modules', () => {
     "import x from 'kerberos';",
     "const y = await import('node:fs');",
     'const k = __require("kerberos");',
-    'const said = \'__require("util")\';',
+    'const quoted = \'__require("util")\';',
   ])('leaves %s unchanged', async (code) => {
     expect(await direct(code)).toBe(code);
   });

@@ -110,9 +110,9 @@ describe('a mechanism in a folder outside the checkout', () => {
       'HS-1106',
       'already has a mechanism "raft"',
     ],
-  ])('is refused with %s, and changes nothing', async (_name, spoil, code, words) => {
+  ])('is refused with %s, and changes nothing', async (_name, corrupt, code, words) => {
     const before = readBuilds(vendor.workspace).length;
-    spoil();
+    corrupt();
     await expect(build()).rejects.toMatchObject({ code, message: expect.stringContaining(words) });
     expect(readBuilds(vendor.workspace)).toHaveLength(before);
     expect(existsSync(join(vendor.workspace.directory, 'catalog'))).toBe(false);

@@ -6,13 +6,13 @@ import { createNode } from '@hypersync/host';
 import { freePort } from '@hypersync/network';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { encodeChunk } from '../../../host/src/replay/record-format.ts';
-import { handMadeHost, SEQUENCER } from '../../../host/test/hand-made.ts';
+import { fixtureHost, SEQUENCER } from '../../../host/test/fixture-host.ts';
 import { checkOutput } from '../../../../delivery/manifest/src/output-schemas.ts';
 import { program } from '../program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync replay '));
 const [dataDir, file] = [join(folder, 'data'), join(folder, 'a.record')];
-const host = handMadeHost();
+const host = fixtureHost();
 const replay = (...args: string[]) => program(host, 'replay', ...args);
 let saved: Awaited<ReturnType<typeof program>>;
 
@@ -52,7 +52,7 @@ it('replays a saved file like the data directory, including earlier incarnations
 });
 
 it('refuses a plugin build other than the recorded one', async () => {
-  const other = handMadeHost([{ ...SEQUENCER, source: `${SEQUENCER.source}\n` }]);
+  const other = fixtureHost([{ ...SEQUENCER, source: `${SEQUENCER.source}\n` }]);
   expect(await program(other, 'replay', file)).toMatchObject({
     code: 65,
     out: '',

@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startStandInEngine } from '../../../../services/federation/test/stand-in-engine.ts';
-import { handMadeHost } from '../../../host/test/hand-made.ts';
-import { realMechanism } from '../../../host/test/real.ts';
+import { fixtureHost } from '../../../host/test/fixture-host.ts';
+import { realMechanism } from '../../../host/test/real-mechanism.ts';
 import { FederationWorkspace, PATIENT, type Service } from './federation-workspace.ts';
 import { Workspace } from '../served-nodes.ts';
 
@@ -107,7 +107,7 @@ describe('an agent', () => {
   });
 
   it('uses consensus-lease with the credentials of a node or a client', async () => {
-    const nodes = new Workspace(handMadeHost([await realMechanism('raft')]));
+    const nodes = new Workspace(fixtureHost([await realMechanism('raft')]));
     await nodes.certify(['n1'], 'raft');
     await nodes.succeed({}, 'certs --clients agents=write --out cluster');
     await nodes.serve(nodes.on('n1')).started;
@@ -158,7 +158,7 @@ it('SIGHUP rotates the seal and the deploy token, and keeps both if a file is un
 });
 
 it('the forge and an agent serve TLS, and dominion:// reaches the forge with a private CA', async () => {
-  const nodes = new Workspace(handMadeHost());
+  const nodes = new Workspace(fixtureHost());
   await nodes.certify(['n1'], 'raft');
   const files = `${nodes.folder}/cluster/n1`;
   const tls = `--tls-cert ${files}/node.crt --tls-key ${files}/node.key`;

@@ -76,10 +76,10 @@ it.each<[string, () => Record<string, string>]>([
   ['tls.crt expired', () => issue('n1', Date.now() - 200 * DAY_MS)],
   ['ca.crt contains no certificate', () => ({ 'ca.crt': '' })],
   ['tokens:1 is not a valid token entry', () => ({ ...issue(), tokens: 'write shop' })],
-])('keeps the old files and logs once that %s', async (cause, spoil) => {
+])('keeps the old files and logs once that %s', async (cause, corrupt) => {
   const { access, api, lines, settle } = start();
   const [good, before] = [files, access.credentials];
-  updateSecret({ tokens: tokenLine('eye'), ...spoil() });
+  updateSecret({ tokens: tokenLine('eye'), ...corrupt() });
   await settle();
   expect(lines).toEqual([expect.stringMatching(`^access.refused .*${cause}`)]);
   expect([api.reload.mock.calls, api.changeTokens.mock.calls, access.credentials]).toEqual([[], [], before]);

@@ -17,7 +17,7 @@ const P = 'a'.repeat(128);
 
 /** The certifiers of one cluster. Messages arrive at once unless `lost` drops them. */
 class Cluster {
-  readonly keys = createKeyRing([...NODES, 'stranger']);
+  readonly keys = createKeyRing([...NODES, 'outsider']);
   readonly issued: (readonly [NodeId, EpochCertificate])[] = [];
   readonly certifiers: ReadonlyMap<NodeId, EpochCertifier>;
   /** Pending timer callbacks. */
@@ -111,9 +111,9 @@ it('ignores signatures on another genesis, under a false name, or from non-membe
     const signature = await cluster.keys.sign(signer, epochStatement(begun, P));
     return { t: 'vouch', epoch: 2, beginning: 'b2', plugin, signature };
   };
-  cluster.deliver('d', 'a', await forged('stranger', P));
+  cluster.deliver('d', 'a', await forged('outsider', P));
   cluster.deliver('d', 'b', await forged('d', P.replace('a', 'b')));
-  cluster.deliver('stranger', 'a', await forged('stranger', P));
+  cluster.deliver('outsider', 'a', await forged('outsider', P));
   cluster.deliver('d', 'a', { ...(await forged('d', P)), epoch: 1 });
   await cluster.keys.verify('a', new Uint8Array(), new Uint8Array(64)); // Completes after all earlier verifications.
   await new Promise(setImmediate);

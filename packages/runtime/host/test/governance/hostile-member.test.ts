@@ -5,8 +5,8 @@ import type { Host } from '../../src/plugins/host.ts';
 import { encodeGenesis, encodeEpoch, type Epoch } from '../../src/epoch/epoch.ts';
 import type { Node } from '../../src/node/node.ts';
 import { decodePeerMessage, encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../../src/epoch/peer-messages.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { startNodes, type RunningNodes } from '../running-nodes.ts';
 
 /** Takes over the last node's name and address, and sends arbitrary messages. */
@@ -30,8 +30,8 @@ class Impostor implements AsyncDisposable {
       const told = channel === PEER_CHANNEL ? decodePeerMessage(bytes) : null;
       if (told === null) return;
       impostor.heard.push({ from, message: told });
-      const said = answer(told);
-      if (said !== null) impostor.say(from, said);
+      const reply = answer(told);
+      if (reply !== null) impostor.say(from, reply);
     };
     const handlers = { message, suspicion: () => {}, changed: () => {} };
     const transport = await openTransport({
@@ -59,7 +59,7 @@ class Impostor implements AsyncDisposable {
 describe('an authenticated but Byzantine member', () => {
   let host: Host;
   beforeAll(async () => {
-    host = await handMadeHost(await Promise.all(['raft', 'paxos'].map((id) => realMechanism(id))));
+    host = await fixtureHost(await Promise.all(['raft', 'paxos'].map((id) => realMechanism(id))));
   });
 
   const works = async (node: Node): Promise<void> => {

@@ -1,6 +1,6 @@
 import { SUSPECT_PHI } from '@hypersync/interface';
 import { expect, it } from 'vitest';
-import { handMadeHost } from '../hand-made.ts';
+import { fixtureHost } from '../fixture-host.ts';
 import { startNodes } from '../running-nodes.ts';
 import { SEQUENCER_DESCRIPTOR, sequencerSource } from '../sequencer.ts';
 
@@ -12,7 +12,7 @@ it("the suspicion level passed to a mechanism is scaled to the node's threshold"
       .replace("case 'clock':", "case 'suspicion': this.phi = input.phi; return; case 'clock':")
       .replace('detail: {', 'detail: { phi: this.phi ?? 0,'),
   );
-  const host = await handMadeHost([{ descriptor: SEQUENCER_DESCRIPTOR, source }]);
+  const host = await fixtureHost([{ descriptor: SEQUENCER_DESCRIPTOR, source }]);
   const each = () => ({ suspectThreshold: THRESHOLD, heartbeatIntervalMs: 100 });
   await using running = await startNodes({ host, mechanism: 'sequencer', nodes: 2, each });
   const [n1, n2] = [running.nodes[0]!, running.nodes[1]!];

@@ -28,9 +28,9 @@ it('under a Byzantine mechanism, a migration starts only when a second member is
 it('a member that rejects every plan blocks a migration, but not its own removal', async () => {
   const nodes = ['a', 'b', 'c', 'd', 'e'];
   await inWorld({ mechanisms: ['pbft', 'raft'], nodes }, async (world) => {
-    const [a, b, liar] = ['a', 'b', 'e'].map((id) => world.node(id)) as [Node, Node, Node];
-    const receive = liar.migration.receive.bind(liar.migration);
-    liar.migration.receive = (from, message) =>
+    const [a, b, byzantine] = ['a', 'b', 'e'].map((id) => world.node(id)) as [Node, Node, Node];
+    const receive = byzantine.migration.receive.bind(byzantine.migration);
+    byzantine.migration.receive = (from, message) =>
       receive(from, message.t === 'prepare' ? { ...message, epoch: Uint8Array.of(0) } : message);
     expect((await a.migration.plan(BACK)).problem).toMatch(/^Node "e" cannot read the request: /);
 

@@ -3,13 +3,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Cluster } from '../../src/embedded/cluster.ts';
 import type { Host } from '../../src/plugins/host.ts';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
-import { handMadeHost, type HandMade } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost, type PluginFixture } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 
 const catalog = loadCatalog();
 const text = (value: Uint8Array | undefined): string => new TextDecoder().decode(value);
 
-async function made(id: string): Promise<HandMade> {
+async function made(id: string): Promise<PluginFixture> {
   const source = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
   const config = effectiveConfig(catalog, 'advanced', id);
   return { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile: source.profile }) };
@@ -19,7 +19,7 @@ describe('a migration with the real sandbox and signatures', () => {
   let host: Host;
   const clusters: Cluster[] = [];
   beforeAll(async () => {
-    host = await handMadeHost(await Promise.all(['raft', 'pbft', 'quorum', 'crdt', 'merkle-tree'].map(made)));
+    host = await fixtureHost(await Promise.all(['raft', 'pbft', 'quorum', 'crdt', 'merkle-tree'].map(made)));
   });
   afterAll(() => Promise.all(clusters.map((cluster) => cluster.stop({ drainMs: 0 }))));
 

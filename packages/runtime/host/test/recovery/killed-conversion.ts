@@ -1,11 +1,11 @@
 /** @file A process that raises the feature version, and kills itself at the given step of its file operations. */
 import { readFileSync } from 'node:fs';
 import { nodeLogFiles } from '../../src/storage/node-log-files.ts';
-import { handMadeHost, type HandMade } from '../hand-made.ts';
+import { fixtureHost, type PluginFixture } from '../fixture-host.ts';
 import { RAISE, singleNode } from '../single-node.ts';
 
 const [plugin = '', dataDir = '', step] = process.argv.slice(2);
-const host = await handMadeHost([JSON.parse(readFileSync(plugin, 'utf8')) as HandMade]);
+const host = await fixtureHost([JSON.parse(readFileSync(plugin, 'utf8')) as PluginFixture]);
 const node = await (await singleNode(host, dataDir)).start();
 await node.read('k0');
 

@@ -1,13 +1,13 @@
 import { beforeAll, expect, it } from 'vitest';
 import type { Host } from '../../src/plugins/host.ts';
 import { decodePeerMessage, PEER_CHANNEL } from '../../src/epoch/peer-messages.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { faultyNodes } from '../faulty-nodes.ts';
 
 let host: Host;
 beforeAll(async () => {
-  host = await handMadeHost([await realMechanism('raft')]);
+  host = await fixtureHost([await realMechanism('raft')]);
 });
 
 it('a member sends its storage ID on each lane before any mechanism message, in every epoch', async () => {
@@ -18,9 +18,9 @@ it('a member sends its storage ID on each lane before any mechanism message, in 
         ...handlers,
         message: (from, channel, bytes, lane) => {
           const way = `${from} to ${to}, ${lane}`;
-          const said = channel === PEER_CHANNEL ? decodePeerMessage(bytes) : null;
-          if (said?.t === 'life') shown.add(`${way} ${said.epoch}`);
-          if (said === null) (shown.has(`${way} ${channel}`) ? spoken : unknown).add(`${lane} ${channel}`);
+          const decoded = channel === PEER_CHANNEL ? decodePeerMessage(bytes) : null;
+          if (decoded?.t === 'life') shown.add(`${way} ${decoded.epoch}`);
+          if (decoded === null) (shown.has(`${way} ${channel}`) ? spoken : unknown).add(`${lane} ${channel}`);
           handlers.message(from, channel, bytes, lane);
         },
       }),

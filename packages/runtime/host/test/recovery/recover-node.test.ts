@@ -6,14 +6,14 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Host } from '../../src/plugins/host.ts';
 import { createNode, type CreateNodeOptions, type NewNode } from '../../src/create-node.ts';
 import { lockDataFolder } from '../../src/datadir/durable-storage.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync recover-node '));
 let host: Host;
 let bindAddress: string;
 beforeAll(async () => {
-  host = await handMadeHost([await realMechanism('raft')]);
+  host = await fixtureHost([await realMechanism('raft')]);
   bindAddress = `127.0.0.1:${await freePort()}`;
 });
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -12,7 +12,7 @@ import { recordRealm } from '../../src/replay/recorder.ts';
 import { replayRecord, type ReplayedCall, type ReplayOptions } from '../../src/replay/replay.ts';
 import { packRecord, unpackRecord } from '../../src/replay/saved-record.ts';
 import { runtimeParts } from '../bundle.ts';
-import { handMadeHost } from '../hand-made.ts';
+import { fixtureHost } from '../fixture-host.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hypersync-replay-'));
 const over = new HyperSyncError('HS-2021', 'The test is over.');
@@ -23,7 +23,7 @@ let parts: SandboxCode;
 let plugin: AdmittedPlugin;
 beforeAll(async () => {
   parts = await runtimeParts();
-  plugin = (await handMadeHost()).plugin('sequencer');
+  plugin = (await fixtureHost()).plugin('sequencer');
 });
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 

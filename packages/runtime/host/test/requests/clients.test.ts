@@ -4,13 +4,13 @@ import { openClientService, type ClientHandler } from '@hypersync/network';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { clientHandler } from '../../src/service/client-handler.ts';
 import type { Node } from '../../src/node/node.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 
 /** Starts a client service for the duration of the test and returns its `host:port`. */
-async function served(node: Node, lies: Partial<ClientHandler> = {}): Promise<string> {
-  const handler = { ...clientHandler(node), ...lies };
+async function served(node: Node, forging: Partial<ClientHandler> = {}): Promise<string> {
+  const handler = { ...clientHandler(node), ...forging };
   const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
   onTestFinished(() => service.close({ drainMs: 0 }));
   return service.address;
@@ -24,7 +24,7 @@ function client(addresses: readonly string[], options: Partial<ConnectOptions> =
 
 describe('a client', () => {
   it('reads its own writes on any node, and can pass its session to another client', async () => {
-    const host = await handMadeHost([await realMechanism('vector-clock')]);
+    const host = await fixtureHost([await realMechanism('vector-clock')]);
     await using running = await startNodes({ host, mechanism: 'vector-clock', nodes: 2 });
     const [first, second] = running.nodes as [Node, Node];
     const writer = client([await served(first)]);
@@ -41,7 +41,7 @@ describe('a client', () => {
   });
 
   it('reads concurrent writes as siblings, and replaces them with its merge', async () => {
-    const host = await handMadeHost([await realMechanism('vector-clock')]);
+    const host = await fixtureHost([await realMechanism('vector-clock')]);
     await using running = await startNodes({ host, mechanism: 'vector-clock', nodes: 2 });
     const [one, other] = (await Promise.all(running.nodes.map(async (node) => client([await served(node)])))) as [
       Client,
@@ -63,15 +63,15 @@ describe('a client', () => {
   });
 
   it('configured for one Byzantine node is not deceived by one', async () => {
-    const host = await handMadeHost([await realMechanism('pbft')]);
+    const host = await fixtureHost([await realMechanism('pbft')]);
     await using running = await startNodes({ host, mechanism: 'pbft', nodes: 4 });
-    const [liar, ...honest] = running.nodes as [Node, ...Node[]];
+    const [byzantine, ...honest] = running.nodes as [Node, ...Node[]];
     const position = { class: 'total-order', epoch: 1, index: 1 } as const;
-    const lies = await served(liar, {
+    const forging = await served(byzantine, {
       propose: async () => ({ position, result: null, certificate: new Uint8Array(), node: 'n1' }),
       read: async () => ({ position, values: [toUtf8('a lie')], node: 'n1' }),
     });
-    const addresses = [lies, ...(await Promise.all(honest.map((node) => served(node))))];
+    const addresses = [forging, ...(await Promise.all(honest.map((node) => served(node))))];
     await client(addresses).propose('balance', '100');
     expect((await client(addresses).read('balance')).value?.text()).toBe('a lie');
     const careful = client(addresses, { faulty: 1 });

@@ -2,12 +2,12 @@ import { connect } from '@hypersync/client';
 import { openClientService } from '@hypersync/network';
 import { expect, it } from 'vitest';
 import { clientHandler } from '../../src/service/client-handler.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 
 it('a busy client switches to the leader, unless it is configured not to', async () => {
-  const host = await handMadeHost([await realMechanism('raft')]);
+  const host = await fixtureHost([await realMechanism('raft')]);
   await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
   await using opened = new AsyncDisposableStack();
   await Promise.all(running.nodes.map((node) => node.propose('elected')));

@@ -3,12 +3,12 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Cluster } from '../../src/embedded/cluster.ts';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
 import { Node } from '../../src/node/node.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 
 async function start(mechanism: string): Promise<Cluster> {
   const cluster = await startCluster({
-    host: await handMadeHost([await realMechanism(mechanism)]),
+    host: await fixtureHost([await realMechanism(mechanism)]),
     mechanism,
     nodes: 3,
   });

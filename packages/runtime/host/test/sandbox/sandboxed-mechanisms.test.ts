@@ -1,8 +1,8 @@
 import { loadCatalog, effectiveConfig } from '@hypersync/manifest';
 import { expect, it } from 'vitest';
 import { selfTest } from '../../src/embedded/self-test.ts';
-import { handMadeHost, type HandMade } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost, type PluginFixture } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 
 /** The mechanisms of the PRO tier, bundled as the publisher does, with that tier's configuration and profile. */
 it('all nine PRO mechanisms pass the self-test in the sandbox', async () => {
@@ -10,7 +10,7 @@ it('all nine PRO mechanisms pass the self-test in the sandbox', async () => {
   const ids = catalog.tiers.find(({ id }) => id === 'pro')?.mechanisms ?? [];
   expect(ids).toHaveLength(9);
   const made = await Promise.all(
-    ids.map(async (id): Promise<HandMade> => {
+    ids.map(async (id): Promise<PluginFixture> => {
       const source = catalog.mechanisms.find((mechanism) => mechanism.id === id);
       const config = effectiveConfig(catalog, 'pro', id);
       return {
@@ -19,7 +19,7 @@ it('all nine PRO mechanisms pass the self-test in the sandbox', async () => {
       };
     }),
   );
-  const result = await selfTest({ host: await handMadeHost(made), timeoutMs: 25_000 });
+  const result = await selfTest({ host: await fixtureHost(made), timeoutMs: 25_000 });
   expect(
     result.mechanisms.flatMap(({ mechanism, error }) => (error === null ? [] : [`${mechanism}: ${error.message}`])),
   ).toEqual([]);

@@ -3,7 +3,7 @@ import type { MechanismPlugin } from '@hypersync/interface';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
 import { Dispatcher } from '../../src/sandbox/prelude/dispatcher.ts';
 import { warmUp } from '../../src/sandbox/prelude/warm-up.ts';
-import { realMechanism } from '../real.ts';
+import { realMechanism } from '../real-mechanism.ts';
 
 const catalog = loadCatalog();
 

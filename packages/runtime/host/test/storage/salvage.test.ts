@@ -10,8 +10,8 @@ import { durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { Node } from '../../src/node/node.ts';
 import { bootstrapRecovered, salvage } from '../../src/recovery/salvage.ts';
 import { KeyValue } from '../../src/state/key-value.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 
 const text = (value: Uint8Array | undefined): string => new TextDecoder().decode(value);
 
@@ -34,7 +34,7 @@ describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
   };
 
   beforeAll(async () => {
-    host = await handMadeHost([await realMechanism(mechanism)]);
+    host = await fixtureHost([await realMechanism(mechanism)]);
     peers = await Promise.all(['a', 'b', 'c'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })));
     const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));
     for (const color of ['red', 'green', 'blue'])
@@ -105,7 +105,7 @@ describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
 
 it('after a recovery, a returning old member is refused, or follows and discards its own state', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync fence '));
-  const host = await handMadeHost([await realMechanism('raft')]);
+  const host = await fixtureHost([await realMechanism('raft')]);
   const all = await Promise.all(
     ['a', 'b', 'c', 'd'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })),
   );

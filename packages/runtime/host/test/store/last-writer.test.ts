@@ -6,15 +6,15 @@ import { freePort } from '@hypersync/network';
 import { expect, it, onTestFinished } from 'vitest';
 import { createNode } from '../../src/create-node.ts';
 import type { Node } from '../../src/node/node.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 
 it.each([
   ['n1', 'n2'],
   ['n2', 'n1'],
 ])('crdt: three writes on %s lose to one later concurrent write on %s', async (busy, last) => {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-last-writer-'));
-  const host = await handMadeHost([await realMechanism('crdt')]);
+  const host = await fixtureHost([await realMechanism('crdt')]);
   const peers = [
     { id: 'n1', address: `127.0.0.1:${await freePort()}` },
     { id: 'n2', address: `127.0.0.1:${await freePort()}` },

@@ -10,18 +10,18 @@ import { durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { Node } from '../../src/node/node.ts';
 import type { Host } from '../../src/plugins/host.ts';
 import { readDurable, writeDurably } from '../../src/storage/durable-file.ts';
-import { handMadeHost, type HandMade } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost, type PluginFixture } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 import { fill, intactKeys, RAISE, singleNode, stateIn } from '../single-node.ts';
 
 const KEYS = 10;
 const folder = mkdtempSync(join(tmpdir(), 'hypersync state '));
-let raft: HandMade;
+let raft: PluginFixture;
 let host: Host;
 beforeAll(async () => {
   raft = await realMechanism('raft');
-  host = await handMadeHost([raft]);
+  host = await fixtureHost([raft]);
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 

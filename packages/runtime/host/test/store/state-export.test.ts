@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { fromUtf8 } from '@hypersync/base';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 
 describe("exporting a running member's state", () => {
   it.each(['crdt', 'merkle-tree', 'vector-clock'])('works under %s', async (mechanism) => {
-    const host = await handMadeHost([await realMechanism(mechanism)]);
+    const host = await fixtureHost([await realMechanism(mechanism)]);
     await using running = await startNodes({ host, mechanism, nodes: 3 });
     const [first, second] = running.nodes;
     await first!.propose({ key: 'color', value: 'blue' });
@@ -26,9 +26,9 @@ describe("exporting a running member's state", () => {
   });
 
   it("shares one replica among concurrent callers, and leaves the member's recording untouched", async () => {
-    const data = mkdtempSync(join(tmpdir(), 'hypersync-holdings-'));
+    const data = mkdtempSync(join(tmpdir(), 'hypersync-export-'));
     onTestFinished(() => rmSync(data, { recursive: true, force: true }));
-    const host = await handMadeHost([await realMechanism('crdt')]);
+    const host = await fixtureHost([await realMechanism('crdt')]);
     const each = (id: string) => ({ record: true, dataDir: join(data, id) });
     await using running = await startNodes({ host, mechanism: 'crdt', nodes: 2, each });
     const [first] = running.nodes;
@@ -42,7 +42,7 @@ describe("exporting a running member's state", () => {
   });
 
   it('works under gossip, which has no keys', async () => {
-    const host = await handMadeHost([await realMechanism('gossip')]);
+    const host = await fixtureHost([await realMechanism('gossip')]);
     await using running = await startNodes({ host, mechanism: 'gossip', nodes: 3 });
     const [first] = running.nodes;
     await first!.propose('hello');
@@ -51,7 +51,7 @@ describe("exporting a running member's state", () => {
   });
 
   it('is not supported for quorum', async () => {
-    const host = await handMadeHost([await realMechanism('quorum')]);
+    const host = await fixtureHost([await realMechanism('quorum')]);
     await using running = await startNodes({ host, mechanism: 'quorum', nodes: 3 });
     await expect(running.nodes[0]!.entries()).rejects.toMatchObject({ code: 'HS-2019' });
   });

@@ -6,7 +6,7 @@ import { startCluster } from '../../src/embedded/start-cluster.ts';
 import { encodeWrite } from '@hypersync/network';
 import { CHANGED, KeyValue, UNCHANGED } from '../../src/state/key-value.ts';
 import { ReplicatedState } from '../../src/state/replicated-state.ts';
-import { handMadeHost, SEQUENCER } from '../hand-made.ts';
+import { fixtureHost, SEQUENCER } from '../fixture-host.ts';
 import { sequencerSource } from '../sequencer.ts';
 
 const words = (values: readonly Uint8Array[]): string[] => values.map((value) => new TextDecoder().decode(value));
@@ -156,7 +156,7 @@ describe('a snapshot that the mechanism installs', () => {
           return void out.resolve.push({ ticket: input.ticket, outcome: { kind: 'committed', position: this.position() } }); }`,
       ),
     );
-    const host = await handMadeHost([{ ...SEQUENCER, source }]);
+    const host = await fixtureHost([{ ...SEQUENCER, source }]);
     return startCluster({ host, mechanism: 'sequencer', nodes: 1, workers: 'shared', featureVersion: 1 });
   };
 

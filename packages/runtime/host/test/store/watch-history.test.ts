@@ -5,12 +5,12 @@ import { IS_STRICT } from '../../../../../test/strict.ts';
 import type { Node } from '../../src/node/node.ts';
 import { clientHandler } from '../../src/service/client-handler.ts';
 import { watchNode } from '../../src/service/watch.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 
 async function start(mechanism = 'raft', size = 3): Promise<readonly [Node, Node, ...Node[]]> {
-  const host = await handMadeHost([await realMechanism(mechanism)]);
+  const host = await fixtureHost([await realMechanism(mechanism)]);
   const running = await startNodes({ host, mechanism, nodes: size });
   onTestFinished(async () => running[Symbol.asyncDispose]());
   return running.nodes as [Node, Node];

@@ -158,7 +158,7 @@ describe('the audit log', () => {
 
   it('digests decisions in batches that are the same on every member', async () => {
     const digests = await Promise.all(
-      ['n1', 'n2', 'liar'].map(async (node) => {
+      ['n1', 'n2', 'faulty'].map(async (node) => {
         const files = new FakeFiles();
         const log = await open(files, node);
         for (let index = 1; index <= 70_000; index++)
@@ -166,7 +166,7 @@ describe('the audit log', () => {
             type: 'decision',
             node,
             applied: true,
-            decision: decision(index, node === 'liar' && index === 9 ? 'x' : 'v'),
+            decision: decision(index, node === 'faulty' && index === 9 ? 'x' : 'v'),
           });
         await log.close();
         const found: unknown[] = [];

@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process';
 import { issueCertificates } from '@hypersync/network';
 import { expect, it } from 'vitest';
 import { Metrics } from '../../src/metrics/metrics.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 
 it('the metrics of a node pass promtool', async () => {
-  const host = await handMadeHost([await realMechanism('pbft')]);
+  const host = await fixtureHost([await realMechanism('pbft')]);
   const { nodes } = issueCertificates({ nodes: [{ id: 'n1', hosts: ['127.0.0.1'] }] });
   await using running = await startNodes({ host, mechanism: 'pbft', nodes: 4 });
   const node = running.nodes[0]!;

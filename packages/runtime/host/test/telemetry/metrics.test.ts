@@ -2,8 +2,8 @@ import { issueCertificates } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Host } from '../../src/plugins/host.ts';
 import { Metrics } from '../../src/metrics/metrics.ts';
-import { handMadeHost } from '../hand-made.ts';
-import { realMechanism } from '../real.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { startNodes, type RunningNodes } from '../running-nodes.ts';
 
 /** The governance metrics, whose names have no `hypersync_` prefix. */
@@ -32,7 +32,7 @@ describe('metrics of a node', () => {
   let running: RunningNodes;
   let metrics: Metrics;
   beforeAll(async () => {
-    host = await handMadeHost([await realMechanism('pbft')]);
+    host = await fixtureHost([await realMechanism('pbft')]);
     const { nodes } = issueCertificates({ nodes: [{ id: 'n1', hosts: ['127.0.0.1'] }] });
     running = await startNodes({ host, mechanism: 'pbft', nodes: 4 });
     const [first] = running.nodes;

@@ -8,9 +8,9 @@ import type { Node } from '../../src/node/node.ts';
 import { watchNode } from '../../src/service/watch.ts';
 import { packWrite } from '../../src/state/packed-entry.ts';
 import type { WatchItem } from '../../src/telemetry/watch-buffer.ts';
-import { handMadeHost } from '../hand-made.ts';
+import { fixtureHost } from '../fixture-host.ts';
 import { ORDERED } from '../migration/harness/mechanisms.ts';
-import { realMechanism } from '../real.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 
 const PATIENT = { timeoutMs: 60_000 };
@@ -18,7 +18,7 @@ const numbers = (count: number, first = 1): number[] => Array.from({ length: cou
 const indexOf = ({ position }: Pick<Decision, 'position'>): number => ('index' in position ? position.index : 0);
 
 async function start(mechanism: string, size: number, options: Partial<CreateNodeOptions> = {}) {
-  const host = await handMadeHost([await realMechanism(mechanism)]);
+  const host = await fixtureHost([await realMechanism(mechanism)]);
   const decisions = new Map<string, Decision[]>();
   const each = (id: string): Partial<CreateNodeOptions> => {
     const seen = decisions.set(id, []).get(id)!;

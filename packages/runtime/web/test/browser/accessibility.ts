@@ -13,7 +13,7 @@ export function complaintsOf(): string[] {
   unless(document.documentElement.scrollWidth <= innerWidth, 'the page is wider than the window');
   unless(all('h1').length === 1, 'there is not one h1');
   unless(all('main').length === 1 && all('nav[aria-label]').length === 1, 'landmarks are missing');
-  unless(document.documentElement.lang !== '', 'the language is not said');
+  unless(document.documentElement.lang !== '', 'the language is not declared');
   for (const image of all('[role=img]')) unless(image.hasAttribute('aria-label'), `${name(image)} has no name`);
   for (const field of all('input, select')) unless(field.closest('label') !== null, `${name(field)} has no label`);
   for (const table of all('table')) unless(table.querySelector('caption') !== null, `${name(table)} has no caption`);

@@ -1,8 +1,8 @@
 import type { MechanismPlugin } from '@hypersync/interface';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
 import type { Host } from '../../../src/plugins/host.ts';
-import { handMadeHost, type HandMade } from '../../hand-made.ts';
-import { realMechanism } from '../../real.ts';
+import { fixtureHost, type PluginFixture } from '../../fixture-host.ts';
+import { realMechanism } from '../../real-mechanism.ts';
 
 const catalog = loadCatalog();
 
@@ -28,7 +28,7 @@ export interface Installed {
 }
 
 /** A cache, because bundling takes longer than most runs. */
-const bundled = new Map<string, Promise<{ made: HandMade; plugin: MechanismPlugin }>>();
+const bundled = new Map<string, Promise<{ made: PluginFixture; plugin: MechanismPlugin }>>();
 
 /**
  * Loads this repository's mechanisms with a tier's configuration, with every duration divided by five. It reads files,
@@ -39,14 +39,14 @@ export async function mechanismsAt(ids: readonly string[], shortLogs = false): P
   const all = await Promise.all([...new Set(ids)].map((id) => bundled.get(id)!));
   const plugins = new Map(all.map(({ plugin }) => [plugin.descriptor.id, plugin]));
   return {
-    host: await handMadeHost(
+    host: await fixtureHost(
       all.map(({ made, plugin }) => withConfig(made, shortLogs ? SHORT_LOGS[plugin.descriptor.id] : {})),
     ),
     plugins,
   };
 }
 
-function withConfig(made: HandMade, config: Readonly<Record<string, number>> | undefined): HandMade {
+function withConfig(made: PluginFixture, config: Readonly<Record<string, number>> | undefined): PluginFixture {
   return {
     ...made,
     edit: (original) => {
@@ -56,10 +56,10 @@ function withConfig(made: HandMade, config: Readonly<Record<string, number>> | u
   };
 }
 
-async function load(id: string): Promise<{ made: HandMade; plugin: MechanismPlugin }> {
+async function load(id: string): Promise<{ made: PluginFixture; plugin: MechanismPlugin }> {
   const { profile } = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
   const config = quick(effectiveConfig(catalog, 'qm-venture', id));
-  const made: HandMade = { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile }) };
+  const made: PluginFixture = { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile }) };
   const module: unknown = await import(`data:text/javascript;base64,${Buffer.from(made.source).toString('base64')}`);
   return { made, plugin: (module as { default: MechanismPlugin }).default };
 }

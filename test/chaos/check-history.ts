@@ -10,18 +10,18 @@ import type { Load } from './load.ts';
 export const HISTORY = join(tmpdir(), `hypersync-history-${process.pid}.jsonl`);
 
 /** Checks that the history is linearizable. Returns the checker's output, or throws if it is not. */
-export function judge({ lines }: Pick<Load, 'lines'>): string {
+export function checkHistory({ lines }: Pick<Load, 'lines'>): string {
   const history = lines.map((line) => JSON.stringify(line)).join('\n');
-  let said = '';
-  const out = { write: (text: string) => (said += text) };
+  let output = '';
+  const out = { write: (text: string) => (output += text) };
   const code = runLincheck({ argv: ['-'], stdout: out, stderr: out, clock: systemClock, read: () => toUtf8(history) });
-  if (code === 0) return said.trim();
+  if (code === 0) return output.trim();
   writeFileSync(HISTORY, history);
-  throw new Error(`no order explains what clients were told; the history is in ${HISTORY}\n${said}`);
+  throw new Error(`the history is not linearizable; it is saved in ${HISTORY}\n${output}`);
 }
 
 /** Throws unless the transactions, watches, leases and locks in a history kept their guarantees. */
-export function judgeStore(history: StoreHistory): void {
+export function assertStoreHistory(history: StoreHistory): void {
   const violations = checkStoreHistory(history);
   if (violations.length === 0) return;
   writeFileSync(HISTORY, `${JSON.stringify(history)}\n`);

@@ -13,7 +13,7 @@ const LINE = ['-d', '40+20', '-l', '2'];
  * Adds delay and packet loss between a host and its bridge, for kernels without netem. Routes traffic through two
  * virtual interfaces, using the Debian packages vde-switch and vde-wirefilter.
  */
-export class BadLine {
+export class DegradedLink {
   readonly #bridge: string;
   readonly #link: string;
   readonly #folder = mkdtempSync(join(tmpdir(), 'line'));
@@ -24,8 +24,8 @@ export class BadLine {
     this.#link = link;
   }
 
-  static async open(bridge: string, link: string): Promise<BadLine> {
-    const line = new BadLine(bridge, link);
+  static async open(bridge: string, link: string): Promise<DegradedLink> {
+    const line = new DegradedLink(bridge, link);
     await line.#lay();
     return line;
   }

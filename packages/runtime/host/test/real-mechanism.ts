@@ -1,14 +1,14 @@
 import { bundle } from './bundle.ts';
-import type { HandMade } from './hand-made.ts';
+import type { PluginFixture } from './fixture-host.ts';
 
 /**
  * Bundles one of this repository's mechanisms as the publisher would. It is found by name, because the host imports no
  * mechanism.
  */
-export async function realMechanism(id: string, profile: { minNodes?: number } = {}): Promise<HandMade> {
+export async function realMechanism(id: string, profile: { minNodes?: number } = {}): Promise<PluginFixture> {
   const source = await bundle(`packages/mechanisms/${id}/src/index.ts`);
   const module = (await import(`data:text/javascript;base64,${Buffer.from(source).toString('base64')}`)) as {
-    default: { descriptor: HandMade['descriptor'] };
+    default: { descriptor: PluginFixture['descriptor'] };
   };
   return { source, descriptor: module.default.descriptor, ...profile };
 }

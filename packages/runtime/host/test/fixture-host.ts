@@ -6,7 +6,7 @@ import { runtimeParts } from './bundle.ts';
 import { SEQUENCER_DESCRIPTOR, sequencerSource } from './sequencer.ts';
 
 /** A plugin fixture that takes the place of what `loadGeneration` would verify. */
-export interface HandMade {
+export interface PluginFixture {
   readonly source: string;
   readonly descriptor: {
     readonly id: string;
@@ -22,9 +22,9 @@ export interface HandMade {
   readonly swap?: ReadonlyMap<string, Uint8Array>;
 }
 
-export const SEQUENCER: HandMade = { source: sequencerSource(), descriptor: SEQUENCER_DESCRIPTOR };
+export const SEQUENCER: PluginFixture = { source: sequencerSource(), descriptor: SEQUENCER_DESCRIPTOR };
 
-export function verifiedPlugin(made: HandMade): VerifiedPlugin {
+export function verifiedPlugin(made: PluginFixture): VerifiedPlugin {
   const { id, version, guarantee, interfaceVersion } = made.descriptor;
   const files = new Map([
     ['plugin.mjs', toUtf8(made.source)],
@@ -64,8 +64,8 @@ export function verifiedPlugin(made: HandMade): VerifiedPlugin {
   };
 }
 
-export async function handMadeHost(
-  made: readonly HandMade[] = [SEQUENCER],
+export async function fixtureHost(
+  made: readonly PluginFixture[] = [SEQUENCER],
   manifest: Partial<TierManifest> = {},
   license: { token: string | null; keys: Uint8Array } = { token: null, keys: new Uint8Array() },
 ): Promise<Host> {

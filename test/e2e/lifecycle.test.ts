@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { connect, type Client } from '@hypersync/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { HostCluster } from '../chaos/cluster.ts';
-import { judge } from '../chaos/judge.ts';
+import { checkHistory } from '../chaos/check-history.ts';
 import { Load, SPARING } from '../chaos/load.ts';
 import { openLan } from '../chaos/open-lan.ts';
 import { Vendor } from './harness/vendor.ts';
@@ -72,9 +72,9 @@ describe('three hosts', () => {
     await Promise.all(THREE.map((host) => cluster.serve(host)));
     await allRun(THREE, { epoch: 1, mechanism: { id: 'raft' }, members: THREE.map((id) => ({ id })) });
     const ca = readFileSync(cluster.fileOf('a', 'ca.crt'), 'utf8');
-    const stranger = connect({ addresses: [cluster.lan.addressOf('a', 'clients')], credentials: { ca } });
-    clients.push(stranger);
-    await expect(stranger.status()).rejects.toMatchObject({ code: 'HS-2210' });
+    const unauthenticated = connect({ addresses: [cluster.lan.addressOf('a', 'clients')], credentials: { ca } });
+    clients.push(unauthenticated);
+    await expect(unauthenticated.status()).rejects.toMatchObject({ code: 'HS-2210' });
   });
 
   it('accept writes through the client', async () => {
@@ -153,7 +153,7 @@ describe('three hosts', () => {
     clients.push(cluster.client('d'));
     await load.readAll(clients.at(-1)!);
     const unknown = load.lines.filter((line) => line.info === true).length;
-    report.push(`${load.lines.length} operations, ${unknown} of unknown outcome: ${judge(load)}`);
+    report.push(`${load.lines.length} operations, ${unknown} of unknown outcome: ${checkHistory(load)}`);
     await annotate(report.join('\n'));
   });
 });
