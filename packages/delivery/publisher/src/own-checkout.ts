@@ -1,9 +1,11 @@
-import { fileURLToPath } from 'node:url';
+import { resolve } from 'node:path';
 
 /**
  * Returns the root of the checkout or npm package that contains this program, which is the default source of builds.
- * This module is three levels below the root in both.
+ * In a checkout, this module is in `packages/delivery/publisher/src`. In the package, it is bundled into
+ * `deployment/dist/programs`.
  */
 export function ownCheckout(): string {
-  return fileURLToPath(new URL('../../../..', import.meta.url)).replace(/[/\\]$/, '');
+  const isBundled = !import.meta.filename.endsWith('.ts');
+  return resolve(import.meta.dirname, isBundled ? '../../..' : '../../../..');
 }
