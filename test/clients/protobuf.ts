@@ -15,8 +15,8 @@ const cache = fileURLToPath(new URL('../../node_modules/.cache/hypersync-clients
 const MODULES = ['src/rpc', 'src/peer', 'proto', '../etcd-api/proto'];
 
 /**
- * Maps each file that buf generates to its path from packages/runtime/network. Peer frames have a hand-written codec, so
- * their generated code serves only as the reference in tests.
+ * Maps each file that buf generates to its path from packages/runtime/network. Peer frames have a hand-written codec,
+ * so their generated code serves only as the reference in tests.
  */
 const TARGETS = {
   'client_pb.ts': 'src/generated/client_pb.ts',

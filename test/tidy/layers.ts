@@ -122,7 +122,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     7,
     'packages/benchmark',
-    'agents client federation base interface governance host manifest trust store testkit',
+    'access agents client compliance federation base interface governance host manifest trust store testkit',
     '@grpc/grpc-js @nats-io/transport-node',
   ),
 ];

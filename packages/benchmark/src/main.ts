@@ -27,6 +27,7 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   'merkle-tree': async () => (await import('./mechanisms/merkle-tree.ts')).merkleTreeRows(),
   crdt: async () => (await import('./mechanisms/crdt.ts')).crdtRows(),
   approximate: async () => (await import('./mechanisms/approximate.ts')).approximateRows(),
+  'access-policy': async () => (await import('./access-policy.ts')).accessPolicyRows(),
   governance: async () => (await import('./governance.ts')).governanceRows(),
   agents: async () => (await import('./agents/agents.ts')).agentRows(),
   federation: async () => (await import('./federation/federation.ts')).federationRows(),
