@@ -8,7 +8,7 @@ import type { RegistryLogger } from './logger.ts';
 import type { SignedRole } from './tree/signed-roles.ts';
 import { createTarballStore, type TarballStore } from './tree/tarball-store.ts';
 import { readTree } from './tree/tree.ts';
-import { treeFingerprint } from './tree/tree-files.ts';
+import { publicationMarker, treeFingerprint } from './tree/tree-files.ts';
 
 /** One snapshot of the tree and everything derived from it. It is replaced atomically. */
 export interface TreeState {
@@ -29,6 +29,8 @@ export interface TreeSource {
   readonly isShared: boolean;
   /** Returns a value that changes with every publication, or null while one is in progress. */
   fingerprint(): Promise<string | null>;
+  /** Returns a value that changes when a publication starts or ends. Every request reads it, so it must be cheap. */
+  marker?(): Promise<string>;
   /** Makes the version of the last fingerprint readable. */
   open(): Promise<{ readonly directory: string; readonly tarballs: TarballStore }>;
   close(): Promise<void>;
@@ -36,12 +38,21 @@ export interface TreeSource {
 
 export function folderSource(directory: string): TreeSource {
   const opened = { directory, tarballs: createTarballStore(directory) };
-  const fingerprint = () => treeFingerprint(directory);
-  return { name: directory, isShared: false, fingerprint, open: async () => opened, close: async () => {} };
+  return {
+    name: directory,
+    isShared: false,
+    fingerprint: () => treeFingerprint(directory),
+    marker: () => publicationMarker(directory),
+    open: async () => opened,
+    close: async () => {},
+  };
 }
 
 export interface LiveTree {
-  /** Returns the latest snapshot, checking the disk for changes at most once per `recheckMs`. */
+  /**
+   * Returns the latest snapshot. It includes every publication that ended before the call. Other changes to a folder
+   * are looked for once per `recheckMs`.
+   */
   current(): Promise<TreeState>;
   /** Returns the snapshot in use, without checking the disk. */
   served(): TreeState;
@@ -86,6 +97,7 @@ export async function createLiveTree(options: LiveTreeOptions): Promise<LiveTree
   const { source, clock, logger, recheckMs } = options;
   const load = loaderOf(options);
   const logExpiries = createExpiryLog(clock, logger);
+  let checkedMarker = await source.marker?.();
   let fingerprint = await source.fingerprint();
   let state = await load();
   logExpiries(state.roles);
@@ -94,6 +106,7 @@ export async function createLiveTree(options: LiveTreeOptions): Promise<LiveTree
   let failed: string | null = null;
 
   const reload = async (): Promise<void> => {
+    const marker = await source.marker?.();
     let found: string | null = null;
     try {
       found = await source.fingerprint();
@@ -115,6 +128,8 @@ export async function createLiveTree(options: LiveTreeOptions): Promise<LiveTree
           'cannot load the updated tree; serving the previous release',
         );
       failed = found ?? message;
+    } finally {
+      checkedMarker = marker;
     }
   };
 
@@ -133,6 +148,9 @@ export async function createLiveTree(options: LiveTreeOptions): Promise<LiveTree
         // A check that is already running may have read the head before the latest publication.
         await reloading;
         if (failed === null) await check();
+      } else if ((await source.marker?.()) !== checkedMarker) {
+        await reloading;
+        await check();
       } else if (performance.now() - lastCheck >= recheckMs) {
         const checked = check();
         // While an object store fails, requests do not wait for it.

@@ -30,7 +30,7 @@ export interface RegistryServerOptions {
   /** The TLS certificate chain and key, in PEM format. Without them, the server uses plain HTTP. */
   readonly tls?: { readonly cert: string; readonly key: string };
   /**
-   * The minimum interval between checks for a new publication, in ms.
+   * The interval between checks for changes that `hyper-publish` did not make in place, such as a copied tree, in ms.
    * @default 1000
    */
   readonly recheckMs?: number;

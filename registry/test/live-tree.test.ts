@@ -21,6 +21,19 @@ async function publishRevocation(bench: Bench): Promise<void> {
   await writeVendorTree(bench.vendor, bench.tree);
 }
 
+test('the first request after a publication sees it, however recently the tree was checked', async () => {
+  await using bench = await openBench({ server: { recheckMs: 3_600_000 } });
+  const token = await bench.vendor.license('pro');
+  const journal = join(bench.tree, '.publish/journal.json');
+  mkdirSync(join(bench.tree, '.publish'));
+  writeFileSync(journal, '{}');
+  await publishRevocation(bench);
+  expect((await bench.get('/-/whoami', { token })).status).toBe(200);
+  rmSync(journal);
+  const answers = await Promise.all([1, 2, 3].map(() => bench.get('/-/whoami', { token })));
+  expect(answers.map(({ status }) => status)).toEqual([401, 401, 401]);
+});
+
 test('an inaccessible journal is an error, not an endless publication', async () => {
   const { errors, logger } = listening();
   await using bench = await openBench({ server: { logger } });

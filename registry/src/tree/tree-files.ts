@@ -97,6 +97,16 @@ export async function treeFingerprint(directory: string): Promise<string | null>
   return (await isPublishing(join(directory, JOURNAL_PATH))) ? null : found.join('\n');
 }
 
+/**
+ * Returns a value that changes when `hyper-publish` starts or finishes a publication. Unlike the fingerprint, it is cheap
+ * enough to read for every request, but it misses changes that other programs make.
+ */
+export async function publicationMarker(directory: string): Promise<string> {
+  const journal = join(directory, JOURNAL_PATH);
+  const identities = await Promise.all([identityOf(dirname(journal)), identityOf(journal)]);
+  return identities.join('\n');
+}
+
 async function isPublishing(journal: string): Promise<boolean> {
   try {
     await stat(journal);
