@@ -1,28 +1,33 @@
 // Installs the dependencies of a fresh clone. This is plain JavaScript because it runs on the system's Node (18 or
 // newer). Every other script runs on the Node version that the lock file pins.
 import { spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const modules = join(root, 'node_modules');
-const stamp = join(modules, '.hypersync-lock');
 const localNode = join(modules, '.bin', 'node');
 const floor = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines.node.replace('>=', '');
-
-const lockDigest = createHash('sha256')
-  .update(readFileSync(join(root, 'package-lock.json')))
-  .digest('hex');
 
 function fail(message, next) {
   process.stderr.write(`setup: ${message}\n       ${next}\n`);
   process.exit(78);
 }
 
+/** Whether the installed packages are the locked ones. npm lists them in node_modules when an installation ends. */
 function ready() {
-  return existsSync(stamp) && readFileSync(stamp, 'utf8').trim() === lockDigest;
+  const record = join(modules, '.package-lock.json');
+  if (!existsSync(record)) return false;
+  const installed = JSON.parse(readFileSync(record, 'utf8')).packages;
+  const locked = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')).packages;
+  return Object.entries(locked).every(([path, wanted]) => {
+    if (!path.includes('node_modules/')) return true;
+    const found = installed[path];
+    // npm leaves out the optional packages of other platforms.
+    if (found === undefined) return wanted.optional === true || wanted.devOptional === true;
+    return wanted.link ? found.resolved === wanted.resolved : found.version === wanted.version;
+  });
 }
 
 function atLeast(version, minimum) {
@@ -86,7 +91,6 @@ function install() {
       'Fix the error shown above, then run the same command again.',
     );
   }
-  writeFileSync(stamp, `${lockDigest}\n`);
 }
 
 function checkNode() {

@@ -1,6 +1,6 @@
 /**
- * Whether this is the strict run that CI uses. It fails on skipped tests, enforces the coverage threshold, takes larger
- * samples in randomized searches and includes the compatibility suite.
+ * Whether this is the strict run that CI uses. It runs every suite, fails on skipped tests, and takes larger samples in
+ * randomized searches.
  */
 export const IS_STRICT = process.env['HYPERSYNC_STRICT'] === '1' || process.env['HYPERSYNC_LONG'] === '1';
 

@@ -1,22 +1,24 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { defineConfig } from 'vitest/config';
-import { IS_STRICT } from './strict.ts';
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { LongestFirst } from './runner/sequencer.ts';
+import { INTEGRATION_FILES, SUITES, type Suite } from './runner/suites.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** Tests that need outside programs. */
-const INTEGRATION = '**/*.integration.test.ts';
-
-/** Defines one Vitest project. `test/run.ts` runs the projects in order and checks their time budgets. */
-function project(name: string, include: string[], timeoutSeconds: number, exclude: string[] = []) {
+function project({ name, include, exclude = [], timeoutSeconds }: Suite): TestProjectInlineConfiguration {
+  const isIntegration = name === 'integration';
   return {
     test: {
       name,
       root,
-      include,
-      exclude: ['**/node_modules/**', '**/dist/**', ...(name === 'integration' ? [] : [INTEGRATION]), ...exclude],
-      tags: [{ name: 'slow', description: 'Too slow for a plain `npm test`.', skip: !IS_STRICT }],
+      include: [...include],
+      exclude: ['**/node_modules/**', '**/dist/**', '.*/**', ...(isIntegration ? [] : [INTEGRATION_FILES]), ...exclude],
+      tags: [
+        { name: 'slow', description: 'A plain `npm test` skips it.', skip: process.env['HYPERSYNC_QUICK'] === '1' },
+      ],
+      // The e2e and chaos suites add network addresses, which makes Chromium drop its queued requests.
+      sequence: { groupOrder: isIntegration ? 2 : 1 },
       testTimeout: timeoutSeconds * 1000,
       hookTimeout: timeoutSeconds * 1000,
       // Conditions usually hold within milliseconds, but a busy machine can starve the signing threads for a second.
@@ -25,17 +27,10 @@ function project(name: string, include: string[], timeoutSeconds: number, exclud
       isolate: false,
       // Let Node load TypeScript. Vite turns each use of an import into a getter, which slows simulations by a third.
       experimental: { viteModuleRunner: false },
-      execArgv: [`--import=${new URL('preload.ts', import.meta.url).href}`],
+      execArgv: [`--import=${new URL('runner/preload.ts', import.meta.url).href}`],
     },
   };
 }
-
-/** Each compliance suite simulates for seconds, so they run with `sim` and without coverage overhead. */
-const COMPLIANCE = 'packages/mechanisms/*/test/compliance.test.ts';
-/** Checks the output of `npm run docs`. It belongs to `tidy` so that `npm run check` finds a stale page. */
-const GENERATED = 'packages/**/test/generated.test.ts';
-/** A real browser against a running cluster or forge. */
-const BROWSER = 'packages/{runtime/api/test/dashboard,services/federation/test/view}.test.ts';
 
 export default defineConfig({
   test: {
@@ -43,23 +38,8 @@ export default defineConfig({
     // Vitest defaults to one worker fewer than there are cores. Cluster tests mostly wait, so two cores can run three.
     maxWorkers: Math.max(3, availableParallelism() - 1),
     globalSetup: 'test/e2e/harness/shared.ts',
-    projects: [
-      project('tidy', ['test/tidy/*.test.ts', GENERATED], 60),
-      project('unit', ['{packages,registry,installer,deployment}/**/test/**/*.test.ts'], 120, [
-        COMPLIANCE,
-        BROWSER,
-        GENERATED,
-      ]),
-      project('sim', [COMPLIANCE, '{packages,test}/**/*.sim.ts'], 240),
-      project('attacks', ['test/attacks/*.test.ts'], 120),
-      project('crash', ['test/crash/*.test.ts'], 400),
-      project('e2e', ['test/e2e/**/*.test.ts'], 240),
-      project('browser', [BROWSER], 120),
-      project('integration', [INTEGRATION], 240),
-      project('chaos', ['test/chaos/*.test.ts'], 240),
-      project('compat', ['test/compat/*.test.ts'], 400),
-      project('clients', ['test/clients/*.test.ts'], 240),
-    ],
+    sequence: { sequencer: LongestFirst },
+    projects: SUITES.map(project),
     coverage: {
       provider: 'v8',
       reporter: ['text-summary'],

@@ -81,7 +81,7 @@ function namesOf(state: CatalogState): readonly string[] {
     .sort();
 }
 
-/** Formats a plan as a human-readable table. */
+/** Formats a plan as a human-readable table. The packages of new tiers are listed once, because tiers share them. */
 export function formatPlan(plan: PublicationPlan): string {
   const lines = [`Release ${plan.release.from} -> ${plan.release.to}`];
   const width = Math.max(...plan.tiers.flatMap((tier) => tier.packages.map((change) => change.package.length)));
@@ -92,11 +92,23 @@ export function formatPlan(plan: PublicationPlan): string {
     }
     lines.push(`  ${tier.title.padEnd(12)} ${tier.status}, ${tier.packages.length} packages`);
     for (const change of tier.packages) {
-      if (change.from === change.to && !change.withdrawn) continue;
+      const isListed = change.withdrawn || (tier.status !== 'new' && change.from !== change.to);
+      if (!isListed) continue;
       const move = change.from === null ? `+ ${change.to}` : `${change.from} -> ${change.to}`;
       const end = change.withdrawn ? '  (yanked, and no other version is available)' : '';
       lines.push(`      ${change.package.padEnd(width)} ${move}${end}`);
     }
   }
-  return lines.join('\n');
+  return [...lines, ...summarizeNewTiers(plan)].join('\n');
+}
+
+/** Names the packages of all new tiers, with one line for each version. */
+function summarizeNewTiers({ tiers }: PublicationPlan): readonly string[] {
+  const changes = tiers.filter(({ status }) => status === 'new').flatMap(({ packages }) => packages);
+  if (changes.length === 0) return [];
+  const lines = [...Map.groupBy(changes, ({ to }) => to)].map(([version, sameVersion]) => {
+    const names = new Set(sameVersion.map((change) => change.package.replace(/^@hypersync\/(mechanism-)?/, '')));
+    return `  ${version.padEnd(12)} ${[...names].join(', ')}`;
+  });
+  return ['Packages of the new tiers', ...lines];
 }

@@ -1,0 +1,52 @@
+# shellcheck shell=bash
+# Installs the outside programs that the jobs need. Each function does nothing if its programs are there.
+
+readonly TOOLS="${XDG_CACHE_HOME:-$HOME/.cache}/hypersync-ci"
+
+readonly DEBIAN_PACKAGES=(
+  chromium curl e2fsprogs etcd-client etcd-server g++ iproute2 jq make nats-server nginx-light openssl prometheus
+  python3-etcd3 python3-grpc-tools python3-grpcio shellcheck softhsm2 systemd
+)
+# Debian has none of these, or only old ones.
+readonly LINT_PACKAGES=(actionlint=1.7.12)
+readonly KUBERNETES_PACKAGES=(
+  kubernetes-helm=4.2.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 docker-compose=5.5.1 cosign=3.0.4 grpcurl=1.9.3
+)
+readonly CLOUD_PACKAGES=(
+  opentofu=1.11.5 terraform-provider-aws=6.46.0 terraform-provider-azurerm=4.74.0 moto=5.1.22 flask flask-cors seaweedfs=4.18
+)
+
+# Without root or apt, the programs must already be on the PATH.
+install_debian() {
+  if ! command -v apt-get >/dev/null || [ "$(id -u)" != 0 ]; then return; fi
+  local package missing=()
+  for package in "$@"; do dpkg -s "$package" >/dev/null 2>&1 || missing+=("$package"); done
+  if [ "${#missing[@]}" = 0 ]; then return; fi
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "${missing[@]}" >/dev/null
+}
+
+# Installs conda-forge packages into $TOOLS/NAME, and again whenever the list changes.
+install_conda() {
+  local prefix="$TOOLS/$1"
+  shift
+  if [ "$(cat "$prefix/.packages" 2>/dev/null)" = "$*" ]; then return; fi
+  rm -rf "$prefix"
+  micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$@"
+  echo "$*" >"$prefix/.packages"
+}
+
+install_programs() {
+  install_debian "${DEBIAN_PACKAGES[@]}"
+  install_conda kubernetes "${KUBERNETES_PACKAGES[@]}"
+  install_conda cloud "${CLOUD_PACKAGES[@]}"
+}
+
+# Set-up installs without scripts, so the PKCS#11 binding is not built yet.
+build_pkcs11_binding() {
+  if [ -e node_modules/pkcs11js/build/Release/pkcs11.node ]; then return; fi
+  npm_config_nodedir="$PWD/node_modules/node-linux-$(node -p process.arch)" npm rebuild pkcs11js --ignore-scripts=false
+}
+
+# The cloud tools come last, because moto brings a Python that must not hide the system's.
+export PATH="$TOOLS/kubernetes/bin:$PATH:$TOOLS/lint/bin:$TOOLS/cloud/bin"

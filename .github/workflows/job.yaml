@@ -1,0 +1,40 @@
+name: job
+
+on:
+  workflow_call:
+    inputs:
+      job:
+        description: A job of .ci/run.
+        type: string
+        required: true
+      minutes:
+        description: The job's time limit.
+        type: number
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ inputs.minutes }}
+    container:
+      # The tests use Debian's packages, and create network and mount namespaces as root.
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The compatibility suite builds the released commits.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: Run the job
+        env:
+          JOB: ${{ inputs.job }}
+        run: |
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+          .ci/run "$JOB"

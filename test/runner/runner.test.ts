@@ -1,0 +1,57 @@
+import { describe, expect, it } from 'vitest';
+import { REAL_ENGINE_TEST } from '../strict.ts';
+import { select } from './selection.ts';
+import { summarize, type FileReport } from './summary.ts';
+
+describe('the arguments of npm test', () => {
+  it('select the checks and the quick suites by default, and everything in strict mode', () => {
+    expect(select([], false)).toMatchObject({ hasChecks: true, isQuick: true });
+    expect(select([], false).suites).not.toContain('integration');
+    expect(select([], true)).toMatchObject({ isQuick: false, suites: expect.arrayContaining(['integration']) });
+  });
+
+  it('pass a path on to Vitest, without the checks and with its slow tests', () => {
+    const selection = select(['packages/base'], false);
+    expect(selection).toMatchObject({ hasChecks: false, isQuick: false, vitestArgs: ['packages/base'] });
+    expect(selection.suites).toContain('compat');
+    expect(selection.suites).not.toContain('integration');
+  });
+
+  it('include the integration suite if it or one of its files is named', () => {
+    expect(select(['integration', 'registry'], false)).toMatchObject({ suites: ['integration'] });
+    expect(select(['registry/test/bucket.integration.test.ts'], false).suites).toContain('integration');
+  });
+
+  it('do not mistake a test name for a suite', () => {
+    expect(select(['unit', '-t', 'crash'], false)).toMatchObject({ suites: ['unit'], vitestArgs: ['-t', 'crash'] });
+  });
+});
+
+describe('the summary of a run', () => {
+  const file = (facts: Partial<FileReport>): FileReport => ({
+    suite: 'unit',
+    path: 'a.test.ts',
+    seconds: 1,
+    passed: 1,
+    failures: [],
+    skipped: [],
+    ...facts,
+  });
+
+  it('lists the slowest file first, and counts skipped tests by reason', () => {
+    const skipped = ['x', 'y'].map((name) => ({ name, reason: 'no IPv6' }));
+    const { text, isSuccess } = summarize([file({ skipped }), file({ path: 'b.test.ts', seconds: 9999 })], false);
+    expect(text).toMatch(/b\.test\.ts\n.*a\.test\.ts\n\n2 skipped: no IPv6\n2 passed, 0 failed, 2 skipped\n$/);
+    expect(isSuccess).toBe(true);
+  });
+
+  it('fails if a test failed or none ran', () => {
+    expect(summarize([file({ failures: ['x'] })], false).isSuccess).toBe(false);
+    expect(summarize([file({ passed: 0 })], false).isSuccess).toBe(false);
+  });
+
+  it('fails in strict mode on any skip but that of the Docker engine test', () => {
+    const withSkip = (name: string) => summarize([file({ skipped: [{ name, reason: 'absent' }] })], true).isSuccess;
+    expect([withSkip('x'), withSkip(REAL_ENGINE_TEST)]).toEqual([false, true]);
+  });
+});

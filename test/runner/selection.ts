@@ -1,0 +1,35 @@
+import { SUITES } from './suites.ts';
+
+/** What one `npm test` runs. */
+export interface Selection {
+  /** Whether it runs the type checker, the linter, the formatter and the dead code check. */
+  readonly hasChecks: boolean;
+  readonly suites: readonly string[];
+  /** The paths and options that are passed on to Vitest. */
+  readonly vitestArgs: readonly string[];
+  /** Whether it skips the tests with the tag `slow`. */
+  readonly isQuick: boolean;
+}
+
+/** The Vitest options that take the next argument as a name, which may equal that of a suite. */
+const NAME_OPTIONS = new Set(['-t', '--testNamePattern', '--project']);
+
+/** Interprets the arguments of `npm test`: names of suites, `check`, and anything that Vitest accepts. */
+export function select(args: readonly string[], isStrict: boolean): Selection {
+  const known = new Set(['check', ...SUITES.map(({ name }) => name)]);
+  const isSuite = (arg: string, index: number): boolean => known.has(arg) && !NAME_OPTIONS.has(args[index - 1] ?? '');
+  const named = args.filter(isSuite);
+  const vitestArgs = args.filter((arg, index) => !isSuite(arg, index));
+  if (named.length > 0) {
+    const suites = named.filter((name) => name !== 'check');
+    return { hasChecks: named.includes('check'), suites, vitestArgs, isQuick: false };
+  }
+  if (args.length === 0) {
+    const suites = SUITES.filter(({ isDefault }) => isStrict || isDefault).map(({ name }) => name);
+    return { hasChecks: true, suites, vitestArgs, isQuick: !isStrict };
+  }
+  // The tests of a folder must pass on a machine without outside programs, so those that need one are opt-in.
+  const hasIntegration = isStrict || args.some((arg) => arg.includes('.integration'));
+  const suites = SUITES.map(({ name }) => name).filter((name) => hasIntegration || name !== 'integration');
+  return { hasChecks: false, suites, vitestArgs, isQuick: false };
+}

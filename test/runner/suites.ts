@@ -1,0 +1,36 @@
+/** @file The test suites. Each is a Vitest project. */
+
+export interface Suite {
+  readonly name: string;
+  readonly include: readonly string[];
+  readonly exclude?: readonly string[];
+  readonly timeoutSeconds: number;
+  /** Whether a plain `npm test` runs it. */
+  readonly isDefault: boolean;
+}
+
+/** Tests that need outside programs. They belong to the `integration` suite, wherever they are. */
+export const INTEGRATION_FILES = '**/*.integration.test.ts';
+
+/** Each compliance suite simulates for seconds, so they belong to `sim`. */
+const COMPLIANCE = 'packages/mechanisms/*/test/compliance.test.ts';
+/** Checks the output of `npm run docs`. It belongs to `tidy` so that `npm run check` finds a stale page. */
+const GENERATED = 'packages/**/test/generated.test.ts';
+
+export const SUITES: readonly Suite[] = [
+  { name: 'tidy', include: ['test/tidy/*.test.ts', GENERATED], timeoutSeconds: 60, isDefault: true },
+  {
+    name: 'unit',
+    include: ['{packages,registry,installer,deployment}/**/test/**/*.test.ts', 'test/{runner,harness}/*.test.ts'],
+    exclude: [COMPLIANCE, GENERATED],
+    timeoutSeconds: 120,
+    isDefault: true,
+  },
+  { name: 'attacks', include: ['test/attacks/*.test.ts'], timeoutSeconds: 120, isDefault: true },
+  { name: 'sim', include: [COMPLIANCE, '{packages,test}/**/*.sim.ts'], timeoutSeconds: 240, isDefault: true },
+  { name: 'e2e', include: ['test/{e2e,clients}/**/*.test.ts'], timeoutSeconds: 240, isDefault: true },
+  { name: 'crash', include: ['test/crash/*.test.ts'], timeoutSeconds: 400, isDefault: false },
+  { name: 'chaos', include: ['test/chaos/*.test.ts'], timeoutSeconds: 240, isDefault: false },
+  { name: 'compat', include: ['test/compat/**/*.test.ts'], timeoutSeconds: 400, isDefault: false },
+  { name: 'integration', include: [INTEGRATION_FILES], timeoutSeconds: 400, isDefault: false },
+];
