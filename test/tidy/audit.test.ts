@@ -37,7 +37,8 @@ it('lists no event that is never emitted', () => {
 
 it('names only tests that exist on the page of audit controls', () => {
   const page = read('packages/docs/operations/audit-controls.md');
-  const named = [...page.matchAll(/\[([^\]]+)\]\(\.\.\/\.\.\/\.\.\/([^)]+\.test\.ts)\)/g)];
+  const named = [...page.matchAll(/\[([^\]]+)\]\(([^)]+\.test\.ts)\)/g)];
   expect(named.length).toBeGreaterThan(20);
-  expect(named.filter(([, title, path]) => !read(path!).includes(`it('${title}'`)).map(([link]) => link)).toEqual([]);
+  const stale = named.filter(([, title, path]) => !read(`packages/docs/operations/${path}`).includes(`it('${title}'`));
+  expect(stale.map(([link]) => link)).toEqual([]);
 });

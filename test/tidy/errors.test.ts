@@ -33,7 +33,7 @@ describe('the error table', () => {
 
   it('leaves no bare Error in product code (TypeError and RangeError are for programming errors)', () => {
     const bare = sources.flatMap((path) =>
-      /packages\/(testkit|benchmark|mechanisms|consensus-kit|interface|base)\//.test(path)
+      /packages\/(sdk\/(testkit|consensus-kit|interface)|benchmark|mechanisms|base)\//.test(path)
         ? []
         : read(path)
             .split('\n')

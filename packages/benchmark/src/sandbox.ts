@@ -9,7 +9,7 @@ const IN_FLIGHT = 64;
 const ROUNDS = 12;
 const COSTS = new URL('../../runtime/host/test/sandbox/sandbox-cost.ts', import.meta.url);
 
-/** The signature of the measurement in `packages/runtime/host/test/sandbox/sandbox-cost.ts`, which needs host internals. */
+/** The signature of the measurement, which is among the host's tests because it needs host internals. */
 type SandboxCost = (
   mechanism: string,
   options: { readonly nodes: number; readonly inFlight: number; readonly rounds: number },
