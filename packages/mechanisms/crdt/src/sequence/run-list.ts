@@ -1,19 +1,7 @@
-import type { Run } from './run.ts';
+import type { Branch, Leaf, Run } from './run.ts';
 
 const LEAF_SIZE = 32;
 const BRANCH_SIZE = 32;
-
-export interface Leaf {
-  parent: Branch | null;
-  readonly runs: Run[];
-  visible: number;
-}
-
-interface Branch {
-  parent: Branch | null;
-  readonly children: (Leaf | Branch)[];
-  visible: number;
-}
 
 const isLeaf = (node: Leaf | Branch): node is Leaf => 'runs' in node;
 

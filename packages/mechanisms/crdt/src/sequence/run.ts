@@ -1,8 +1,19 @@
 import type { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
+import type { Address } from '../address.ts';
 import { readDot, writeDot, type Dot } from '../dots.ts';
 import { readContent, writeContent, type Content } from './content.ts';
-import type { Leaf } from './run-list.ts';
-import type { Sequence } from './sequence.ts';
+
+export interface Leaf {
+  parent: Branch | null;
+  readonly runs: Run[];
+  visible: number;
+}
+
+export interface Branch {
+  parent: Branch | null;
+  readonly children: (Leaf | Branch)[];
+  visible: number;
+}
 
 /**
  * The serialized form of a run: elements of one author with consecutive dots, each the right child of the previous one.
@@ -20,6 +31,15 @@ export interface RunRecord {
   readonly content: Content | null;
 }
 
+/** The sequence that a run belongs to, as seen by code that finds the run by its dot. `Sequence` implements it. */
+export interface RunOwner {
+  readonly address: Address;
+  readonly isEmpty: boolean;
+  cutOut(run: Run, from: number, to: number): Run;
+  delete(run: Run, from: number, to: number): void;
+  collect(start: Run): void;
+}
+
 const NONE: readonly Run[] = [];
 
 /** A run in its sequence's tree and list. Only its first element has left children, only its last has right ones. */
@@ -28,7 +48,7 @@ export class Run {
   readonly start: number;
   length: number;
   content: Content | null;
-  readonly sequence: Sequence;
+  readonly sequence: RunOwner;
   parent: Run | null = null;
   left = false;
   /** Sort key among siblings. Null means the first dot. */
@@ -39,7 +59,7 @@ export class Run {
   /** Whether this is a causally stable tombstone, which can get no new children. */
   collectable = false;
 
-  constructor(sequence: Sequence, author: number, start: number, length: number, content: Content | null) {
+  constructor(sequence: RunOwner, author: number, start: number, length: number, content: Content | null) {
     this.sequence = sequence;
     this.author = author;
     this.start = start;

@@ -1,10 +1,10 @@
+import type { Address } from '../address.ts';
 import type { Dot, DotRange } from '../dots.ts';
 import type { ObjectTree } from '../object-tree.ts';
-import type { Address } from '../address.ts';
 import { ElementSum } from './element-sum.ts';
-import { RunIndex } from './run-index.ts';
-import type { Run, RunRecord } from './run.ts';
 import type { SequencePart } from './placement.ts';
+import { RunIndex } from './run-index.ts';
+import type { Run, RunOwner, RunRecord } from './run.ts';
 import { Sequence, type SequenceContext } from './sequence.ts';
 
 /** Approximate size of a run in bytes, excluding its content. */
@@ -119,7 +119,7 @@ export class SequenceStore implements SequenceContext {
 
   /** Returns the runs, including tombstones, that overlap `ranges`, each trimmed to start within its range. */
   parts(ranges: readonly DotRange[]): SequencePart[] {
-    const bySequence = new Map<Sequence, Map<Run, RunRecord>>();
+    const bySequence = new Map<RunOwner, Map<Run, RunRecord>>();
     for (const { author, counter, length } of ranges) {
       for (const run of this.index.within(author, counter, counter + length - 1)) {
         let records = bySequence.get(run.sequence);
@@ -147,8 +147,9 @@ export class SequenceStore implements SequenceContext {
   collect(ranges: readonly DotRange[]): void {
     const marked = this.markCollectable(ranges);
     for (const run of marked) run.sequence.collect(run);
+    const owners: Set<RunOwner> = this.#all;
     for (const { sequence } of marked) {
-      if (!sequence.isEmpty || !this.#all.delete(sequence)) continue;
+      if (!sequence.isEmpty || !owners.delete(sequence)) continue;
       this.#tree.find(sequence.address.name, sequence.address.path)?.drop(sequence.address.type);
     }
   }

@@ -1,11 +1,11 @@
 import { ByteWriter } from '@hypersync/consensus-kit';
-import { lastOf, type Dot, type DotRange } from '../dots.ts';
 import { TEXT, writeAddress, type Address } from '../address.ts';
-import { joinContents, contentBytes, sliceOf, type Content } from './content.ts';
+import { lastOf, type Dot, type DotRange } from '../dots.ts';
+import { contentBytes, joinContents, sliceOf, type Content } from './content.ts';
 import { seedsOf, type ElementSum, type Seeds } from './element-sum.ts';
-import { RunList } from './run-list.ts';
-import { Run, type RunRecord } from './run.ts';
 import type { RunIndex } from './run-index.ts';
+import { RunList } from './run-list.ts';
+import { Run, type RunOwner, type RunRecord } from './run.ts';
 
 /** Limits to which a run grows by appending, because every change rewrites its whole record. */
 const MAX_RUN_ELEMENTS = 512;
@@ -54,7 +54,7 @@ const START: Dot = { author: -1, counter: 0 };
  * tombstone. A stable tombstone can therefore be collected if it is a leaf, or if it has one child, which inherits its
  * position and key.
  */
-export class Sequence {
+export class Sequence implements RunOwner {
   readonly address: Address;
   readonly isText: boolean;
   readonly #context: SequenceContext;
