@@ -2,15 +2,15 @@ import {
   ByteReader,
   ByteWriter,
   FrontierCut,
-  type Vector,
   readVector,
-  writeVector,
   SessionTable,
+  writeVector,
   zeroVector,
+  type Vector,
 } from '@hypersync/consensus-kit';
 import type { DurableImage, Epoch, KeyedValues, NodeId } from '@hypersync/interface';
-import type { TransferredState, PastRumour } from './state-transfer.ts';
 import { readRumour, VALUE_BYTES, writeRumour, type Rumour } from './rumour.ts';
+import type { PastRumour, TransferredState } from './transferred-state.ts';
 
 /*
  * Format version of the durable state, which has these records:

@@ -1,17 +1,17 @@
 import {
-  type StateWriter,
-  type Vector,
+  covers,
   equalVectors,
   joinVectors,
   raised,
   zeroVector,
-  covers,
+  type StateWriter,
+  type Vector,
 } from '@hypersync/consensus-kit';
 import type { RejectReason } from '@hypersync/interface';
 import type { GossipConfig } from './config.ts';
 import type { Restored } from './image.ts';
-import { NO_TRANSFERRED_STATE, type TransferredState, writeTransferredState } from './state-transfer.ts';
 import { messageCost, rumourBytes, VALUE_BYTES, writeRumour, type Rumour } from './rumour.ts';
+import { NO_TRANSFERRED_STATE, writeTransferredState, type TransferredState } from './transferred-state.ts';
 
 /** How far above an origin's first gap rumours are accepted. Push-pull delivers later ones again. */
 const WINDOW = 4_096;

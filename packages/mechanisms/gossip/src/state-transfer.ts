@@ -1,35 +1,13 @@
-import {
-  type ByteWriter,
-  type StateFormat,
-  stateTransferHooks,
-  readEntries,
-  encodeFinalState,
-  writeEntries,
-} from '@hypersync/consensus-kit';
-import type { KeyedValues, NodeId } from '@hypersync/interface';
+import { encodeFinalState, readEntries, stateTransferHooks, type StateFormat } from '@hypersync/consensus-kit';
+import type { NodeId } from '@hypersync/interface';
 import { initialImage, readPastRumour } from './image.ts';
 import type { RumourStore } from './rumour-store.ts';
+import { writeTransferredState, type PastRumour, type TransferredState } from './transferred-state.ts';
 
 /** The key under which rumours appear in mechanisms that require a key. */
 const UNKEYED = 'value';
 /** Maximum size of the state imported from another mechanism, which stays in memory for the whole epoch. */
 const MAX_IMPORT_BYTES = 64 * 1024 * 1024;
-
-/** A rumour from an earlier epoch. `origin` is empty if the value came from another mechanism. */
-export interface PastRumour {
-  readonly origin: NodeId;
-  readonly value: Uint8Array;
-}
-
-/** The state transferred from the previous epoch. It is identical on all members. */
-export interface TransferredState {
-  /** Oldest first. Each new rumour, from any origin, evicts the oldest. */
-  readonly rumours: readonly PastRumour[];
-  /** Keyed values imported from other mechanisms. Read-only. */
-  readonly entries: readonly KeyedValues[];
-}
-
-export const NO_TRANSFERRED_STATE: TransferredState = { rumours: [], entries: [] };
 
 /** Returns the recent rumours, oldest first, including those of earlier epochs. Depends only on the frontier. */
 function latest(members: readonly NodeId[], store: RumourStore): readonly PastRumour[] {
@@ -54,11 +32,6 @@ export function valuesUnder(key: string, members: readonly NodeId[], store: Rumo
   const wanted = key === '' || key === UNKEYED ? rumours : rumours.filter(({ origin }) => origin === key);
   const before = store.past.entries.find((entry) => entry.key === key)?.values ?? [];
   return [...before, ...wanted.map(({ value }) => value)];
-}
-
-export function writeTransferredState(writer: ByteWriter, { rumours, entries }: TransferredState): void {
-  writer.list(rumours, (inner, { origin, value }) => inner.string(origin).bytes(value));
-  writeEntries(writer, entries);
 }
 
 const stateFormat: StateFormat<TransferredState> = {
