@@ -1,4 +1,3 @@
-import type { NodeId } from '@hypersync/interface';
 import {
   ByteReader,
   ByteWriter,
@@ -11,12 +10,12 @@ import {
   type Snapshot,
 } from '@hypersync/consensus-kit';
 import { verifyPendingEvidence } from '@hypersync/governance';
-import { makeGuard } from './faults/accountability.ts';
+import type { NodeId } from '@hypersync/interface';
 import { tipOf, type FullBlock, type Tip } from './chain/block.ts';
 import { advance, commitBy } from './committing.ts';
 import { LeaderSchedule } from './leaders.ts';
 import { encodeMessage } from './messages.ts';
-import type { State } from './state.ts';
+import { makeGuard, type State } from './state.ts';
 
 /**
  * Proposes a snapshot of `state`, the application state at decision `index`. The log is truncated once a quorum signs

@@ -1,33 +1,33 @@
-import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, StoreOp, Token } from '@hypersync/interface';
 import {
   Authenticator,
   BATCH_OVERHEAD,
-  SignedBatchPool,
-  RequestTracker,
   Compaction,
   EffectsBuilder,
   Inbox,
   Ledger,
   OPERATION_OVERHEAD,
+  RequestTracker,
   Savepoints,
   ServingBudget,
+  SignedBatchPool,
   StateWriter,
   WeightTable,
-  type SignedBatch,
   type LedgerOptions,
+  type SignedBatch,
 } from '@hypersync/consensus-kit';
-import type { ByzantineGuard, PendingEvidenceCheck } from '@hypersync/governance';
-import { makeGuard, MAX_PAYLOAD } from './faults/accountability.ts';
-import { VoteSet } from './vote-set.ts';
-import { domainOf, genesisQc, genesisTip, type Block, type Shape, type Tip } from './chain/block.ts';
+import { ByzantineGuard, type PendingEvidenceCheck } from '@hypersync/governance';
+import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, StoreOp, Token } from '@hypersync/interface';
 import { BlockTree, type Committed } from './chain/block-tree.ts';
+import { domainOf, genesisQc, genesisTip, type Block, type Shape, type Tip } from './chain/block.ts';
 import type { QuorumCertificate, Statement, TimeoutCertificate } from './chain/certificate.ts';
 import { mergeConfig, type Config } from './config.ts';
-import { PeerCertificates } from './faults/forensics.ts';
+import { MAX_PAYLOAD, offenceOf } from './faults/evidence.ts';
+import { PeerCertificates } from './faults/peer-certificates.ts';
 import { Journal, type Restored } from './journal.ts';
 import { LeaderSchedule } from './leaders.ts';
 import type { Message } from './messages.ts';
 import { SafetyRules } from './safety.ts';
+import { VoteSet } from './vote-set.ts';
 
 export interface Proposal {
   readonly block: Block;
@@ -372,4 +372,8 @@ function makeSetup(init: MechanismInit, shape: Shape, incarnation: number, leade
     },
     leaders,
   };
+}
+
+export function makeGuard({ self, table, epoch }: Pick<Setup, 'self' | 'table' | 'epoch'>): ByzantineGuard {
+  return new ByzantineGuard({ self, members: table, epoch, conflict: offenceOf, maxPayload: MAX_PAYLOAD });
 }

@@ -1,12 +1,12 @@
-import type { NodeId } from '@hypersync/interface';
 import type { Signed } from '@hypersync/consensus-kit';
-import { ByzantineGuard, decodeEvidence, encodeEvidence, signedStatements } from '@hypersync/governance';
-import type { SignedTimeout } from '../vote-set.ts';
+import { decodeEvidence, encodeEvidence, signedStatements } from '@hypersync/governance';
+import type { NodeId } from '@hypersync/interface';
 import { MAX_EVIDENCE } from '../chain/block.ts';
 import { encodeStatement, type Statement, type Vote } from '../chain/certificate.ts';
-import { offenceOf } from './evidence.ts';
 import type { SignedVote } from '../messages.ts';
-import type { Proposal, Setup, State } from '../state.ts';
+import type { Proposal, State } from '../state.ts';
+import type { SignedTimeout } from '../vote-set.ts';
+import { MAX_PAYLOAD, offenceOf } from './evidence.ts';
 
 /**
  * Records a vote and checks it against the voter's earlier statements. A conflict is evidence, which the guard stores
@@ -49,13 +49,6 @@ function violatesLock(vote: Vote, later: Vote): boolean {
 /** Returns whether over 1/3 of the weight is proven faulty, in which case no guarantee holds. */
 export function exceedsFaultBound(s: State): boolean {
   return s.setup.table.hasOneThird(s.guard.provenEvidence().map(({ culprit }) => culprit));
-}
-
-/** Maximum size of a signed statement, in bytes. */
-export const MAX_PAYLOAD = 64;
-
-export function makeGuard({ self, table, epoch }: Pick<Setup, 'self' | 'table' | 'epoch'>): ByzantineGuard {
-  return new ByzantineGuard({ self, members: table, epoch, conflict: offenceOf, maxPayload: MAX_PAYLOAD });
 }
 
 /** Returns the member that evidence accuses, or null if it proves nothing. Signatures are not verified here. */

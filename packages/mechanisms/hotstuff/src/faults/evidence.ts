@@ -1,5 +1,8 @@
 import { decodeStatement, isSameId, isSameVote, type Statement } from '../chain/certificate.ts';
 
+/** Maximum size of a signed statement, in bytes. */
+export const MAX_PAYLOAD = 64;
+
 /**
  * The kinds of provable misbehavior. Each is a pair of statements that no honest member signs:
  * - `double-proposal` and `double-vote`: two different proposals or votes in one round.

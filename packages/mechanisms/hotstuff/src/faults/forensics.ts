@@ -1,8 +1,7 @@
-import type { StateWriter } from '@hypersync/consensus-kit';
-import { accuse, exceedsFaultBound, timeoutOf, voteOf } from './accountability.ts';
 import type { QuorumCertificate, TimeoutCertificate } from '../chain/certificate.ts';
 import { encodeMessage, MAX_TESTIMONY_CERTIFICATES, type Message } from '../messages.ts';
 import type { State } from '../state.ts';
+import { accuse, exceedsFaultBound, timeoutOf, voteOf } from './accountability.ts';
 
 /**
  * @file Identifies the faulty members after a fork (Sheng et al., "BFT Protocol Forensics", CCS 2021).
@@ -26,23 +25,6 @@ const MAX_TESTIMONY_BYTES = 1024 * 1024;
 const MAX_PEER_CERTIFICATES = 1024;
 /** Number of times that the testimony is resent to each peer, in case of message loss. */
 const REPETITIONS = 4;
-
-/** Certificates received in peers' testimonies. */
-export class PeerCertificates {
-  readonly qcs = new Map<string, QuorumCertificate>();
-  readonly tcs = new Map<string, TimeoutCertificate>();
-
-  clone(): PeerCertificates {
-    const copy = new PeerCertificates();
-    for (const [key, qc] of this.qcs) copy.qcs.set(key, qc);
-    for (const [key, tc] of this.tcs) copy.tcs.set(key, tc);
-    return copy;
-  }
-
-  writeTo(state: StateWriter): void {
-    state.set(new Set(this.qcs.keys())).set(new Set(this.tcs.keys()));
-  }
-}
 
 /** Returns a TC's deduplication key. TCs with the same round and `highRound` are equivalent as evidence. */
 function keyOf({ round, highRound }: TimeoutCertificate): string {
