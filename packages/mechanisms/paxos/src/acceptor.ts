@@ -1,8 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
-import { stepDown } from './election.ts';
 import type { AcceptMessage, DecideMessage, SyncMessage } from './messages.ts';
-import { decide, promiseTo, send, type PaxosNode } from './node.ts';
+import { decide, promiseTo, replyAccepted, send, stepDown, type PaxosNode } from './node.ts';
 import { submitQueued } from './proposals.ts';
 import { resendReads } from './reads.ts';
 import { startPull } from './transfer.ts';
@@ -86,10 +85,6 @@ export function onAccept(node: PaxosNode, from: NodeId, m: AcceptMessage): void 
     learnDecided(node, m.decided);
   }
   replyAccepted(node, from, m.from > length);
-}
-
-export function replyAccepted(node: PaxosNode, to: NodeId, gap: boolean): void {
-  send(node, to, { type: 'accepted', ballot: node.accepted, length: node.log.length, gap }, 'all');
 }
 
 export function onDecide(node: PaxosNode, m: DecideMessage): void {

@@ -1,5 +1,5 @@
 import type { PlainData, StateWriter } from '@hypersync/consensus-kit';
-import type { LeaderState } from './leader.ts';
+import type { LeaderState } from './node-types.ts';
 import type { PaxosNode } from './node.ts';
 
 /** Deep-copies a node between steps. Entries, snapshots and byte arrays are immutable, so they are shared. */

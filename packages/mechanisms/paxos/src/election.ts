@@ -1,51 +1,10 @@
-import { SUSPECT_PHI, type Micros, type NodeId } from '@hypersync/interface';
+import { SUSPECT_PHI, type NodeId } from '@hypersync/interface';
 import { compareBallots, NO_BALLOT, sameBallot, type Ballot } from './ballot.ts';
-import { progressOf, lead, awaitNewPromise } from './leader.ts';
+import { progressOf } from './leader-log.ts';
+import { awaitNewPromise, lead } from './leader.ts';
 import type { ElectionMessage, NackMessage } from './messages.ts';
-import { send, type PaxosNode } from './node.ts';
-
-/**
- * State of Ballot Leader Election (figure 4 of the Omni-Paxos paper). In each round, a node collects ballots from
- * heartbeat replies and elects the highest ballot of a quorum-connected node. A quorum-connected node that does not
- * hear the leader raises its own ballot above the leader's. No votes are needed, so one quorum-connected node is enough
- * for progress.
- */
-export interface Election {
-  /** This node's ballot. */
-  ballot: Ballot;
-  /** The highest ballot elected so far. */
-  leader: Ballot;
-  /** Whether this node was quorum-connected in its last complete round. */
-  connected: boolean;
-  /** Whether this node is eligible to lead. False after it failed to fetch the log, until it next synchronizes. */
-  fit: boolean;
-  /** Peers that replied in the last complete round. */
-  alive: readonly NodeId[];
-  round: number;
-  endsAt: Micros;
-  replies: Map<NodeId, { readonly ballot: Ballot; readonly connected: boolean }>;
-  /** Number of replies that ends the round early; null if the round runs to its timeout. */
-  enough: number | null;
-  /** Whether this round has already been shortened because the leader was suspected. */
-  hurried: boolean;
-}
-
-export function initialElection(self: NodeId, promise: Ballot, now: Micros): Election {
-  // Never lead the same ballot after a restart: the previous incarnation may have sent entries that it did not persist.
-  const n = promise.pid === self ? promise.n + 1 : 0;
-  return {
-    ballot: { n, pid: self },
-    leader: promise,
-    connected: true,
-    fit: true,
-    alive: [],
-    round: 0,
-    endsAt: now,
-    replies: new Map(),
-    enough: null,
-    hurried: false,
-  };
-}
+import type { Election } from './node-types.ts';
+import { send, stepDown, type PaxosNode } from './node.ts';
 
 export function endRound(node: PaxosNode): void {
   const { election } = node;
@@ -137,23 +96,6 @@ function elect(node: PaxosNode, ballot: Ballot): void {
   } else {
     leadAbove(node, node.promise);
   }
-}
-
-/** Stops leading and discards the state collected for this node's ballot. */
-export function stepDown(node: PaxosNode): void {
-  if (node.leading === null) return;
-  node.leading = null;
-  node.pull = null;
-  if (node.following?.pid === node.self) node.following = null;
-}
-
-/**
- * Steps down because this node cannot fetch the log it needs. It stops advertising itself as quorum-connected, so the
- * other nodes raise their ballots.
- */
-export function declineLeadership(node: PaxosNode): void {
-  node.election.fit = false;
-  stepDown(node);
 }
 
 /** Resends unanswered heartbeats within the round, so that a lossy link is not mistaken for a failed one. */

@@ -1,22 +1,9 @@
-import type { Input, Micros, NodeId, Ticket } from '@hypersync/interface';
+import type { Input, NodeId, Ticket } from '@hypersync/interface';
 import { sameBallot, type Ballot } from './ballot.ts';
 import { decisionsOf } from './delivery.ts';
 import { takeOver } from './election.ts';
 import { send, type PaxosNode } from './node.ts';
 import { leaderOf } from './proposals.ts';
-
-/**
- * A leadership transfer in progress. The leader asks an acceptor to lead a higher ballot, and keeps serving until that
- * ballot's Prepare arrives. Any node may start a ballot at any time, so this cannot affect safety.
- */
-export interface Handover {
-  readonly ticket: Ticket;
-  /** The successor that the request named; null if any will do. */
-  readonly to: NodeId | null;
-  readonly deadline: Micros;
-  /** Number of times that a successor was asked. */
-  readonly attempts: number;
-}
 
 export function onTransfer(node: PaxosNode, { ticket, to }: Extract<Input<'total-order'>, { t: 'transfer' }>): void {
   node.fx.open(ticket);

@@ -1,52 +1,12 @@
-import type { Micros, NodeId } from '@hypersync/interface';
-import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
-import { operationKey, sizeOfEntry, type Entry, type OperationId } from './entry.ts';
+import type { NodeId } from '@hypersync/interface';
+import { sendSync, startSync } from './adoption.ts';
+import type { Ballot } from './ballot.ts';
+import { sizeOfEntry, type Entry } from './entry.ts';
+import { progressOf } from './leader-log.ts';
 import type { AcceptedMessage, PromiseMessage } from './messages.ts';
+import type { AcceptorProgress, LeaderState } from './node-types.ts';
 import { decide, isAcceptorDurable, promiseTo, send, type PaxosNode } from './node.ts';
-import { submitQueued, type SeenForwards } from './proposals.ts';
-import { resendReads, type LeaderRead } from './reads.ts';
-import { keepLogFor, startPull } from './transfer.ts';
-
-/** The leader's replication state for one acceptor. */
-export interface AcceptorProgress {
-  /**
-   * `promise`: awaiting its promise. `sync`: it is receiving the initial log. `accept`: entries are pipelined to it.
-   */
-  mode: 'promise' | 'sync' | 'accept';
-  sync: { readonly from: number; readonly to: number } | null;
-  /** Length of this ballot's log that the acceptor has made durable. */
-  acked: number;
-  /** Entries up to this index have been sent. */
-  sent: number;
-  inflightBytes: number;
-  /** `acked` at the last tick. If it has not moved while entries are in flight, some may have been lost. */
-  ackedAtTick: number;
-  /** Position and time of the last resend after a reported gap, so that one loss causes only one resend. */
-  rewound: { readonly length: number; readonly at: Micros } | null;
-  told: number;
-  /** Latest read confirmation round that the acceptor acknowledged in this ballot. */
-  round: number;
-}
-
-/** The state of a leader in its ballot. It adopts a log in the prepare phase and extends it in the accept phase. */
-export interface LeaderState {
-  readonly ballot: Ballot;
-  phase: 'prepare' | 'accept';
-  readonly promises: Map<NodeId, PromiseMessage>;
-  /** The adopted log: the ballot in which it was last accepted, and its length. */
-  adopted: { readonly from: Ballot; readonly length: number };
-  readonly acceptors: Map<NodeId, AcceptorProgress>;
-  /** Whether a write quorum has accepted the initial log. After that, lower ballots can decide nothing outside it. */
-  opened: boolean;
-  round: number;
-  /** Reads awaiting confirmation, keyed by origin, incarnation and read ID. */
-  readonly reads: Map<string, LeaderRead>;
-  readonly seen: Map<NodeId, SeenForwards>;
-  undecidedBytes: number;
-  stopInLog: boolean;
-  /** Client operations in the log that are not yet delivered locally. `sessions` covers the delivered ones. */
-  readonly undelivered: Set<string>;
-}
+import { keepLogFor } from './transfer.ts';
 
 function newProgress(): AcceptorProgress {
   return {
@@ -89,104 +49,6 @@ export function onPromise(node: PaxosNode, from: NodeId, m: PromiseMessage): voi
   if (progress === null || progress.mode !== 'promise') return;
   node.leading!.promises.set(from, m);
   if (node.leading!.phase === 'accept') startSync(node, from, progress, m);
-}
-
-export function progressOf(node: PaxosNode, from: NodeId, ballot: Ballot): AcceptorProgress | null {
-  const { leading } = node;
-  return leading !== null && sameBallot(leading.ballot, ballot) ? (leading.acceptors.get(from) ?? null) : null;
-}
-
-/**
- * Adopts a log once a read quorum has promised. Among the promises, the longest log of the highest accepted ballot
- * contains every decided entry (section 4.2 of the paper).
- */
-export function tryAdopt(node: PaxosNode): void {
-  const { leading } = node;
-  if (leading === null || leading.phase !== 'prepare' || node.pull !== null || !isAcceptorDurable(node)) return;
-  if (leading.promises.size + 1 < node.settings.readQuorum) return;
-  let best: { readonly pid: NodeId; readonly accepted: Ballot; readonly length: number } = {
-    pid: node.self,
-    accepted: node.accepted,
-    length: node.log.length,
-  };
-  for (const [pid, { accepted, length }] of leading.promises) {
-    const order = compareBallots(accepted, best.accepted);
-    if (order > 0 || (order === 0 && length > best.length)) best = { pid, accepted, length };
-  }
-  leading.adopted = { from: best.accepted, length: best.length };
-  if (best.pid === node.self) adopt(node, leading);
-  else {
-    // Undecided local entries can be kept only if both logs were accepted in the same ballot.
-    const from = sameBallot(best.accepted, node.accepted) ? node.log.length : node.decided;
-    startPull(node, { peer: best.pid, ballot: leading.ballot, from, to: best.length }, []);
-  }
-}
-
-/** Accepts the complete initial log in this ballot and starts synchronizing every acceptor that has promised. */
-export function adopt(node: PaxosNode, leading: LeaderState): void {
-  node.accepted = leading.ballot;
-  node.acceptorDirty = true;
-  leading.phase = 'accept';
-  for (const { decided } of leading.promises.values()) decide(node, Math.min(decided, node.log.length));
-  for (let index = node.delivered + 1; index <= node.log.length; index++) {
-    const entry = node.log.at(index);
-    if (entry === undefined) continue;
-    trackEntry(leading, entry);
-    if (index > node.decided) leading.undecidedBytes += sizeOfEntry(entry);
-  }
-  if (node.sealedAt > 0) leading.stopInLog = true;
-  for (const [peer, promise] of leading.promises) startSync(node, peer, leading.acceptors.get(peer)!, promise);
-  submitQueued(node);
-  resendReads(node);
-}
-
-/**
- * Starts synchronizing an acceptor from the index up to which its log is known to match: its end if it was accepted in
- * this ballot or the adopted one, otherwise its decided index.
- */
-function startSync(node: PaxosNode, peer: NodeId, progress: AcceptorProgress, promise: PromiseMessage): void {
-  const { ballot, adopted } = node.leading!;
-  let from = Math.min(promise.decided, node.log.length);
-  if (sameBallot(promise.accepted, ballot)) from = promise.length;
-  else if (sameBallot(promise.accepted, adopted.from)) from = Math.min(promise.length, adopted.length);
-  progress.mode = 'sync';
-  progress.sync = { from, to: node.log.length };
-  sendSync(node, peer, progress, true);
-}
-
-/**
- * Sends AcceptSync. The first one carries as many entries as fit, usually all of them. The acceptor fetches the rest.
- */
-function sendSync(node: PaxosNode, peer: NodeId, { sync }: AcceptorProgress, first: boolean): void {
-  const { from, to } = sync!;
-  const { ballot } = node.leading!;
-  const entries = first && from >= node.log.base ? node.log.slice(from, to, node.settings.maxAcceptBytes) : [];
-  send(node, peer, { type: 'sync', ballot, from, to, entries }, 'acceptor', 'bulk');
-}
-
-/** Phase 2a: appends one entry to the leader's log. */
-export function appendOwn(node: PaxosNode, entry: Entry): void {
-  const leading = node.leading!;
-  node.log.append([entry]);
-  leading.undecidedBytes += sizeOfEntry(entry);
-  trackEntry(leading, entry);
-}
-
-function trackEntry(leading: LeaderState, entry: Entry): void {
-  if (entry.kind === 'stop') leading.stopInLog = true;
-  if (entry.session !== 0) leading.undelivered.add(operationKey(entry));
-}
-
-/**
- * Returns whether the operation is already in the leader's log, in which case a retry is not appended. Leaders only
- * adopt whole logs and extend them, so no log contains an operation twice, and the log index equals the decision index.
- */
-export function hasOperation(node: PaxosNode, leading: LeaderState, { session, sequence }: OperationId): boolean {
-  if (session === 0) return false;
-  return (
-    leading.undelivered.has(operationKey({ session, sequence })) ||
-    node.sessions.find(session, sequence, node.delivered) > 0
-  );
 }
 
 export function onAccepted(node: PaxosNode, from: NodeId, m: AcceptedMessage): void {

@@ -1,3 +1,4 @@
+import { EffectsBuilder, type Sessions } from '@hypersync/consensus-kit';
 import type {
   DurableImage,
   Epoch,
@@ -9,18 +10,12 @@ import type {
   StoreOp,
   Token,
 } from '@hypersync/interface';
-import { EffectsBuilder, type Sessions } from '@hypersync/consensus-kit';
 import { sameBallot, type Ballot } from './ballot.ts';
 import { readSettings, type Settings } from './config.ts';
-import { initialElection, type Election } from './election.ts';
-import type { Handover } from './handover.ts';
-import type { LeaderState } from './leader.ts';
 import type { SequenceLog } from './log.ts';
 import { encodeMessage, type Message } from './messages.ts';
-import type { Proposal } from './proposals.ts';
-import type { PendingRead } from './reads.ts';
+import type { Election, Handover, LeaderState, PendingRead, Proposal, Pull } from './node-types.ts';
 import { putAcceptor, putNumber, putSnapshot, restore, type Snapshot } from './storage.ts';
-import type { Pull } from './transfer.ts';
 
 /**
  * What must be durable before a message is sent: nothing, the incarnation number (`boot`), also the promised and
@@ -202,4 +197,42 @@ function gateToken(node: PaxosNode, gate: Gate): Token {
 /** Returns whether the current promised and accepted ballots are durable. */
 export function isAcceptorDurable(node: PaxosNode): boolean {
   return !node.acceptorDirty && node.acceptorToken <= node.fx.durable;
+}
+
+export function initialElection(self: NodeId, promise: Ballot, now: Micros): Election {
+  // Never lead the same ballot after a restart: the previous incarnation may have sent entries that it did not persist.
+  const n = promise.pid === self ? promise.n + 1 : 0;
+  return {
+    ballot: { n, pid: self },
+    leader: promise,
+    connected: true,
+    fit: true,
+    alive: [],
+    round: 0,
+    endsAt: now,
+    replies: new Map(),
+    enough: null,
+    hurried: false,
+  };
+}
+
+/** Stops leading and discards the state collected for this node's ballot. */
+export function stepDown(node: PaxosNode): void {
+  if (node.leading === null) return;
+  node.leading = null;
+  node.pull = null;
+  if (node.following?.pid === node.self) node.following = null;
+}
+
+/**
+ * Steps down because this node cannot fetch the log it needs. It stops advertising itself as quorum-connected, so the
+ * other nodes raise their ballots.
+ */
+export function declineLeadership(node: PaxosNode): void {
+  node.election.fit = false;
+  stepDown(node);
+}
+
+export function replyAccepted(node: PaxosNode, to: NodeId, gap: boolean): void {
+  send(node, to, { type: 'accepted', ballot: node.accepted, length: node.log.length, gap }, 'all');
 }

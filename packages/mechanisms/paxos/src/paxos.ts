@@ -1,3 +1,4 @@
+import { StateWriter } from '@hypersync/consensus-kit';
 import type {
   ConsensusMechanism,
   DurableImage,
@@ -8,16 +9,15 @@ import type {
   NodeId,
   Status,
 } from '@hypersync/interface';
-import { StateWriter } from '@hypersync/consensus-kit';
 import { acceptLeader, onAccept, onDecide, onPrepare, onSync } from './acceptor.ts';
 import type { Ballot } from './ballot.ts';
 import { cloneNode, writeNode } from './copy.ts';
 import { decisionsOf, deliver } from './delivery.ts';
 import { descriptor } from './descriptor.ts';
-import type { Entry } from './entry.ts';
 import { endRound, onElectionMessage, onNack, onSuspicion, resendHeartbeats } from './election.ts';
+import type { Entry } from './entry.ts';
 import { askSuccessor, completeHandover, onTakeOver, onTransfer } from './handover.ts';
-import { advanceDecided, isServing, onAccepted, onPromise, leaderTick, replicate, tryAdopt } from './leader.ts';
+import { advanceDecided, isServing, leaderTick, onAccepted, onPromise, replicate } from './leader.ts';
 import { decodeMessage, type BallotMessage } from './messages.ts';
 import { createNode, flush, type PaxosNode } from './node.ts';
 import {
@@ -31,7 +31,6 @@ import {
 } from './proposals.ts';
 import {
   answerReads,
-  resendReads,
   confirmReads,
   expireReads,
   hasUnconfirmed,
@@ -40,10 +39,11 @@ import {
   onRead,
   onReadReply,
   onReadRequest,
+  resendReads,
   resendRound,
   startRound,
 } from './reads.ts';
-import { compact, onFetch, onFetched, onSnapshotPart, retryPull } from './transfer.ts';
+import { compact, onFetch, onFetched, onSnapshotPart, retryPull, tryAdopt } from './transfer.ts';
 
 /** A node running Sequence Paxos with Ballot Leader Election (Omni-Paxos: Ng, Haridi and Carbone, 2023). */
 export class Paxos implements ConsensusMechanism<'total-order'> {

@@ -1,35 +1,10 @@
-import type { Input, Lane, Micros, NodeId, RejectReason, Ticket } from '@hypersync/interface';
+import type { Input, Lane, NodeId, RejectReason } from '@hypersync/interface';
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
-import { encodeStopSign, MAX_VALUE, operationKey, type Entry, type EntryKind, type OperationId } from './entry.ts';
-import { appendOwn, hasOperation, type LeaderState } from './leader.ts';
+import { encodeStopSign, MAX_VALUE, operationKey, type Entry, type OperationId } from './entry.ts';
+import { appendOwn, hasOperation } from './leader-log.ts';
 import type { ForwardMessage, Message } from './messages.ts';
+import type { LeaderState, Proposal, SeenForwards } from './node-types.ts';
 import { send, type PaxosNode } from './node.ts';
-
-/** A client request that this node must still resolve. */
-export interface Proposal {
-  readonly serial: number;
-  readonly ticket: Ticket;
-  readonly kind: EntryKind;
-  readonly session: number;
-  readonly sequence: number;
-  readonly value: Uint8Array;
-  readonly deadline: Micros;
-  /** Ballot in which it was submitted to a leader; null if not yet submitted. */
-  ballot: Ballot | null;
-  /** When it was last forwarded to that leader. */
-  sentAt: Micros;
-}
-
-/**
- * The leader's replies to one node's forwarded proposals in this ballot, kept so that a resent one is appended once.
- */
-export interface SeenForwards {
-  readonly boot: number;
-  /** Maps a serial number to its rejection reason, or to null if it was accepted. */
-  readonly answers: Map<number, RejectReason | null>;
-  /** Serial numbers up to this one have been evicted and are ignored. */
-  floor: number;
-}
 
 const MAX_STOP_METADATA = 65_536;
 

@@ -1,28 +1,10 @@
-import type { Input, Micros, NodeId, Ticket } from '@hypersync/interface';
+import type { Input, NodeId, Ticket } from '@hypersync/interface';
 import { decisionsOf } from './delivery.ts';
-import { progressOf, type LeaderState } from './leader.ts';
+import { progressOf } from './leader-log.ts';
 import type { Message } from './messages.ts';
+import type { LeaderRead, LeaderState } from './node-types.ts';
 import { send, type PaxosNode } from './node.ts';
 import { leaderOf } from './proposals.ts';
-
-/** A linearizable read from a client of this node. */
-export interface PendingRead {
-  readonly ticket: Ticket;
-  readonly deadline: Micros;
-  /** The read index, which must be applied before replying; null until a leader has confirmed it. */
-  index: number | null;
-}
-
-/** A read that the leader is confirming. */
-export interface LeaderRead {
-  readonly origin: NodeId;
-  readonly boot: number;
-  readonly id: number;
-  /**
-   * The highest possibly decided index when the read arrived, and the round that confirms leadership after that point.
-   */
-  taken: { readonly index: number; readonly round: number } | null;
-}
 
 const MAX_LEADER_READS = 65_536;
 

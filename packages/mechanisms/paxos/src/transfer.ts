@@ -1,32 +1,13 @@
-import type { Micros, NodeId } from '@hypersync/interface';
 import { ByteWriter } from '@hypersync/consensus-kit';
-import { replyAccepted } from './acceptor.ts';
-import { sameBallot, type Ballot } from './ballot.ts';
-import { declineLeadership } from './election.ts';
+import type { NodeId } from '@hypersync/interface';
+import { adopt } from './adoption.ts';
+import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
 import type { Entry } from './entry.ts';
-import { adopt, tryAdopt, type AcceptorProgress } from './leader.ts';
 import type { FetchMessage, Message, SnapshotPart } from './messages.ts';
-import { decide, send, type PaxosNode } from './node.ts';
+import type { AcceptorProgress, Pull } from './node-types.ts';
+import { decide, declineLeadership, isAcceptorDurable, replyAccepted, send, type PaxosNode } from './node.ts';
 import { resolveCovered } from './proposals.ts';
 import { decodePayload, encodePayload, type Snapshot } from './storage.ts';
-
-/**
- * A download of a ballot's initial log: a leader fetches the log it adopts, and an acceptor fetches the leader's. The
- * entries are buffered in memory and installed atomically when complete.
- */
-export interface Pull {
-  readonly peer: NodeId;
-  readonly ballot: Ballot;
-  /** The local log is kept up to this index and replaced after it. */
-  readonly from: number;
-  readonly to: number;
-  /** Set if the peer has trimmed its log. The snapshot then replaces the local prefix too. */
-  snapshot: Snapshot | null;
-  incoming: { readonly index: number; readonly total: number; received: number; readonly chunks: Uint8Array[] } | null;
-  readonly entries: Entry[];
-  progressAt: Micros;
-  askedAt: Micros;
-}
 
 /**
  * Starts a download.
@@ -225,4 +206,30 @@ function joined(chunks: readonly Uint8Array[], total: number): Uint8Array {
   const writer = new ByteWriter(total);
   for (const chunk of chunks) writer.raw(chunk);
   return writer.finish();
+}
+
+/**
+ * Adopts a log once a read quorum has promised. Among the promises, the longest log of the highest accepted ballot
+ * contains every decided entry (section 4.2 of the paper).
+ */
+export function tryAdopt(node: PaxosNode): void {
+  const { leading } = node;
+  if (leading === null || leading.phase !== 'prepare' || node.pull !== null || !isAcceptorDurable(node)) return;
+  if (leading.promises.size + 1 < node.settings.readQuorum) return;
+  let best: { readonly pid: NodeId; readonly accepted: Ballot; readonly length: number } = {
+    pid: node.self,
+    accepted: node.accepted,
+    length: node.log.length,
+  };
+  for (const [pid, { accepted, length }] of leading.promises) {
+    const order = compareBallots(accepted, best.accepted);
+    if (order > 0 || (order === 0 && length > best.length)) best = { pid, accepted, length };
+  }
+  leading.adopted = { from: best.accepted, length: best.length };
+  if (best.pid === node.self) adopt(node, leading);
+  else {
+    // Undecided local entries can be kept only if both logs were accepted in the same ballot.
+    const from = sameBallot(best.accepted, node.accepted) ? node.log.length : node.decided;
+    startPull(node, { peer: best.pid, ballot: leading.ballot, from, to: best.length }, []);
+  }
 }

@@ -1,6 +1,6 @@
 # Mutations that the tests must detect, from real bugs and from warnings in the papers. See test/planted-bugs/README.md.
 - id: adopts-the-longest-log
-  file: src/leader.ts
+  file: src/transfer.ts
   anchor: if (order > 0 || (order === 0 && length > best.length)) best = { pid, accepted, length };
   replacement: if (length > best.length || (length === best.length && order > 0)) best = { pid, accepted, length };
   story: >-
@@ -25,7 +25,7 @@
     A leader appends a value after an undecided stop sign, so the epoch continues past its end.
   run: { config: { heartbeatIntervalMs: 1000 }, explorer: { nodes: 3, order: links, atOnce: [heartbeat, heartbeat-reply], timers: [2], proposers: [2], budget: { proposals: 1, timeouts: 2, stops: 1 } } }
 - id: quorums-do-not-intersect
-  file: src/leader.ts
+  file: src/transfer.ts
   anchor: if (leading.promises.size + 1 < node.settings.readQuorum) return;
   replacement: if (leading.promises.size + 2 < node.settings.readQuorum) return;
   story: >-
@@ -54,7 +54,7 @@
     A promise is sent before it is durable. After a crash, the acceptor helps the old leader decide entries that the new
     one lacks.
 - id: accepted-before-disk
-  file: src/acceptor.ts
+  file: src/node.ts
   anchor: "length: node.log.length, gap }, 'all');"
   replacement: "length: node.log.length, gap }, 'none');"
   story: >-
@@ -70,7 +70,7 @@
   replacement: if (lengthOf(pull) >= pull.to || pull.entries.length > 0) complete(node, pull);
   story: The first part of a leader's log is accepted in its ballot before the rest is here. That half hides what earlier ballots decided from the next leader.
 - id: conflicting-tail-kept
-  file: src/leader.ts
+  file: src/adoption.ts
   anchor: let from = Math.min(promise.decided, node.log.length);
   replacement: let from = Math.min(promise.length, node.log.length);
   story: Synchronisation starts where the acceptor's log ends, although beyond the decided index it agrees only if it was accepted in the same ballot (section 4.2 of the Omni-Paxos paper).
@@ -122,7 +122,7 @@
   replacement: if (reason === null)
   story: A leader that is asked again for an operation which its log holds appends it a second time (session deduplication, Raft thesis 6.3).
 - id: retries-forgotten-in-a-takeover
-  file: src/leader.ts
+  file: src/adoption.ts
   anchor: |-
     trackEntry(leading, entry);
         if (index > node.decided)
