@@ -1,8 +1,8 @@
-import type { NodeId } from '@hypersync/interface';
 import type { StateWriter } from '@hypersync/consensus-kit';
+import type { NodeId } from '@hypersync/interface';
 import type { Attestation } from './chain/attestation.ts';
-import type { ChainState } from './chain/chain-state.ts';
-import { isIncludable, type Rules } from './chain/transition.ts';
+import type { ChainState, Rules } from './chain/chain-state.ts';
+import { isIncludable } from './chain/transition.ts';
 
 /** Number of distinct attestations kept per validator and epoch. An honest validator makes one. */
 const VERSIONS = 2;

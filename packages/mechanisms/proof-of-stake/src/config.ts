@@ -1,5 +1,8 @@
 import type { ConfigProblem } from '@hypersync/interface';
-import { isRoot } from './weak-subjectivity.ts';
+
+export function isRoot(text: string): boolean {
+  return /^[0-9a-f]{64}$/.test(text);
+}
 
 export interface Config {
   /** Length of a slot, in milliseconds. A block must reach all members within a third of it. */

@@ -1,15 +1,15 @@
+import { hashKey } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import type { Attestation, Checkpoint } from './chain/attestation.ts';
 import type { SignedBlock } from './chain/block.ts';
-import { accuse } from './slashing/accountability.ts';
-import { advanceFinality } from './finality.ts';
 import type { Request } from './chain/registry.ts';
 import type { Stakes } from './chain/schedule.ts';
-import type { State } from './state.ts';
-import { want } from './sync.ts';
 import { advance, applyBlock } from './chain/transition.ts';
-import { conflictsWithTrusted } from './weak-subjectivity.ts';
+import { advanceFinality } from './finality.ts';
+import { accuse } from './slashing/accountability.ts';
+import type { State } from './state.ts';
 import type { TreeNode } from './tree.ts';
+import { conflictsWithTrusted } from './weak-subjectivity.ts';
 
 /**
  * Number of distinct blocks per proposer and slot accepted by gossip. Others are accepted only in a chain we requested.
@@ -117,4 +117,17 @@ export function takeAttestation(s: State, attestation: Attestation): void {
 export function takeRequest(s: State, request: Request): void {
   const known = s.requests.get(request.validator);
   if (request.sequence > (known?.sequence ?? 0) && s.wantsRequest(request)) s.requests.set(request.validator, request);
+}
+
+/** Maximum number of chains requested because of one peer, and of attempts for each until it is mentioned again. */
+const MAX_WANTED_PER_PEER = 4;
+
+/** Records a missing block that a peer built on or voted for, so that it is fetched. */
+export function want(s: State, root: Uint8Array, from: NodeId): void {
+  const key = hashKey(root);
+  if (from === s.setup.self) return;
+  if (s.tree.get(key) !== undefined || s.logKeys.has(key) || s.wanted.has(key)) return;
+  const theirs = [...s.wanted].filter(([, wanted]) => wanted.from === from);
+  if (theirs.length >= MAX_WANTED_PER_PEER) s.wanted.delete(theirs[0]![0]);
+  s.wanted.set(key, { root, from, after: s.tree.root.slot, attempts: 0, until: s.now });
 }

@@ -1,9 +1,9 @@
-import type { DurableImage, StoreOp } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
+import type { DurableImage, StoreOp } from '@hypersync/interface';
 import { readSignedBlock, writeSignedBlock, type Block, type Shape, type SignedBlock } from './chain/block.ts';
 import { readLink, writeLink, type Link } from './finality-proof.ts';
 import { decodeProtection, encodeProtection, type ProtectionRecord } from './slashing/slash-protection.ts';
-import type { TrustedCheckpoint } from './weak-subjectivity.ts';
+import type { TrustedCheckpoint } from './trusted-checkpoint.ts';
 
 /**
  * @file A validator's persistent state, by key:

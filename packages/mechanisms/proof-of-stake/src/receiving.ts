@@ -1,16 +1,16 @@
-import type { NodeId } from '@hypersync/interface';
-import { batchSignature, type SignedBatch, type Signed, type Verdict } from '@hypersync/consensus-kit';
+import { batchSignature, type Signed, type SignedBatch, type Verdict } from '@hypersync/consensus-kit';
 import type { Suspicion } from '@hypersync/governance';
+import type { NodeId } from '@hypersync/interface';
 import { attestationSigned, proposalStatement, type Attestation } from './chain/attestation.ts';
 import type { SignedBlock } from './chain/block.ts';
-import { onCompaction } from './compacting.ts';
-import { importBlock, takeAttestation, takeRequest } from './importing.ts';
-import { accuse, sendTestimony } from './slashing/accountability.ts';
 import { requestSigned } from './chain/registry.ts';
+import { onCompaction } from './compacting.ts';
+import { importBlock, takeAttestation, takeRequest, want } from './importing.ts';
 import { decodeMessage, type Message } from './messages.ts';
+import { accuse, sendTestimony } from './slashing/accountability.ts';
 import { evidenceSigned } from './slashing/offences.ts';
 import type { State } from './state.ts';
-import { onBlocks, onFetch, onStatus, want } from './sync.ts';
+import { onBlocks, onFetch, onStatus } from './sync.ts';
 
 function refuse(s: State, from: NodeId, why: Suspicion): void {
   s.malformed++;

@@ -1,37 +1,37 @@
-import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
 import {
   Authenticator,
   BATCH_OVERHEAD,
-  SignedBatchPool,
-  RequestTracker,
   Compaction,
   EffectsBuilder,
   Inbox,
   Ledger,
   OPERATION_OVERHEAD,
+  RequestTracker,
   Savepoints,
   ServingBudget,
+  SignedBatchPool,
   StateWriter,
   WeightTable,
   type LedgerOptions,
 } from '@hypersync/consensus-kit';
 import { ByzantineGuard } from '@hypersync/governance';
+import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
 import { AttestationPool } from './attestation-pool.ts';
 import { makeCheckpoint, type Attestation, type AttestationData } from './chain/attestation.ts';
 import { domainOf, genesisRoot, type Block, type Shape, type SignedBlock } from './chain/block.ts';
-import { genesisState, type ChainState } from './chain/chain-state.ts';
+import type { ChainState, Rules } from './chain/chain-state.ts';
+import { isRequestDue, nextRequest, type Request } from './chain/registry.ts';
+import { advance, epochOf, genesisState } from './chain/transition.ts';
 import { mergeConfig, type Config } from './config.ts';
 import { ForkChoice } from './fork-choice.ts';
-import { SlashProtection } from './slashing/slash-protection.ts';
 import { Journal } from './journal.ts';
 import type { Message } from './messages.ts';
 import { MAX_PAYLOAD, offenceOf } from './slashing/offences.ts';
-import { isRequestDue, nextRequest, type Request } from './chain/registry.ts';
-import { SlotClock } from './slot-clock.ts';
-import { advance, epochOf, type Rules } from './chain/transition.ts';
-import { BlockTree } from './tree.ts';
+import { SlashProtection } from './slashing/slash-protection.ts';
 import { Slasher } from './slashing/slasher.ts';
-import { trustedCheckpoint, type Anchoring, type TrustedCheckpoint } from './weak-subjectivity.ts';
+import { SlotClock } from './slot-clock.ts';
+import { BlockTree } from './tree.ts';
+import { trustedCheckpoint, type Anchoring, type TrustedCheckpoint } from './trusted-checkpoint.ts';
 
 /** One of our own statements. It counts once `signature` is set and `token` is durable. */
 export type PendingStatement = { readonly token: Token; readonly signature: Uint8Array | null } & (

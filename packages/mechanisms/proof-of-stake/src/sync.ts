@@ -1,10 +1,10 @@
-import type { NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
+import type { NodeId } from '@hypersync/interface';
 import type { SignedBlock } from './chain/block.ts';
-import { conflictsWithFinalized, sendTestimony } from './slashing/accountability.ts';
 import { offerSnapshot, serveSnapshot } from './compacting.ts';
-import { importBlock } from './importing.ts';
+import { importBlock, want } from './importing.ts';
 import { encodeMessage, MAX_BLOCKS, type Message } from './messages.ts';
+import { conflictsWithFinalized, sendTestimony } from './slashing/accountability.ts';
 import type { LogEntry, State } from './state.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
@@ -12,8 +12,6 @@ type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 const ANSWER_BYTES = 2_500_000;
 /** Limit on the signatures in a reply, which keeps it within the requester's per-peer verification queue. */
 const ANSWER_SIGNATURES = 2000;
-/** Maximum number of chains requested because of one peer, and of attempts for each until it is mentioned again. */
-const MAX_WANTED_PER_PEER = 4;
 const MAX_ATTEMPTS = 8;
 
 export function sendStatus(s: State, to: NodeId = 'all'): void {
@@ -34,16 +32,6 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   if (!isBehind || s.now - (s.statusRepliedAt.get(from) ?? -Infinity) < s.setup.slotMicros) return;
   s.statusRepliedAt.set(from, s.now);
   sendStatus(s, from);
-}
-
-/** Records a missing block that a peer built on or voted for, so that it is fetched. */
-export function want(s: State, root: Uint8Array, from: NodeId): void {
-  const key = hashKey(root);
-  if (from === s.setup.self) return;
-  if (s.tree.get(key) !== undefined || s.logKeys.has(key) || s.wanted.has(key)) return;
-  const theirs = [...s.wanted].filter(([, wanted]) => wanted.from === from);
-  if (theirs.length >= MAX_WANTED_PER_PEER) s.wanted.delete(theirs[0]![0]);
-  s.wanted.set(key, { root, from, after: s.tree.root.slot, attempts: 0, until: s.now });
 }
 
 /** Requests the missing chains, first from the peer that referred to them and then from the others in turn. */

@@ -1,35 +1,6 @@
 import type { ChainState } from './chain/chain-state.ts';
-import type { Config } from './config.ts';
 import type { State } from './state.ts';
 import type { TreeNode } from './tree.ts';
-
-/**
- * A weak subjectivity checkpoint. Exited validators can sign an alternative history at no cost, and a node that was
- * offline cannot distinguish it from the real one. So the operator gives such a node one finalized checkpoint, and the
- * node finalizes only chains that contain it.
- */
-export interface TrustedCheckpoint {
-  readonly epoch: number;
-  /** The block's root, in hex. */
-  readonly key: string;
-  /** The epoch's first slot. The block is the last one at or before it. */
-  readonly slot: number;
-}
-
-/**
- * The state of the trusted checkpoint: `none` is configured, it is `awaited` in the chain, it has been `reached`, or it
- * is `stale` (older than the weak subjectivity period).
- */
-export type Anchoring = 'none' | 'awaited' | 'reached' | 'stale';
-
-export function trustedCheckpoint({
-  checkpointEpoch,
-  checkpointRoot,
-  slotsPerEpoch,
-}: Config): TrustedCheckpoint | null {
-  if (checkpointRoot === '') return null;
-  return { epoch: checkpointEpoch, key: checkpointRoot, slot: checkpointEpoch * slotsPerEpoch };
-}
 
 /** Returns whether a block at `slot` on `parent` would be on a branch without the trusted checkpoint. */
 export function conflictsWithTrusted(s: State, parent: TreeNode, slot: number): boolean {
@@ -116,8 +87,4 @@ export function checkAge(s: State, epoch: number): void {
   if (config.weakSubjectivityEpochs === 0) return;
   const newest = Math.max(trusted?.epoch ?? 0, s.fork.finalized.epoch);
   if (epoch - newest > config.weakSubjectivityEpochs) s.anchoring = 'stale';
-}
-
-export function isRoot(text: string): boolean {
-  return /^[0-9a-f]{64}$/.test(text);
 }

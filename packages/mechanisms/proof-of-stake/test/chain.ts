@@ -1,10 +1,10 @@
 import { WeightTable } from '@hypersync/consensus-kit';
 import type { Attestation, AttestationData } from '../src/chain/attestation.ts';
 import { genesisRoot, makeBlock, type Block } from '../src/chain/block.ts';
-import { genesisState, type ChainState } from '../src/chain/chain-state.ts';
+import type { ChainState, Rules } from '../src/chain/chain-state.ts';
+import { genesisState, advance, applyBlock, proposerOf } from '../src/chain/transition.ts';
 import type { Evidence } from '../src/slashing/offences.ts';
 import type { Request } from '../src/chain/registry.ts';
-import { advance, applyBlock, proposerOf, type Rules } from '../src/chain/transition.ts';
 
 export const SLOTS = 4;
 export const signature = new Uint8Array([1]);

@@ -1,10 +1,39 @@
-import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, type WeightTable } from '@hypersync/consensus-kit';
+import type { NodeId } from '@hypersync/interface';
 import { makeCheckpoint, type Checkpoint } from './attestation.ts';
-import type { Registry, RegistryEntry } from './registry.ts';
-import { seedOf, type Stakes } from './schedule.ts';
-import { genesisStanding, readStanding, writeStanding, type Standing } from './standing.ts';
-import { stakesInForce, type Rules } from './transition.ts';
+import type { Stakes } from './schedule.ts';
+import { readStanding, writeStanding, type Standing } from './standing.ts';
+
+/** The parameters of the state transition function. */
+export interface Rules {
+  /** All members and their stakes, including those that are not validating. */
+  readonly table: WeightTable;
+  /** The genesis root. */
+  readonly genesis: Uint8Array;
+  readonly slotsPerEpoch: number;
+  readonly leakAfterEpochs: number;
+  /**
+   * `capped` derives weights from stake, reputation and uptime, with a cap. `stake` uses stake alone, as in the paper.
+   */
+  readonly weighting: 'capped' | 'stake';
+  readonly activationDelayEpochs: number;
+  readonly exitDelayEpochs: number;
+  /**
+   * Caches the last result of `advance` per state, because the head's state in the current slot is needed repeatedly.
+   */
+  readonly memo: WeakMap<ChainState, ChainState>;
+}
+
+/** A member's latest on-chain request. A member without one is validating. */
+export interface RegistryEntry {
+  readonly sequence: number;
+  /** Slot of the block that contains it. */
+  readonly slot: number;
+  /** The epoch in which it takes effect; null while it is queued. */
+  readonly due: number | null;
+}
+
+export type Registry = ReadonlyMap<NodeId, RegistryEntry>;
 
 /** Stake units per unit of weight. The inactivity leak removes one per epoch. */
 export const STAKE_UNITS = 16;
@@ -75,37 +104,6 @@ export interface ChainState {
 
 export function makeAnchor(epoch: number, root: Uint8Array, slot: number, standing: Standing): Anchor {
   return { ...makeCheckpoint(epoch, root), slot, standing };
-}
-
-export function genesisState(rules: Rules): ChainState {
-  const root = rules.genesis;
-  const standing = genesisStanding(rules.table);
-  const genesis = makeAnchor(0, root, -1, standing);
-  const [slashed, leaked, registry] = [new Map<NodeId, Verdict>(), new Map<NodeId, number>(), new Map()];
-  return {
-    slot: -1,
-    root,
-    key: genesis.key,
-    epoch: 0,
-    active: false,
-    previousActive: false,
-    seed: seedOf(0, root),
-    current: genesis,
-    previous: genesis,
-    currentVotes: new Set(),
-    previousVotes: new Set(),
-    justified: genesis,
-    previousJustified: genesis,
-    finalized: genesis,
-    justifiedBits: [false, false, false, false],
-    slashed,
-    stakes: stakesInForce({ slashed, leaked, registry, finalized: genesis, epoch: 0 }, rules),
-    stalled: 0,
-    leaked,
-    standing,
-    registry,
-    finalizedHistory: [],
-  };
 }
 
 export function totalStake(stakes: Stakes): number {

@@ -1,8 +1,7 @@
-import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, type Signed, type WeightTable } from '@hypersync/consensus-kit';
+import type { NodeId } from '@hypersync/interface';
 import { MAX_SIGNATURE } from './attestation.ts';
-import type { ChainState } from './chain-state.ts';
-import type { Rules } from './transition.ts';
+import type { ChainState, Registry, Rules } from './chain-state.ts';
 
 /**
  * A member's request to stop or resume validating. Odd sequence numbers are exits and even ones are activations, so a
@@ -13,17 +12,6 @@ export interface Request {
   readonly sequence: number;
   readonly signature: Uint8Array;
 }
-
-/** A member's latest on-chain request. A member without one is validating. */
-export interface RegistryEntry {
-  readonly sequence: number;
-  /** Slot of the block that contains it. */
-  readonly slot: number;
-  /** The epoch in which it takes effect; null while it is queued. */
-  readonly due: number | null;
-}
-
-export type Registry = ReadonlyMap<NodeId, RegistryEntry>;
 
 const REQUEST_TAG = 0x52;
 export const MAX_REQUESTS = 16;

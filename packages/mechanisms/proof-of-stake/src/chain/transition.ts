@@ -1,38 +1,50 @@
 import type { NodeId } from '@hypersync/interface';
-import type { WeightTable } from '@hypersync/consensus-kit';
 import { sameCheckpoint, type Attestation } from './attestation.ts';
 import type { Block } from './block.ts';
 import {
+  FINALIZED_HISTORY,
   isSupermajority,
   makeAnchor,
   STAKE_UNITS,
-  FINALIZED_HISTORY,
   type Anchor,
   type ChainState,
   type FinalizedCheckpoint,
+  type Rules,
+  type Verdict,
 } from './chain-state.ts';
 import { isRequestDue, isValidating, schedule } from './registry.ts';
 import { committees, proposerAt, seedOf, type Stakes } from './schedule.ts';
-import { cappedWeights, scoreEpoch } from './standing.ts';
+import { cappedWeights, genesisStanding, scoreEpoch } from './standing.ts';
 
-/** The parameters of the state transition function. */
-export interface Rules {
-  /** All members and their stakes, including those that are not validating. */
-  readonly table: WeightTable;
-  /** The genesis root. */
-  readonly genesis: Uint8Array;
-  readonly slotsPerEpoch: number;
-  readonly leakAfterEpochs: number;
-  /**
-   * `capped` derives weights from stake, reputation and uptime, with a cap. `stake` uses stake alone, as in the paper.
-   */
-  readonly weighting: 'capped' | 'stake';
-  readonly activationDelayEpochs: number;
-  readonly exitDelayEpochs: number;
-  /**
-   * Caches the last result of `advance` per state, because the head's state in the current slot is needed repeatedly.
-   */
-  readonly memo: WeakMap<ChainState, ChainState>;
+export function genesisState(rules: Rules): ChainState {
+  const root = rules.genesis;
+  const standing = genesisStanding(rules.table);
+  const genesis = makeAnchor(0, root, -1, standing);
+  const [slashed, leaked, registry] = [new Map<NodeId, Verdict>(), new Map<NodeId, number>(), new Map()];
+  return {
+    slot: -1,
+    root,
+    key: genesis.key,
+    epoch: 0,
+    active: false,
+    previousActive: false,
+    seed: seedOf(0, root),
+    current: genesis,
+    previous: genesis,
+    currentVotes: new Set(),
+    previousVotes: new Set(),
+    justified: genesis,
+    previousJustified: genesis,
+    finalized: genesis,
+    justifiedBits: [false, false, false, false],
+    slashed,
+    stakes: stakesInForce({ slashed, leaked, registry, finalized: genesis, epoch: 0 }, rules),
+    stalled: 0,
+    leaked,
+    standing,
+    registry,
+    finalizedHistory: [],
+  };
 }
 
 export function epochOf(slot: number, slotsPerEpoch: number): number {
