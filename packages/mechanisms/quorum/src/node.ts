@@ -1,3 +1,4 @@
+import { ByteWriter, EffectsBuilder, WeightTable } from '@hypersync/consensus-kit';
 import type {
   DurableImage,
   Epoch,
@@ -11,10 +12,9 @@ import type {
   Ticket,
   Token,
 } from '@hypersync/interface';
-import { ByteWriter, EffectsBuilder, WeightTable } from '@hypersync/consensus-kit';
 import { canServe, quorumsOf, readSettings, type Quorums, type Settings } from './config.ts';
 import { encodeMessage, type Message } from './messages.ts';
-import type { Operation } from './operations.ts';
+import type { Hint, Operation, Sealing } from './node-types.ts';
 import {
   compareRegisters,
   compareTags,
@@ -27,8 +27,6 @@ import {
   type Register,
   type Tag,
 } from './register.ts';
-import type { Hint } from './repair.ts';
-import type { Sealing } from './seal.ts';
 import { signedValues, type SignedValues } from './signed-values.ts';
 
 /** The write that must be durable before a message is sent: none, the boot record, this step's batch or a token. */

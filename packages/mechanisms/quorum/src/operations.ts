@@ -1,49 +1,22 @@
-import type { Input, Micros, NodeId, Position, RejectReason, Ticket, Token } from '@hypersync/interface';
 import { validateKey, type Authored, type Rejection } from '@hypersync/consensus-kit';
+import type { Input, NodeId, Position, RejectReason, Ticket, Token } from '@hypersync/interface';
 import type { Message } from './messages.ts';
+import type { Operation } from './node-types.ts';
 import {
   adopt,
+  durableOf,
   gateOf,
   hasCapacity,
   isDurable,
   registerOf,
   send,
-  durableOf,
   writeGate,
   type QuorumNode,
 } from './node.ts';
 import { notePresence } from './presence.ts';
+import { compareRegisters, compareTags, MAX_TS, MAX_VALUE, UNWRITTEN, type Register } from './register.ts';
 import { leaveHint, onRepaired } from './repair.ts';
 import { statementOf, type OwnWrite } from './signed-values.ts';
-import { compareRegisters, compareTags, MAX_TS, MAX_VALUE, UNWRITTEN, type Register } from './register.ts';
-
-/**
- * A client operation (Lynch and Shvartsman, figure 2). The query phase collects tags from a read quorum. The store
- * phase sends the new value, or for a read the value found, to a write quorum.
- */
-export interface Operation {
-  readonly id: number;
-  readonly ticket: Ticket;
-  readonly kind: 'read' | 'write';
-  readonly key: string;
-  /** The value to write; empty for a read. */
-  readonly value: Uint8Array;
-  readonly session: number;
-  readonly sequence: number;
-  readonly deadline: Micros;
-  sentAt: Micros;
-  /** In phase `sign`, the tag is chosen and its signature is pending. Lasts beyond a step only with `faultyStores`. */
-  phase: 'query' | 'sign' | 'store';
-  /** The replies of the query phase. */
-  readonly replies: Map<NodeId, Register>;
-  /** Whether every member that replied has capacity for the value. */
-  room: boolean;
-  /** The register of the store phase. `stored` lists the members that have it, or a newer one, on disk. */
-  chosen: Register | null;
-  /** Whether the register was sent to the other members. False for a read that skipped the write-back. */
-  sent: boolean;
-  readonly stored: Set<NodeId>;
-}
 
 const RESERVED = 4096;
 

@@ -1,3 +1,4 @@
+import { StateWriter } from '@hypersync/consensus-kit';
 import {
   SUSPECT_PHI,
   type ConsensusMechanism,
@@ -9,10 +10,9 @@ import {
   type NodeId,
   type Status,
 } from '@hypersync/interface';
-import { StateWriter } from '@hypersync/consensus-kit';
-import { stopVoteDeadline, driveStopVote, isWaiting } from './stop-votes.ts';
 import { cloneNode, writeNode } from './copy.ts';
 import { descriptor } from './descriptor.ts';
+import { statementsIn } from './message-signatures.ts';
 import { decodeMessage, type Message } from './messages.ts';
 import { createNode, flush, onDurable, type QuorumNode } from './node.ts';
 import {
@@ -27,11 +27,11 @@ import {
   onStoreReply,
   retransmit,
 } from './operations.ts';
-import { sendHello, helloDeadline, probePeers, notePresence } from './presence.ts';
+import { helloDeadline, notePresence, probePeers, sendHello } from './presence.ts';
 import type { Tag } from './register.ts';
 import { repair } from './repair.ts';
-import { statementsIn } from './signed-values.ts';
 import { beginSealing, driveSealing, onFrontier, onFrontierPage, onStop, sealingDeadline } from './seal.ts';
+import { driveStopVote, isWaiting, stopVoteDeadline } from './stop-votes.ts';
 
 /** A replica and coordinator of atomic registers (Attiya, Bar-Noy, Dolev 1995; Lynch, Shvartsman 1997). */
 export class Quorum implements ConsensusMechanism<'register'> {

@@ -1,18 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
+import type { Hint, Operation } from './node-types.ts';
 import { registerOf, send, writeGate, type QuorumNode } from './node.ts';
-import type { Operation } from './operations.ts';
 import type { Register } from './register.ts';
-
-/**
- * The members that have not acknowledged the register of a completed operation. The coordinator resends it to them,
- * which reduces write-backs and improves durability. This is hinted handoff without sloppy quorums: a hint never counts
- * towards a quorum. Hints are volatile, and reads repair whatever a crash loses.
- */
-export interface Hint {
-  /** The request ID that acknowledgements carry. */
-  readonly id: number;
-  readonly missing: ReadonlySet<NodeId>;
-}
 
 /** Registers sent per round to a responsive member. A silent member gets one, as a probe. */
 const BATCH = 64;

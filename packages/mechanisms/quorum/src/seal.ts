@@ -1,30 +1,14 @@
 import type { Input, Micros, NodeId, Position, StopSign } from '@hypersync/interface';
-import { compareSigns, recordStopVote, IDLE_BACKOFF } from './stop-votes.ts';
 import { MAX_METADATA, sizeOfRegister, type FrontierPage, type Message } from './messages.ts';
+import type { Sealing } from './node-types.ts';
 import { send, type Gate, type QuorumNode } from './node.ts';
 import { abort } from './operations.ts';
 import { sendHello } from './presence.ts';
-import { forgetHints } from './repair.ts';
-import { encodeSealedState } from './state-transfer.ts';
-import { SIGNED_PAGE } from './signed-values.ts';
 import { compareRegisters, compareTags, UNWRITTEN, type Register } from './register.ts';
-
-/**
- * Progress of sealing the epoch. Registers have no total order that could define a last write. Instead, a member
- * freezes durably, collects the frozen registers of a set that intersects every quorum, and merges them. The result
- * contains every acknowledged write. Unless all members reply, results can differ in unacknowledged writes, so the
- * driver's control log must choose the one that starts the next epoch.
- */
-export interface Sealing {
-  resendAt: Micros;
-  /** When enough members had sent all their registers; null until then. */
-  enoughSince: Micros | null;
-  /** Paging progress for each peer. */
-  readonly cursors: Map<NodeId, { readonly after: string | null; readonly done: boolean }>;
-  readonly joined: Map<string, Register>;
-  /** The keys written on this replica, sorted. Fixed once it has frozen. */
-  readonly keys: readonly string[];
-}
+import { forgetHints } from './repair.ts';
+import { SIGNED_PAGE } from './signed-values.ts';
+import { encodeSealedState } from './state-transfer.ts';
+import { compareSigns, IDLE_BACKOFF, recordStopVote } from './stop-votes.ts';
 
 const PAGE_BYTES = 262_144;
 

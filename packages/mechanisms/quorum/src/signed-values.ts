@@ -1,7 +1,6 @@
+import { Authorship, ByteWriter } from '@hypersync/consensus-kit';
 import type { Epoch, NodeId } from '@hypersync/interface';
-import { Authorship, ByteWriter, type Signed } from '@hypersync/consensus-kit';
 import type { Message } from './messages.ts';
-import type { QuorumNode } from './node.ts';
 import type { Register } from './register.ts';
 
 /** A local write that is waiting for its signature. */
@@ -29,32 +28,4 @@ export function signedValues(self: NodeId, members: readonly NodeId[], epoch: Ep
 export function statementOf({ key, register: { tag, value } }: Pick<OwnWrite, 'key' | 'register'>): Uint8Array {
   const writer = new ByteWriter(value.length + 128);
   return writer.string(key).varint(tag.ts).string(tag.writer).bytes(value).finish();
-}
-
-/** Returns the signatures to verify for the registers in a message. */
-export function statementsIn(node: QuorumNode, message: Message): readonly Signed[] {
-  const written = registersIn(node, message).filter(({ register }) => register.tag.ts > 0);
-  return written.map((each) => {
-    const { tag, signature } = each.register;
-    return { signer: tag.writer, payload: statementOf(each), signature };
-  });
-}
-
-/** Returns the registers in a message with their keys. The key of a query reply comes from its operation. */
-function registersIn(node: QuorumNode, m: Message): readonly { readonly key: string; readonly register: Register }[] {
-  switch (m.type) {
-    case 'store':
-      return [m];
-    case 'query-reply': {
-      const key = node.operations.get(m.id)?.key;
-      return key === undefined ? [] : [{ key, register: m.register }];
-    }
-    case 'frontier-page':
-      return m.registers;
-    case 'query':
-    case 'store-reply':
-    case 'frontier':
-    case 'hello':
-      return [];
-  }
 }
