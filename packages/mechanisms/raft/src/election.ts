@@ -1,11 +1,13 @@
 import { SUSPECT_PHI, type NodeId } from '@hypersync/interface';
-import { isQuorum } from './configuration.ts';
-import { isHardStateDurable, resetElectionTimer, send, sendToVoters, setTerm, type RaftNode } from './node.ts';
+import { allMembers, isQuorum } from './configuration.ts';
+import { sizeOfEntry } from './entry.ts';
+import { guardAgainstOldLease, NOOP } from './lease.ts';
 import type { Message } from './messages.ts';
+import { isHardStateDurable, resetElectionTimer, send, sendToVoters, setTerm, type RaftNode } from './node.ts';
+import { newProgress } from './progress.ts';
 import { submitQueued } from './proposals.ts';
 import { resendReads } from './reads.ts';
-import { becomeLeader } from './replication.ts';
-import { endTransfer } from './transfer.ts';
+import { appendOwn } from './replication.ts';
 
 type Vote = Extract<Message, { type: 'vote' }>;
 type VoteReply = Extract<Message, { type: 'vote-reply' }>;
@@ -135,4 +137,49 @@ export function onVoteReply(node: RaftNode, from: NodeId, m: VoteReply): void {
     node.votes.add(from);
     countVotes(node);
   }
+}
+
+/** Becomes leader and appends a no-op, so that entries from earlier terms get committed (section 8). */
+export function becomeLeader(node: RaftNode): void {
+  node.role = 'leader';
+  node.leader = node.self;
+  node.votes.clear();
+  node.seen.clear();
+  node.leaderReads.clear();
+  const peers = allMembers(node.log.configuration).filter((id) => id !== node.self);
+  node.progress = new Map(peers.map((peer) => [peer, newProgress(peer, node.log.lastIndex, node.now)]));
+  guardAgainstOldLease(node);
+  node.heartbeatAt = node.now;
+  node.noticeAt = Number.POSITIVE_INFINITY;
+  node.quorumCheckAt = node.now + node.settings.electionTimeout;
+  node.uncommittedBytes = 0;
+  node.stopInLog = node.sealedAt > 0;
+  for (let index = node.commit + 1; index <= node.log.lastIndex; index++) {
+    const entry = node.log.at(index)!;
+    node.uncommittedBytes += sizeOfEntry(entry);
+    if (entry.kind === 'stop') node.stopInLog = true;
+  }
+  appendOwn(node, NOOP);
+  submitQueued(node);
+  resendReads(node);
+}
+
+/** CheckQuorum: steps down if no quorum responded within an election timeout, so that clients notice (thesis 6.2). */
+export function checkQuorum(node: RaftNode): void {
+  node.quorumCheckAt = node.now + node.settings.electionTimeout;
+  const since = node.now - node.settings.electionTimeout;
+  const reached = (id: NodeId): boolean => id === node.self || (node.progress.get(id)?.contactAt ?? -1) >= since;
+  if (isQuorum(node.log.configuration, reached)) return;
+  becomeFollower(node, node.term, null);
+  node.leaderHeardAt = null;
+  resetElectionTimer(node);
+}
+
+/** Ends the transfer on stepping down. Its outcome is reported once a new leader is known. */
+export function endTransfer(node: RaftNode): void {
+  const { transfer } = node;
+  node.transfer = null;
+  node.released = 0;
+  if (transfer === null || transfer.ticket === null) return;
+  node.handOver = { ticket: transfer.ticket, deadline: node.now + node.settings.electionTimeout };
 }

@@ -1,7 +1,11 @@
+import { ByteWriter } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { becomeFollower } from './election.ts';
-import type { AppendMessage, Message } from './messages.ts';
+import type { AppendMessage, Message, SnapshotChunk } from './messages.ts';
+import type { IncomingSnapshot } from './node-types.ts';
 import { resetElectionTimer, send, type RaftNode } from './node.ts';
+import { forgetCovered } from './proposals.ts';
+import { decodePayload } from './storage.ts';
 
 /**
  * Records contact with the leader of `term`. Returns false if the message must be ignored, because its term is stale or
@@ -66,4 +70,75 @@ export function onHeartbeat(node: RaftNode, from: NodeId, m: Extract<Message, { 
 /** Advances the commit index. `commit` must not exceed the index up to which this log matches the leader's. */
 export function learnCommit(node: RaftNode, commit: number): void {
   node.commit = Math.max(node.commit, Math.min(commit, node.log.lastIndex));
+}
+
+export function onSnapshotChunk(node: RaftNode, from: NodeId, m: SnapshotChunk): void {
+  if (m.index <= node.commit) {
+    // The snapshot is stale. Installing it would discard newer entries.
+    node.incoming = null;
+    replyAppended(node, from, node.commit);
+    return;
+  }
+  node.stateTooLarge = m.total > node.settings.maxSnapshotBytes;
+  if (node.stateTooLarge) {
+    node.dropped++;
+    return;
+  }
+  const incoming = continues(node.incoming, from, m) ? node.incoming! : begin(node, from, m);
+  if (m.offset === incoming.received) {
+    incoming.chunks.push(m.bytes);
+    incoming.received += m.bytes.length;
+  }
+  if (incoming.received === m.total) install(node, from, m, joined(incoming.chunks, m.total));
+  else
+    send(node, from, { type: 'snapshot-reply', term: node.term, index: m.index, received: incoming.received }, 'hard');
+}
+
+function continues(incoming: IncomingSnapshot | null, from: NodeId, m: SnapshotChunk): boolean {
+  return (
+    incoming !== null &&
+    incoming.from === from &&
+    incoming.term === m.term &&
+    incoming.index === m.index &&
+    incoming.indexTerm === m.indexTerm &&
+    incoming.total === m.total
+  );
+}
+
+function begin(node: RaftNode, from: NodeId, m: SnapshotChunk): IncomingSnapshot {
+  const { term, index, indexTerm, total } = m;
+  node.incoming = { from, term, index, indexTerm, total, received: 0, chunks: [] };
+  return node.incoming;
+}
+
+function install(node: RaftNode, from: NodeId, m: SnapshotChunk, payload: Uint8Array): void {
+  node.incoming = null;
+  const content = decodePayload(payload);
+  if (content === null) {
+    node.dropped++;
+    return;
+  }
+  if (node.log.termAt(m.index) === m.indexTerm) {
+    // The log already contains the snapshot's entries, so only the commit index needs to advance.
+    node.commit = m.index;
+  } else {
+    const point = { index: m.index, term: m.indexTerm };
+    node.snapshot = { point, decision: m.decision, payload };
+    node.snapshotState = content.state;
+    node.sessions = content.sessions;
+    node.decidedAt = [];
+    node.snapshotDirty = true;
+    node.log.reset(point, content.configuration);
+    node.commit = node.delivered = m.index;
+    node.installWanted = m.decision > Math.max(node.applied, node.decisions);
+    node.decisions = m.decision;
+    forgetCovered(node, m.indexTerm);
+  }
+  replyAppended(node, from, m.index);
+}
+
+function joined(chunks: readonly Uint8Array[], total: number): Uint8Array {
+  const writer = new ByteWriter(total);
+  for (const chunk of chunks) writer.raw(chunk);
+  return writer.finish();
 }

@@ -1,41 +1,13 @@
 import type { Micros } from '@hypersync/interface';
-import { appendOwn } from './replication.ts';
-import type { RaftNode } from './node.ts';
 import type { Entry } from './entry.ts';
-
-/**
- * @file Log-based leader leases (LeaseGuard: Davis, Demirbas et al., SIGMOD 2026).
- *
- * Every entry carries its creation time. A new leader commits nothing until the last entry it inherited is definitely
- * older than the lease duration. So while the newest committed entry is definitely younger than that, no other leader
- * can have committed anything. The `clock` input supplies wall-clock time with an error bound. A node without a clock
- * holds no lease, and as a new leader it waits on its monotonic timer instead.
- *
- * In a leadership transfer, the old leader permanently releases its lease on all entries then in its log (`released`),
- * and the successor skips the wait if its own log ends at that index. This is safe however late TimeoutNow arrives and
- * even if the transfer is aborted, because the old leader regains a lease only by committing a later entry of its term.
- * Any leader elected after that commit has the entry (leader completeness) and waits. If the successor is elected
- * first, without the entry, the entry can no longer be committed.
- */
-
-/** Describes the previous lease, which must expire before a new leader commits. */
-export interface LeaseGuard {
-  /** Upper bound on the wall-clock creation time of the last inherited entry; 0 if it has no timestamp. */
-  readonly latest: number;
-  /**
-   * Local monotonic time by which the previous lease has certainly expired, so that one wrong clock cannot block
-   * commits. By then all inherited entries are older than the lease, and the previous leader has stepped down, which it
-   * does within two election timeouts of losing its quorum. Both durations are extended by 1/8 for clock drift.
-   */
-  readonly until: Micros;
-}
+import type { RaftNode } from './node.ts';
 
 export function stamp(node: RaftNode): Pick<Entry, 'earliest' | 'latest'> {
   const clock = node.settings.lease > 0 ? freshClock(node) : null;
   return clock === null ? { earliest: 0, latest: 0 } : { earliest: clock.earliest, latest: clock.latest };
 }
 
-function freshClock(node: RaftNode): RaftNode['clock'] {
+export function freshClock(node: RaftNode): RaftNode['clock'] {
   return node.clock !== null && node.clock.at === node.now ? node.clock : null;
 }
 
@@ -84,21 +56,6 @@ export function leaseHolds(node: RaftNode): boolean {
   // A timestamp in the future means that a clock is wrong. Trusting it would extend the lease until that time.
   if (newest.earliest > clock.latest) return false;
   return clock.latest < newest.earliest + lease;
-}
-
-/**
- * Maximum number of lease renewals since the last snapshot. Only decisions trigger snapshots, so a read-only workload
- * would otherwise grow the log without bound.
- */
-const MAX_RENEWALS = 65_536;
-
-/** Renews an expired lease by appending a no-op entry. Called when a lease read is waiting. */
-export function renewLease(node: RaftNode): void {
-  const { settings, log, commit, snapshot, decidedAt } = node;
-  const clock = freshClock(node);
-  if (node.transfer !== null || clock === null || clock.latest - clock.earliest >= settings.lease) return;
-  if (commit !== log.lastIndex || node.stopInLog) return;
-  if (commit - snapshot.point.index - decidedAt.length < MAX_RENEWALS) appendOwn(node, NOOP);
 }
 
 export const NOOP = {

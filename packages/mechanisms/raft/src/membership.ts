@@ -1,8 +1,8 @@
-import type { Input, Micros, NodeId } from '@hypersync/interface';
+import type { Input, NodeId } from '@hypersync/interface';
 import {
+  allMembers,
   decodeConfiguration,
   encodeConfiguration,
-  allMembers,
   fromMembership,
   hasId,
   isJoint,
@@ -13,23 +13,13 @@ import {
   type Configuration,
 } from './configuration.ts';
 import { becomeFollower } from './election.ts';
-import type { Entry, EntryFields } from './entry.ts';
+import type { Entry } from './entry.ts';
+import type { Change, Proposal } from './node-types.ts';
 import { send, type RaftNode } from './node.ts';
 import { newProgress } from './progress.ts';
-import { enqueue, resolveCommitted, type Proposal } from './proposals.ts';
+import { enqueue, resolveCommitted } from './proposals.ts';
 import { appendOwn } from './replication.ts';
 import { beginTransfer, successor } from './transfer.ts';
-
-/** A membership change that the leader has accepted but not yet appended, because new members must catch up first. */
-export interface Change {
-  readonly target: Configuration;
-  readonly fields: Omit<EntryFields, 'value'>;
-  /** The configuration before the new members were added as learners. */
-  readonly before: Configuration;
-  readonly deadline: Micros;
-  /** Log index that every new member must reach; null until they are added as learners. */
-  goal: number | null;
-}
 
 export function onReconfigure(node: RaftNode, input: Extract<Input<'total-order'>, { t: 'reconfigure' }>): void {
   const { ticket } = input;
@@ -37,18 +27,6 @@ export function onReconfigure(node: RaftNode, input: Extract<Input<'total-order'
   const target = fromMembership(input.membership);
   if (target === null) return node.fx.reject(ticket, 'invalid');
   enqueue(node, { ticket, kind: 'config', session: 0, sequence: 0, value: encodeConfiguration(target) });
-}
-
-/** Returns whether a membership change may start. Only one can be in progress at a time. */
-export function mayChange(node: RaftNode): boolean {
-  const { log } = node;
-  return node.change === null && !isJoint(log.configuration) && log.configurationIndex <= node.commit;
-}
-
-export function beginChange(node: RaftNode, value: Uint8Array, fields: Omit<EntryFields, 'value'>): void {
-  const target = decodeConfiguration(value)!;
-  const deadline = node.now + node.settings.proposalTimeout;
-  node.change = { target, fields, before: node.log.configuration, deadline, goal: null };
 }
 
 /**

@@ -1,3 +1,4 @@
+import { EffectsBuilder, NONE, Prng, withOneMore, type Sessions } from '@hypersync/consensus-kit';
 import type {
   DurableImage,
   Epoch,
@@ -9,19 +10,23 @@ import type {
   StoreOp,
   Token,
 } from '@hypersync/interface';
-import { EffectsBuilder, NONE, Prng, withOneMore, type Sessions } from '@hypersync/consensus-kit';
 import { readSettings, type Settings } from './config.ts';
 import { allVoters, stable, type Configuration } from './configuration.ts';
-import type { LeaseGuard } from './lease.ts';
 import type { RaftLog } from './log.ts';
-import type { Change } from './membership.ts';
 import { encodeMessage, type Message } from './messages.ts';
+import type {
+  Change,
+  HandOver,
+  IncomingSnapshot,
+  LeaderRead,
+  LeaseGuard,
+  PendingRead,
+  Proposal,
+  SeenForwards,
+  Transfer,
+} from './node-types.ts';
 import type { Progress } from './progress.ts';
-import type { Proposal, SeenForwards } from './proposals.ts';
-import type { LeaderRead, PendingRead } from './reads.ts';
-import type { IncomingSnapshot } from './snapshots.ts';
 import { putBase, putBoot, putHard, putSnapshot, restore, type Snapshot } from './storage.ts';
-import type { HandOver, Transfer } from './transfer.ts';
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 

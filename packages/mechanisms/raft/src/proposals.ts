@@ -1,37 +1,10 @@
-import type { Input, Lane, Micros, NodeId, RejectReason, Ticket } from '@hypersync/interface';
-import { decodeConfiguration } from './configuration.ts';
-import { decodeStopSign, encodeStopSign, MAX_VALUE, type Entry, type EntryKind } from './entry.ts';
-import { beginChange, mayChange } from './membership.ts';
+import type { Input, Lane, NodeId, RejectReason } from '@hypersync/interface';
+import { decodeConfiguration, isJoint } from './configuration.ts';
+import { decodeStopSign, encodeStopSign, MAX_VALUE, type Entry, type EntryFields } from './entry.ts';
 import type { ForwardMessage, Message } from './messages.ts';
+import type { Proposal, SeenForwards } from './node-types.ts';
 import { send, type RaftNode } from './node.ts';
 import { appendOwn } from './replication.ts';
-
-/** A client request that this node must still resolve. */
-export interface Proposal {
-  readonly serial: number;
-  readonly ticket: Ticket;
-  readonly kind: Exclude<EntryKind, 'noop'>;
-  readonly session: number;
-  readonly sequence: number;
-  readonly value: Uint8Array;
-  readonly deadline: Micros;
-  /**
-   * Term in which it was submitted to a leader: 0 if not yet submitted, `MAX_SAFE_INTEGER` once it is certain to
-   * commit.
-   */
-  term: number;
-  /** When it was last forwarded to that leader. */
-  sentAt: Micros;
-}
-
-/** The leader's replies to one node's forwarded proposals in this term, kept so that a resent one is appended once. */
-export interface SeenForwards {
-  readonly boot: number;
-  /** Maps a serial number to its rejection reason, or to null if it was accepted. */
-  readonly answers: Map<number, RejectReason | null>;
-  /** Serial numbers up to this one have been evicted and are ignored. */
-  floor: number;
-}
 
 const MAX_STOP_METADATA = 65_536;
 
@@ -240,4 +213,16 @@ export function expireProposals(node: RaftNode): void {
       node.fx.resolve(proposal.ticket, { kind: 'unknown' });
     }
   }
+}
+
+/** Returns whether a membership change may start. Only one can be in progress at a time. */
+export function mayChange(node: RaftNode): boolean {
+  const { log } = node;
+  return node.change === null && !isJoint(log.configuration) && log.configurationIndex <= node.commit;
+}
+
+export function beginChange(node: RaftNode, value: Uint8Array, fields: Omit<EntryFields, 'value'>): void {
+  const target = decodeConfiguration(value)!;
+  const deadline = node.now + node.settings.proposalTimeout;
+  node.change = { target, fields, before: node.log.configuration, deadline, goal: null };
 }

@@ -1,3 +1,4 @@
+import { StateWriter } from '@hypersync/consensus-kit';
 import type {
   ConsensusMechanism,
   DurableImage,
@@ -8,28 +9,27 @@ import type {
   NodeId,
   Status,
 } from '@hypersync/interface';
-import { StateWriter } from '@hypersync/consensus-kit';
+import { isVoter } from './configuration.ts';
+import { cloneNode, writeNode } from './copy.ts';
 import { deliver } from './delivery.ts';
 import { descriptor } from './descriptor.ts';
-import { isVoter } from './configuration.ts';
 import {
   becomeFollower,
+  checkQuorum,
   onHardStateDurable,
   onLeaderSuspected,
   onVote,
   onVoteReply,
   startPreVote,
 } from './election.ts';
-import { acceptLeader, learnCommit, onAppend, onHeartbeat } from './follower.ts';
-import { decodeMessage, type Message } from './messages.ts';
-import { cloneNode, writeNode } from './copy.ts';
+import { acceptLeader, learnCommit, onAppend, onHeartbeat, onSnapshotChunk } from './follower.ts';
 import { guardDeadline, leaseHolds, oldLeaseIsOver } from './lease.ts';
 import { advanceChange, announceMembers, onReconfigure } from './membership.ts';
+import { decodeMessage, type Message } from './messages.ts';
 import { createNode, flush, resetElectionTimer, type RaftNode } from './node.ts';
 import { expireProposals, onForward, onForwardReply, onPropose, onStop, resendForwards } from './proposals.ts';
 import {
   answerReads,
-  resendReads,
   confirmReads,
   expireReads,
   hasUnconfirmed,
@@ -37,10 +37,11 @@ import {
   onRead,
   onReadReply,
   onReadRequest,
+  resendReads,
   startRound,
 } from './reads.ts';
-import { advanceCommit, checkQuorum, heartbeat, onAppendReply, replicate } from './replication.ts';
-import { compact, onSnapshotChunk, onSnapshotReply } from './snapshots.ts';
+import { advanceCommit, heartbeat, onAppendReply, replicate } from './replication.ts';
+import { compact, onSnapshotReply } from './snapshots.ts';
 import { advanceTransfer, completeHandOver, onTimeoutNow, onTransfer } from './transfer.ts';
 
 /** A Raft node (Ongaro and Ousterhout, 2014). Each step handles its inputs, fires due timers and emits effects. */

@@ -1,29 +1,10 @@
-import type { Input, Micros, NodeId, Ticket } from '@hypersync/interface';
+import type { Input, NodeId, Ticket } from '@hypersync/interface';
 import { quorumValue } from './configuration.ts';
-import { leaseHolds, renewLease } from './lease.ts';
+import { freshClock, leaseHolds, NOOP } from './lease.ts';
 import type { Message } from './messages.ts';
+import type { LeaderRead, PendingRead } from './node-types.ts';
 import { send, type RaftNode } from './node.ts';
-import { awaitCommit, sendHeartbeats } from './replication.ts';
-
-/** A linearizable or lease read from a client of this node. */
-export interface PendingRead {
-  readonly ticket: Ticket;
-  readonly deadline: Micros;
-  /** Whether the leader may serve it under its lease, without a heartbeat round. */
-  readonly lease: boolean;
-  /** The read index, which must be applied before replying; null until a leader has confirmed it. */
-  index: number | null;
-}
-
-/** A read that the leader is confirming with ReadIndex (thesis 6.4). */
-export interface LeaderRead {
-  readonly origin: NodeId;
-  readonly boot: number;
-  readonly id: number;
-  readonly lease: boolean;
-  /** The commit index recorded for the read, and the heartbeat round that confirms leadership after that point. */
-  taken: { readonly index: number; readonly round: number } | null;
-}
+import { appendOwn, awaitCommit, sendHeartbeats } from './replication.ts';
 
 const MAX_LEADER_READS = 65_536;
 
@@ -172,4 +153,19 @@ export function expireReads(node: RaftNode): void {
     node.reads.delete(id);
     node.fx.reject(read.ticket, 'no-quorum', node.leader);
   }
+}
+
+/**
+ * Maximum number of lease renewals since the last snapshot. Only decisions trigger snapshots, so a read-only workload
+ * would otherwise grow the log without bound.
+ */
+const MAX_RENEWALS = 65_536;
+
+/** Renews an expired lease by appending a no-op entry. Called when a lease read is waiting. */
+export function renewLease(node: RaftNode): void {
+  const { settings, log, commit, snapshot, decidedAt } = node;
+  const clock = freshClock(node);
+  if (node.transfer !== null || clock === null || clock.latest - clock.earliest >= settings.lease) return;
+  if (commit !== log.lastIndex || node.stopInLog) return;
+  if (commit - snapshot.point.index - decidedAt.length < MAX_RENEWALS) appendOwn(node, NOOP);
 }

@@ -1,14 +1,11 @@
-import type { Micros, NodeId } from '@hypersync/interface';
 import { withOneMore } from '@hypersync/consensus-kit';
-import { becomeFollower } from './election.ts';
-import { allMembers, isQuorum, quorumValue } from './configuration.ts';
+import type { Micros, NodeId } from '@hypersync/interface';
+import { quorumValue } from './configuration.ts';
 import { newEntry, sizeOfEntry, type Entry, type EntryFields } from './entry.ts';
-import { guardAgainstOldLease, NOOP, stamp } from './lease.ts';
+import { stamp } from './lease.ts';
 import { encodeMessage, type AppendMessage, type AppendReply } from './messages.ts';
-import { enqueueMessage, resetElectionTimer, send, type RaftNode } from './node.ts';
-import { acknowledge, newProgress, probeFrom, type Progress } from './progress.ts';
-import { submitQueued } from './proposals.ts';
-import { resendReads } from './reads.ts';
+import { enqueueMessage, send, type RaftNode } from './node.ts';
+import { acknowledge, probeFrom, type Progress } from './progress.ts';
 import { keepLogFor, resendChunk, startTransfer } from './snapshots.ts';
 
 /**
@@ -17,48 +14,12 @@ import { keepLogFor, resendChunk, startTransfer } from './snapshots.ts';
  */
 const NOTICE_DELAY: Micros = 5_000;
 
-/** Becomes leader and appends a no-op, so that entries from earlier terms get committed (section 8). */
-export function becomeLeader(node: RaftNode): void {
-  node.role = 'leader';
-  node.leader = node.self;
-  node.votes.clear();
-  node.seen.clear();
-  node.leaderReads.clear();
-  const peers = allMembers(node.log.configuration).filter((id) => id !== node.self);
-  node.progress = new Map(peers.map((peer) => [peer, newProgress(peer, node.log.lastIndex, node.now)]));
-  guardAgainstOldLease(node);
-  node.heartbeatAt = node.now;
-  node.noticeAt = Number.POSITIVE_INFINITY;
-  node.quorumCheckAt = node.now + node.settings.electionTimeout;
-  node.uncommittedBytes = 0;
-  node.stopInLog = node.sealedAt > 0;
-  for (let index = node.commit + 1; index <= node.log.lastIndex; index++) {
-    const entry = node.log.at(index)!;
-    node.uncommittedBytes += sizeOfEntry(entry);
-    if (entry.kind === 'stop') node.stopInLog = true;
-  }
-  appendOwn(node, NOOP);
-  submitQueued(node);
-  resendReads(node);
-}
-
 export function appendOwn(node: RaftNode, fields: EntryFields): void {
   const { earliest, latest } = stamp(node);
   const entry = newEntry(node.term, fields, earliest, latest);
   node.log.append([entry]);
   node.uncommittedBytes += sizeOfEntry(entry);
   if (entry.kind === 'stop') node.stopInLog = true;
-}
-
-/** CheckQuorum: steps down if no quorum responded within an election timeout, so that clients notice (thesis 6.2). */
-export function checkQuorum(node: RaftNode): void {
-  node.quorumCheckAt = node.now + node.settings.electionTimeout;
-  const since = node.now - node.settings.electionTimeout;
-  const reached = (id: NodeId): boolean => id === node.self || (node.progress.get(id)?.contactAt ?? -1) >= since;
-  if (isQuorum(node.log.configuration, reached)) return;
-  becomeFollower(node, node.term, null);
-  node.leaderHeardAt = null;
-  resetElectionTimer(node);
 }
 
 /**

@@ -1,26 +1,9 @@
-import type { Input, Micros, NodeId, Ticket } from '@hypersync/interface';
+import type { Input, NodeId, Ticket } from '@hypersync/interface';
 import { hasId, isVoter } from './configuration.ts';
 import { becomeFollower, startElection } from './election.ts';
 import type { Message } from './messages.ts';
 import { send, type RaftNode } from './node.ts';
 import { submitQueued } from './proposals.ts';
-
-/**
- * A leadership transfer in progress (thesis 3.10). The leader stops accepting proposals, brings the target up to date
- * and sends it TimeoutNow. `told` is set once that message is sent.
- */
-export interface Transfer {
-  readonly ticket: Ticket | null;
-  readonly to: NodeId;
-  readonly deadline: Micros;
-  told: boolean;
-}
-
-/** A transfer request that stays pending after this node stepped down, until a new leader is known. */
-export interface HandOver {
-  readonly ticket: Ticket;
-  readonly deadline: Micros;
-}
 
 export function onTransfer(node: RaftNode, input: Extract<Input<'total-order'>, { t: 'transfer' }>): void {
   const { ticket } = input;
@@ -70,15 +53,6 @@ export function advanceTransfer(node: RaftNode): void {
 export function onTimeoutNow(node: RaftNode, m: Extract<Message, { type: 'timeout-now' }>): void {
   if (node.role === 'leader' || !hasId(node.log.configuration.voters, node.self)) return;
   startElection(node, true, m.released);
-}
-
-/** Ends the transfer on stepping down. Its outcome is reported once a new leader is known. */
-export function endTransfer(node: RaftNode): void {
-  const { transfer } = node;
-  node.transfer = null;
-  node.released = 0;
-  if (transfer === null || transfer.ticket === null) return;
-  node.handOver = { ticket: transfer.ticket, deadline: node.now + node.settings.electionTimeout };
 }
 
 export function completeHandOver(node: RaftNode): void {

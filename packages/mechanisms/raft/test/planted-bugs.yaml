@@ -128,14 +128,14 @@
     elected (thesis 4.2.2).
   run: { nodes: 2, config: { electionTimeoutMs: 60, heartbeatIntervalMs: 12, leaseMs: 0, proposalTimeoutMs: 10000 }, latency: [10000, 20000], faults: { loss: 0.5 }, recoverWithin: 30000000 }
 - id: snapshot-over-newer-log
-  file: src/snapshots.ts
+  file: src/follower.ts
   anchor: if (m.index <= node.commit) {
   replacement: if (m.index < 0) {
   story: >-
     A late snapshot replaces a newer log, which loses acknowledged entries.
   run: { nodes: 3, config: { snapshotChunkBytes: 4096, retainedBytes: 0 }, faults: { partition-symmetric: 8, duplicate: 0.2, delay: 0.2, reorder: 0.1 } }
 - id: sessions-left-out-of-snapshots
-  file: src/snapshots.ts
+  file: src/follower.ts
   anchor: node.sessions = content.sessions;
   replacement: node.sessions = new (content.sessions.constructor as typeof Sessions)();
   story: >-
