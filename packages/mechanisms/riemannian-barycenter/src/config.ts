@@ -1,9 +1,9 @@
-import { settingProblems, SERIES_SETTINGS, withDefaults, type SeriesSettings } from '@hypersync/consensus-kit';
+import { SERIES_SETTINGS, settingProblems, withDefaults, type SeriesSettings } from '@hypersync/consensus-kit';
 import type { ConfigProblem, Micros } from '@hypersync/interface';
 import { Ball } from './ball.ts';
 import type { CentreKind, CentreOptions } from './centre.ts';
-import { stepsFor, type Topology } from './iteration.ts';
 import { MANIFOLDS, type ManifoldId } from './manifolds/index.ts';
+import { stepsFor, type Topology } from './topology.ts';
 
 export const MAX_NODES = 64;
 
