@@ -1,4 +1,3 @@
-import type { NodeId } from '@hypersync/interface';
 import {
   ByteWriter,
   coveredBy,
@@ -10,11 +9,11 @@ import {
   type Snapshot,
 } from '@hypersync/consensus-kit';
 import { verifyPendingEvidence } from '@hypersync/governance';
+import type { NodeId } from '@hypersync/interface';
 import { tipOf, type Tip } from './block.ts';
-import { makeGuard } from './evidence.ts';
 import { finalizeChain } from './finalizing.ts';
 import { encodeMessage } from './messages.ts';
-import type { State } from './state.ts';
+import { makeGuard, type State } from './state.ts';
 
 /**
  * Proposes a snapshot of `state`, the application state at decision `index`. The log is truncated once a quorum signs

@@ -1,7 +1,8 @@
-import { ByzantineGuard } from '@hypersync/governance';
 import { bytesSame } from './bytes-same.ts';
-import type { Setup } from './state.ts';
 import { readStatement } from './vote.ts';
+
+/** Votes are still checked for equivocation this many heights below the finalized tip. */
+export const EVIDENCE_DEPTH = 16;
 
 /** The kinds of provable misbehavior. Each is a pair of statements that no honest node signs. */
 export type Offence = 'double-proposal' | 'double-notarize' | 'double-finalize' | 'finalize-and-skip';
@@ -22,9 +23,4 @@ export function offenceOf(first: Uint8Array, second: Uint8Array): Offence | null
   }
   const kinds = new Set([a.kind, b.kind]);
   return kinds.has('finalize') && kinds.has('dummy') ? 'finalize-and-skip' : null;
-}
-
-/** Creates the guard that stores and reports evidence and tracks the committed accusations. */
-export function makeGuard({ self, epoch, table }: Pick<Setup, 'self' | 'epoch' | 'table'>): ByzantineGuard {
-  return new ByzantineGuard({ self, members: table, epoch, conflict: offenceOf, maxPayload: MAX_PAYLOAD });
 }

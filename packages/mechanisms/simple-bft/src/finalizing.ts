@@ -1,10 +1,10 @@
 import { certifierOf } from '@hypersync/consensus-kit';
-import type { StoreOp } from '@hypersync/interface';
 import { decideAccusation } from '@hypersync/governance';
+import type { StoreOp } from '@hypersync/interface';
 import type { Block } from './block.ts';
+import { EVIDENCE_DEPTH } from './evidence.ts';
 import { encodeFinalityProof } from './finality-proof.ts';
 import type { State } from './state.ts';
-import { EVIDENCE_DEPTH } from './voting.ts';
 
 /** Finalizes the chain up to the highest finalization, once all its blocks are available. */
 export function finalizeChain(s: State): void {

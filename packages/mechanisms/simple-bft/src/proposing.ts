@@ -1,14 +1,11 @@
-import type { NodeId, Token } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
 import type { SignedStatement } from '@hypersync/governance';
+import type { NodeId, Token } from '@hypersync/interface';
 import { makeBlock, MAX_BUNDLES, type Block } from './block.ts';
 import { encodeMessage, MAX_CERTIFICATES } from './messages.ts';
 import type { Proposal, State } from './state.ts';
-import { castVote, signStatement } from './voting.ts';
 import { proposalStatement, readStatement, type Vote } from './vote.ts';
-
-/** Proposals are kept within this many heights of the current iteration, one per height. */
-export const PROPOSAL_HORIZON = 8;
+import { castVote, PROPOSAL_HORIZON, signStatement } from './voting.ts';
 
 /** Returns whether this node leads the current iteration and can still propose in it. */
 export function mayPropose(s: State): boolean {

@@ -1,26 +1,26 @@
-import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
 import {
   Authenticator,
   BATCH_OVERHEAD,
-  SignedBatchPool,
-  RequestTracker,
   Compaction,
   EffectsBuilder,
   Inbox,
   Ledger,
   OPERATION_OVERHEAD,
+  RequestTracker,
   Savepoints,
   ServingBudget,
+  SignedBatchPool,
   StateWriter,
   WeightTable,
   type LedgerOptions,
 } from '@hypersync/consensus-kit';
-import type { ByzantineGuard, PendingEvidenceCheck } from '@hypersync/governance';
+import { ByzantineGuard, type PendingEvidenceCheck } from '@hypersync/governance';
+import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
 import { Ballots } from './ballots.ts';
 import { domainOf, genesisTip, type Block, type Tip } from './block.ts';
 import { Chain } from './chain.ts';
 import { mergeConfig, type Config } from './config.ts';
-import { makeGuard, MAX_PAYLOAD } from './evidence.ts';
+import { MAX_PAYLOAD, offenceOf } from './evidence.ts';
 import { Journal } from './journal.ts';
 import type { Message, Shape } from './messages.ts';
 import { VoteSet } from './vote-set.ts';
@@ -246,4 +246,9 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
       mayStop: (origins) => table.hasOneThird(origins),
     },
   };
+}
+
+/** Creates the guard that stores and reports evidence and tracks the committed accusations. */
+export function makeGuard({ self, epoch, table }: Pick<Setup, 'self' | 'epoch' | 'table'>): ByzantineGuard {
+  return new ByzantineGuard({ self, members: table, epoch, conflict: offenceOf, maxPayload: MAX_PAYLOAD });
 }

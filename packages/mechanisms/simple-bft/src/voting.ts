@@ -1,14 +1,14 @@
-import type { NodeId, StoreOp } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
+import type { NodeId, StoreOp } from '@hypersync/interface';
+import { EVIDENCE_DEPTH } from './evidence.ts';
 import { finalizeChain } from './finalizing.ts';
 import { encodeMessage } from './messages.ts';
-import { PROPOSAL_HORIZON } from './proposing.ts';
 import type { State } from './state.ts';
 import { VOTE_HORIZON } from './vote-set.ts';
 import { NO_HASH, readStatement, voteStatement, type Certificate, type Vote } from './vote.ts';
 
-/** Votes are still checked for equivocation this many heights below the finalized tip. */
-export const EVIDENCE_DEPTH = 16;
+/** Proposals are kept within this many heights of the current iteration, one per height. */
+export const PROPOSAL_HORIZON = 8;
 
 /** Persists the ballot and requests a signature for a vote. The vote is sent and counted once both are done. */
 export function castVote(s: State, vote: Vote, writes: readonly StoreOp[] = []): void {
