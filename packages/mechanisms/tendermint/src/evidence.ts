@@ -1,7 +1,7 @@
-import type { Misbehaviour, NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, sha256, type Signed } from '@hypersync/consensus-kit';
-import { decodeHeader, MAX_HEADER, type Header } from './chain/block.ts';
+import type { Misbehaviour, NodeId } from '@hypersync/interface';
 import { bytesSame } from './bytes-same.ts';
+import { decodeHeader, MAX_HEADER, type Header } from './chain/block.ts';
 import { decodeMembers } from './chain/validators.ts';
 import {
   MAX_SIGNATURE,
@@ -11,6 +11,9 @@ import {
   type Statement,
   type Vote,
 } from './chain/vote.ts';
+
+/** Number of decided heights whose votes are kept to detect equivocation. */
+export const EVIDENCE_DEPTH = 16;
 
 /**
  * Misbehavior that signed messages prove, classified as in CometBFT's "Fork accountability":

@@ -1,10 +1,10 @@
-import type { DurableImage, StoreOp } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
+import type { DurableImage, StoreOp } from '@hypersync/interface';
 import { readBlock, writeBlock, type Block } from './chain/block.ts';
-import type { Decided, Shape } from './messages.ts';
-import { EVIDENCE_DEPTH } from './past-heights.ts';
-import type { SignedStep } from './sign-state.ts';
 import { readCertificate, readStatement, writeCertificate, type Certificate, type Statement } from './chain/vote.ts';
+import { EVIDENCE_DEPTH } from './evidence.ts';
+import type { Decided, Shape } from './messages.ts';
+import type { SignedStep } from './sign-state.ts';
 
 /**
  * @file A replica's persistent state, which serves as its write-ahead log. By key:

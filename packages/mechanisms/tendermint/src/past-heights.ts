@@ -1,8 +1,6 @@
+import { EVIDENCE_DEPTH } from './evidence.ts';
 import type { HeightVotes } from './rounds/height-votes.ts';
 import type { State } from './state.ts';
-
-/** Number of decided heights whose votes are kept to detect equivocation. */
-export const EVIDENCE_DEPTH = 16;
 
 /** Keeps the votes of a newly decided height as potential evidence. */
 export function remember(s: State, votes: HeightVotes): void {

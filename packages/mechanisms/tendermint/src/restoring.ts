@@ -1,15 +1,16 @@
 import { hashKey } from '@hypersync/consensus-kit';
 import type { Block } from './chain/block.ts';
-import { signStatement } from './rounds/voting.ts';
-import { restoreStable } from './checkpointing.ts';
-import { deliver, moveTo } from './rounds/deciding.ts';
-import type { Restored } from './journal.ts';
-import { EVIDENCE_DEPTH, remember } from './past-heights.ts';
-import type { Decided } from './messages.ts';
-import { sendStatus } from './rounds/timers.ts';
-import type { State } from './state.ts';
-import { timeoutPropose, timeoutVote } from './rounds/timeouts.ts';
 import { keyOf, proposalStatement, voteStatement, type Certificate, type Statement } from './chain/vote.ts';
+import { restoreStable } from './checkpointing.ts';
+import { EVIDENCE_DEPTH } from './evidence.ts';
+import type { Restored } from './journal.ts';
+import type { Decided } from './messages.ts';
+import { remember } from './past-heights.ts';
+import { deliver, moveTo } from './rounds/deciding.ts';
+import { timeoutPropose, timeoutVote } from './rounds/timeouts.ts';
+import { sendStatus } from './rounds/timers.ts';
+import { signStatement } from './rounds/voting.ts';
+import type { State } from './state.ts';
 
 /**
  * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
