@@ -1,6 +1,5 @@
 import type { Guarantee, Position } from './guarantee.ts';
-import type { NodeId, StopSign, Ticket, Token } from './inputs.ts';
-import type { Membership } from './mechanism.ts';
+import type { Membership, NodeId, StopSign, Ticket, Token } from './primitives.ts';
 
 /**
  * One write to a mechanism's durable storage, which is an ordered map from string keys of at most 256 bytes to byte

@@ -1,4 +1,4 @@
-import type { Epoch, NodeId } from './inputs.ts';
+import type { Epoch, NodeId } from './primitives.ts';
 
 /**
  * The consistency guarantee of a mechanism. Each guarantee has its own operation and position types. For example, a

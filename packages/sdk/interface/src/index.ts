@@ -35,7 +35,8 @@ export type {
 export { noEffects } from './effects.ts';
 export { SUSPECT_PHI } from './inputs.ts';
 export { afterIn, extended, NEW_SESSION, type SessionToken } from './session-token.ts';
-export type { Epoch, Input, Micros, NodeId, StopSign, Ticket, Token } from './inputs.ts';
+export type { Input } from './inputs.ts';
+export type { Epoch, Micros, NodeId, StopSign, Ticket, Token } from './primitives.ts';
 export type {
   ConfigProblem,
   ConsensusMechanism,
@@ -45,10 +46,9 @@ export type {
   KeyedValues,
   MechanismInit,
   MechanismPlugin,
-  Member,
-  Membership,
   Status,
 } from './mechanism.ts';
+export type { Member, Membership } from './primitives.ts';
 export { AbiReader, AbiWriter, decodeUtf8, encodeUtf8 } from './abi/bytes.ts';
 export {
   decodeConfig,

@@ -1,35 +1,12 @@
-import type { Guarantee, Op, VersionVector } from './guarantee.ts';
 import type { ReadLevel } from './descriptor.ts';
-import type { Membership } from './mechanism.ts';
+import type { Guarantee, Op, VersionVector } from './guarantee.ts';
+import type { Membership, Micros, NodeId, StopSign, Ticket, Token } from './primitives.ts';
 
 /**
  * The phi value at which a peer is suspected: a live peer stays silent for that long with probability 10^-8. A driver
  * also reports this value when a peer's connection closes.
  */
 export const SUSPECT_PHI = 8;
-
-/**
- * A node's name: 1 to 64 characters from `a-z 0-9 . _ -`, unique in its cluster. The transport authenticates it; a name
- * inside a message is not trusted.
- */
-export type NodeId = string;
-/** Microseconds on this node's monotonic clock, a safe integer. */
-export type Micros = number;
-/** The number of an epoch, starting at 1. An epoch is a period during which a cluster runs one mechanism. */
-export type Epoch = number;
-/** A request ID. The driver chooses it, it is unique until the mechanism restarts, and it is resolved exactly once. */
-export type Ticket = number;
-/**
- * The ID of one persist or crypto effect. The mechanism chooses it, and it increases strictly until the mechanism
- * restarts.
- */
-export type Token = number;
-
-/** Describes the epoch that follows the current one. The mechanism treats `metadata` as opaque. */
-export interface StopSign {
-  readonly nextEpoch: Epoch;
-  readonly metadata: Uint8Array;
-}
 
 /**
  * An event that the driver passes to a mechanism. Inputs in a batch are in arrival order.

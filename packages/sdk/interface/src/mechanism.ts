@@ -1,22 +1,8 @@
 import type { Descriptor } from './descriptor.ts';
 import type { Effects } from './effects.ts';
 import type { Guarantee, Position } from './guarantee.ts';
-import type { Epoch, Input, Micros, NodeId } from './inputs.ts';
-
-/**
- * A voting member. `weight` is a positive integer, and a cluster's total stays below 2^40 so that quorum arithmetic is
- * exact.
- */
-export interface Member {
-  readonly id: NodeId;
-  readonly weight: number;
-}
-
-/** The nodes of a cluster, sorted by ID. `voters` count toward quorums. `learners` receive the log but do not vote. */
-export interface Membership {
-  readonly voters: readonly Member[];
-  readonly learners: readonly NodeId[];
-}
+import type { Input } from './inputs.ts';
+import type { Epoch, Member, Micros, NodeId } from './primitives.ts';
 
 /** A mechanism's durable storage at startup, as its persist effects left it. Keys are in UTF-16 code unit order. */
 export type DurableImage = ReadonlyMap<string, Uint8Array>;

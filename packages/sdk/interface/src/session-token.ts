@@ -1,5 +1,5 @@
 import type { Position, VersionVector } from './guarantee.ts';
-import type { Epoch } from './inputs.ts';
+import type { Epoch } from './primitives.ts';
 
 /**
  * Records what one client has read and written (Terry et al., *Session guarantees for weakly consistent replicated

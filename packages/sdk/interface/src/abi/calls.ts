@@ -3,6 +3,11 @@
  * caller owns, and throws a TypeError or RangeError for a value that the interface does not allow. Each decoder reads
  * exactly one value, and throws a RangeError for bytes that no encoder would produce.
  */
+import type { ReadLevel } from '../descriptor.ts';
+import type { VersionVector } from '../guarantee.ts';
+import type { Input } from '../inputs.ts';
+import type { ConfigProblem, DurableImage, MechanismInit, Status } from '../mechanism.ts';
+import type { Micros, NodeId } from '../primitives.ts';
 import { AbiReader, type AbiWriter } from './bytes.ts';
 import {
   oneOf,
@@ -24,10 +29,6 @@ import {
   writeVector,
   type AbiValue,
 } from './values.ts';
-import type { ReadLevel } from '../descriptor.ts';
-import type { VersionVector } from '../guarantee.ts';
-import type { Input, Micros, NodeId } from '../inputs.ts';
-import type { ConfigProblem, DurableImage, MechanismInit, Status } from '../mechanism.ts';
 
 /** The arguments of one `step` call. */
 export interface StepRequest {

@@ -1,3 +1,17 @@
+import type {
+  CryptoRequest,
+  Decision,
+  Effects,
+  Lane,
+  Misbehaviour,
+  Outcome,
+  Persist,
+  RejectReason,
+  Send,
+  StoreOp,
+} from '../effects.ts';
+import type { Status } from '../mechanism.ts';
+import type { Micros } from '../primitives.ts';
 import { AbiReader, type AbiWriter } from './bytes.ts';
 import {
   oneOf,
@@ -11,20 +25,6 @@ import {
   writeStatus,
   writeStopSign,
 } from './values.ts';
-import type {
-  CryptoRequest,
-  Decision,
-  Effects,
-  Lane,
-  Misbehaviour,
-  Outcome,
-  Persist,
-  RejectReason,
-  Send,
-  StoreOp,
-} from '../effects.ts';
-import type { Micros } from '../inputs.ts';
-import type { Status } from '../mechanism.ts';
 
 /** The result of one `step` or `create` call. `status` is null if only its position and detail changed. */
 export interface StepReply {

@@ -1,7 +1,7 @@
-import type { AbiReader, AbiWriter } from './bytes.ts';
 import type { Op, Position, VersionVector } from '../guarantee.ts';
-import type { StopSign } from '../inputs.ts';
-import type { Member, Membership, Status } from '../mechanism.ts';
+import type { Status } from '../mechanism.ts';
+import type { Member, Membership, StopSign } from '../primitives.ts';
+import type { AbiReader, AbiWriter } from './bytes.ts';
 
 /** A JSON value. Configurations, status details and descriptors cross the sandbox boundary in this form. */
 export type AbiValue = null | boolean | number | string | readonly AbiValue[] | { readonly [key: string]: AbiValue };
