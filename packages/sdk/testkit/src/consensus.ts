@@ -47,4 +47,5 @@ export {
 export { hullDistance } from './oracles/hull.ts';
 export { convictionsAgree, neverDecreases, oneLeaderPerTerm, ordered } from './invariants.ts';
 export { ofAgreements } from './agreement-invariants.ts';
-export { explore, type ExploreOptions, type ExploreReport } from './explorer/explore.ts';
+export { explore, type ExploreReport } from './explorer/explore.ts';
+export type { ExploreOptions } from './explorer/options.ts';

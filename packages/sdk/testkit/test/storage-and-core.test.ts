@@ -3,7 +3,7 @@ import type { MechanismPlugin } from '@hypersync/interface';
 import { runSimulation, simulate, type SimulationOptions } from '../src/consensus.ts';
 import { capture } from '../src/compliance/captured.ts';
 import { imageProblem } from '../src/compliance/state-checks.ts';
-import { execute } from '../src/simulator/simulate.ts';
+import { execute } from '../src/simulator/execute.ts';
 import { toySynod } from './fixtures/toy-synod.ts';
 
 type Options = SimulationOptions<'total-order'>;

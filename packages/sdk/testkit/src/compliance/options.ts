@@ -1,6 +1,6 @@
 import type { Complexity, Guarantee, Micros } from '@hypersync/interface';
 import { ATTACKERS, type AttackerName } from '../attackers/attackers.ts';
-import type { ExploreOptions } from '../explorer/explore.ts';
+import type { ExploreOptions } from '../explorer/options.ts';
 import type { Attacker, SimulationOptions } from '../simulator/options.ts';
 
 type Shared<G extends Guarantee> = Pick<

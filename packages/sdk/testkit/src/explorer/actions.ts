@@ -1,5 +1,5 @@
-import type { ExploreOptions } from './explore.ts';
-import type { Budget, WorldState } from './world-state.ts';
+import type { Budget, ExploreOptions } from './options.ts';
+import type { WorldState } from './world-state.ts';
 
 /** A transition that is enabled in a state. */
 export interface Action {

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { bytesEqual } from '@hypersync/base';
 import type { Effects, Input, MechanismPlugin, Member, Micros, Persist, Position, Send } from '@hypersync/interface';
-import { Disk } from '../simulator/disk.ts';
 import { SignatureOracle } from '../simulator/crypto.ts';
+import { Disk } from '../simulator/disk.ts';
 import { violated } from '../simulator/violation.ts';
 import { ExploredNode } from './explored-node.ts';
-import type { ExploreOptions } from './explore.ts';
+import type { Budget, ExploreOptions } from './options.ts';
 import { pathOracleFor, type PathOracle } from './oracles/index.ts';
 
 export interface InFlight {
@@ -16,26 +16,6 @@ export interface InFlight {
   readonly isLate: boolean;
   /** True if the faulty leader's twin sent the message. Delivering it uses up one of `budget.lies`. */
   readonly isFromTwin?: true;
-}
-
-/** The number of events of each kind that may still occur on a path. */
-export interface Budget {
-  readonly proposals: number;
-  readonly timeouts: number;
-  readonly crashes: number;
-  readonly losses: number;
-  readonly reads: number;
-  readonly stops: number;
-  /** Number of nodes that may be muted. A muted node's `atOnce` messages are dropped. */
-  readonly mutes: number;
-  /** Number of messages that may be delayed in `prompt` order. */
-  readonly late: number;
-  /**
-   * Number of conflicting messages from the first leader. They come from a twin, a second copy of the leader that
-   * receives the same messages but different proposals. Each may reach one node at any time, in addition to the
-   * leader's own messages.
-   */
-  readonly lies: number;
 }
 
 const NOTHING: Budget = {

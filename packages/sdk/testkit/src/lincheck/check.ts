@@ -1,7 +1,7 @@
-import { byKey, type CodedOperation, type KeyHistory } from './key-history.ts';
 import type { RecordedOperation } from './history.ts';
+import { byKey, type KeyHistory } from './key-history.ts';
+import { minimizeCounterexample, type Counterexample } from './minimize.ts';
 import { searchOrder } from './search.ts';
-import { minimizeCounterexample } from './minimize.ts';
 
 export interface CheckLimits {
   /** Polled periodically. Returning true aborts the check. */
@@ -11,16 +11,6 @@ export interface CheckLimits {
    * @default 5000000
    */
   readonly maxStates?: number;
-}
-
-/** Operations on one key that have no linearization. */
-export interface Counterexample {
-  readonly key: string;
-  /** The minimized operations, sorted by call time. Those that return after the violation have no return time. */
-  readonly operations: readonly CodedOperation[];
-  /** The longest valid prefix of an order, as indexes into `operations`. `state` describes the state after it. */
-  readonly order: readonly number[];
-  readonly state: string;
 }
 
 export interface HistoryVerdict {

@@ -1,5 +1,5 @@
-import type { Counterexample } from './check.ts';
 import type { CodedOperation } from './key-history.ts';
+import type { Counterexample } from './minimize.ts';
 
 /** The maximum width of a timeline. A wider counterexample is printed as a list. */
 const MAX_COLUMNS = 160;

@@ -1,6 +1,15 @@
-import type { Counterexample } from './check.ts';
 import type { CodedOperation, KeyHistory } from './key-history.ts';
 import { searchOrder } from './search.ts';
+
+/** Operations on one key that have no linearization. */
+export interface Counterexample {
+  readonly key: string;
+  /** The minimized operations, sorted by call time. Those that return after the violation have no return time. */
+  readonly operations: readonly CodedOperation[];
+  /** The longest valid prefix of an order, as indexes into `operations`. `state` describes the state after it. */
+  readonly order: readonly number[];
+  readonly state: string;
+}
 
 /**
  * Limits on search states for one candidate and for the whole minimization. An operation is kept if the limit is

@@ -1,8 +1,8 @@
-import type { Guarantee, Input, Membership, Micros, NodeId, Outcome, Ticket } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
+import type { Guarantee, Input, Membership, Micros, NodeId, Outcome, Ticket } from '@hypersync/interface';
 import type { SimNode } from './node.ts';
 import { violated } from './violation.ts';
-import type { World } from './world.ts';
+import type { WorldContext } from './world-context.ts';
 
 const STREAM = 8;
 const BACKOFF: Micros = 50_000;
@@ -12,14 +12,14 @@ const BACKOFF: Micros = 50_000;
  * capabilities. After the faults end, it restores the full membership.
  */
 export class Administration<G extends Guarantee> {
-  readonly #world: World<G>;
+  readonly #world: WorldContext<G>;
   readonly #random: Prng;
   /** The node that holds each pending ticket. */
   readonly #open = new Map<Ticket, SimNode<G>>();
   #touched = false;
   #waiting = false;
 
-  constructor(world: World<G>) {
+  constructor(world: WorldContext<G>) {
     this.#world = world;
     this.#random = new Prng(world.options.seed, STREAM);
   }

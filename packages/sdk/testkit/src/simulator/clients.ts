@@ -1,9 +1,9 @@
-import type { Guarantee, Input, Micros, Outcome, Position, ReadLevel, StopSign, Ticket } from '@hypersync/interface';
 import type { Prng } from '@hypersync/consensus-kit';
+import type { Guarantee, Input, Micros, Outcome, Position, ReadLevel, StopSign, Ticket } from '@hypersync/interface';
 import type { SimNode } from './node.ts';
 import type { Attempt, Operation } from './operations.ts';
 import { violated } from './violation.ts';
-import type { World } from './world.ts';
+import type { WorldContext } from './world-context.ts';
 
 const MAX_ATTEMPTS = 8;
 const BACKOFF: Micros = 20_000;
@@ -24,7 +24,7 @@ interface Client<G extends Guarantee> {
 
 /** The simulated clients. Each has one operation in flight. An operation that timed out may still take effect. */
 export class Clients<G extends Guarantee> {
-  readonly #world: World<G>;
+  readonly #world: WorldContext<G>;
   readonly #random: Prng;
   readonly #clients: Client<G>[] = [];
   readonly #levels: readonly ReadLevel[];
@@ -44,7 +44,7 @@ export class Clients<G extends Guarantee> {
   acknowledged = 0;
   readonly #stops = new Map<Ticket, { readonly sign: StopSign; readonly node: SimNode<G> }>();
 
-  constructor(world: World<G>, random: Prng) {
+  constructor(world: WorldContext<G>, random: Prng) {
     this.#world = world;
     this.#random = random;
     const { plugin, workload = {} } = world.options;

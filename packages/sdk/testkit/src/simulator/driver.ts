@@ -1,37 +1,49 @@
+import type { Prng } from '@hypersync/consensus-kit';
 import {
   noEffects,
+  wantsClock,
   type CryptoRequest,
   type Effects,
   type Guarantee,
   type Input,
-  type Member,
   type MechanismInit,
+  type Member,
   type Micros,
   type NodeId,
   type Persist,
   type Resolution,
   type Send,
   type Token,
-  wantsClock,
 } from '@hypersync/interface';
-import type { Prng } from '@hypersync/consensus-kit';
+import type { Administration } from './administration.ts';
+import type { Clients } from './clients.ts';
 import { Coverage } from './coverage.ts';
 import { EVENT } from './event-queue.ts';
 import { InvariantChecks } from './invariant-checks.ts';
 import type { SimNode } from './node.ts';
+import type { Recovery } from './recovery.ts';
+import type { ScheduledFaults } from './scheduled-faults.ts';
 import { violated, ViolationError } from './violation.ts';
-import type { World } from './world.ts';
+import type { WorldContext } from './world-context.ts';
 
 const MIN_LATENESS = 1;
 const MAX_LATENESS = 80;
 const MAX_OVERDUE_TIMERS = 200;
+
+/** The world, with the components that `Driver` calls. */
+interface DriverContext<G extends Guarantee> extends WorldContext<G> {
+  readonly administration: Administration<G>;
+  readonly clients: Clients<G>;
+  readonly recovery: Recovery<G>;
+  readonly scheduled: ScheduledFaults<G>;
+}
 
 /**
  * The simulator's driver. It performs each mechanism's effects and checks that the mechanism follows the interface
  * contract.
  */
 export class Driver<G extends Guarantee> {
-  readonly #world: World<G>;
+  readonly #world: DriverContext<G>;
   readonly #random: Prng;
   readonly #diskLatency: readonly [Micros, Micros];
   /** The batching window in microseconds. Inputs that arrive within it share a step. 0 disables batching. */
@@ -49,7 +61,7 @@ export class Driver<G extends Guarantee> {
   readonly culprits = new Set<NodeId>();
   installs = 0;
 
-  constructor(world: World<G>, random: Prng) {
+  constructor(world: DriverContext<G>, random: Prng) {
     this.#world = world;
     this.#random = random;
     this.#diskLatency = world.options.diskLatency ?? [50, 1000];

@@ -1,7 +1,7 @@
 import type { Guarantee } from '@hypersync/interface';
+import { execute } from './execute.ts';
 import { FAULT_KINDS, type FaultPlan, type SimulationOptions } from './options.ts';
 import { shrink } from './shrink.ts';
-import { execute } from './simulate.ts';
 import type { TraceLine } from './trace.ts';
 import type { Violation } from './violation.ts';
 

@@ -1,9 +1,11 @@
 import { bytesEqual } from '@hypersync/base';
 import type { Guarantee, Micros, Sealed, StopSign } from '@hypersync/interface';
+import type { Administration } from './administration.ts';
+import type { Clients } from './clients.ts';
 import type { SimNode } from './node.ts';
 import { FINAL_READ_CLIENT } from './operations.ts';
 import { violated } from './violation.ts';
-import type { World } from './world.ts';
+import type { WorldContext } from './world-context.ts';
 
 const POLL: Micros = 20_000;
 /** How long to watch a sealed cluster for further deliveries. */
@@ -17,6 +19,12 @@ const HANDS_OVER_ONE_STATE: readonly Guarantee[] = ['total-order', 'causal', 'co
 
 type Phase = 'faults' | 'core-serving' | 'core-settling' | 'serving' | 'settling' | 'reading' | 'sealing' | 'done';
 
+/** The world, with the components that `Recovery` calls. */
+interface RecoveryContext<G extends Guarantee> extends WorldContext<G> {
+  readonly administration: Administration<G>;
+  readonly clients: Clients<G>;
+}
+
 /**
  * Checks that the cluster recovers after the fault phase. Each stage must finish within `recoverWithin`, or the run
  * ends with a liveness violation.
@@ -27,7 +35,7 @@ type Phase = 'faults' | 'core-serving' | 'core-settling' | 'serving' | 'settling
  * 5. With the `seal` option, every live node seals the epoch.
  */
 export class Recovery<G extends Guarantee> {
-  readonly #world: World<G>;
+  readonly #world: RecoveryContext<G>;
   #phase: Phase = 'faults';
   #deadline: Micros = 0;
   #outstanding = 0;
@@ -36,7 +44,7 @@ export class Recovery<G extends Guarantee> {
   #sealedAt: Micros = 0;
   readonly #sealed = new Map<SimNode<G>, Sealed<G>>();
 
-  constructor(world: World<G>) {
+  constructor(world: RecoveryContext<G>) {
     this.#world = world;
   }
 

@@ -1,10 +1,10 @@
-import type { Guarantee, Micros } from '@hypersync/interface';
 import type { Prng } from '@hypersync/consensus-kit';
+import type { Guarantee, Micros } from '@hypersync/interface';
 import { honestHalves } from '../attackers/twin-routing.ts';
 import { isMessageKind, streamOf } from './faults.ts';
 import type { SimNode } from './node.ts';
 import { FAULT_KINDS, type FaultKind } from './options.ts';
-import type { World } from './world.ts';
+import type { WorldContext } from './world-context.ts';
 
 type ScheduledKind = Exclude<FaultKind, 'loss' | 'duplicate' | 'reorder' | 'delay'>;
 
@@ -15,7 +15,7 @@ const NEW_LEADER_LIFETIME: Micros = 4000;
 
 /** Injects the faults that have a start time and a duration. Each planned kind is scheduled at least once. */
 export class ScheduledFaults<G extends Guarantee> {
-  readonly #world: World<G>;
+  readonly #world: WorldContext<G>;
   readonly #slow = new Map<SimNode<G>, number>();
   readonly #returning = new Map<SimNode<G>, { readonly random: Prng; readonly length: Micros }>();
   #stopped = false;
@@ -24,7 +24,7 @@ export class ScheduledFaults<G extends Guarantee> {
   /** The partition kinds that have cut each link. */
   readonly #owners = new Map<number, Set<ScheduledKind>>();
 
-  constructor(world: World<G>) {
+  constructor(world: WorldContext<G>) {
     this.#world = world;
   }
 

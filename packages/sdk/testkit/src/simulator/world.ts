@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { FaultBounds, Guarantee, Input, Member, Micros, Op, Position } from '@hypersync/interface';
 import { Prng, WeightTable } from '@hypersync/consensus-kit';
+import type { FaultBounds, Guarantee, Input, Member, Micros, Op, Position } from '@hypersync/interface';
 import type { ApproximateSpace } from '../oracles/approximate-space.ts';
-import { oracleFor, type Oracle, type ObservedWorld } from '../oracles/index.ts';
+import { oracleFor, type Oracle } from '../oracles/index.ts';
 import { Administration } from './administration.ts';
 import { Clients } from './clients.ts';
 import { LocalClock } from './clock.ts';
@@ -20,6 +20,7 @@ import { Recovery } from './recovery.ts';
 import { ScheduledFaults } from './scheduled-faults.ts';
 import { Trace } from './trace.ts';
 import { violated } from './violation.ts';
+import type { WorldContext } from './world-context.ts';
 
 /** Independent random streams, so that a change in one component does not affect the random choices of the others. */
 const STREAM = { roles: 1, network: 2, node: 3, driver: 4, application: 5, clients: 6, crypto: 7 } as const;
@@ -30,7 +31,7 @@ const MAX_EVENTS = 20_000_000;
 /**
  * The complete state of one run. `now` is the true time in microseconds since the start, which mechanisms cannot read.
  */
-export class World<G extends Guarantee = Guarantee> implements ObservedWorld<G> {
+export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
   readonly options: SimulationOptions<G>;
   readonly duration: Micros;
   readonly plan: FaultPlan;

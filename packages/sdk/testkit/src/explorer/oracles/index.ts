@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { ConvergentOp } from '@hypersync/interface';
-import type { ExploreOptions } from '../explore.ts';
+import type { ExploreOptions } from '../options.ts';
 import { ApproximatePathOracle } from './approximate.ts';
 import { CausalPathOracle } from './causal.ts';
 import { ConvergentPathOracle, convergentOp } from './convergent.ts';
