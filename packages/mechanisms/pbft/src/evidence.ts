@@ -1,69 +1,8 @@
+import type { Signed } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
-import { hashKey, type Signed } from '@hypersync/consensus-kit';
-import { ByzantineGuard } from '@hypersync/governance';
-import { onVerdict } from './receiving.ts';
+import type { Conflict, State } from './state.ts';
 import type { VoteMessage } from './wire/messages.ts';
-import type { Conflict, Setup, State } from './state.ts';
-import {
-  CLAIM_BYTES,
-  encodeStatement,
-  MAX_STATEMENT,
-  readStatement,
-  type Commit,
-  type Phase,
-  type Statement,
-} from './wire/statements.ts';
-
-const OFFENCES = {
-  'PRE-PREPARE': 'double-pre-prepare',
-  PREPARE: 'double-prepare',
-  COMMIT: 'double-commit',
-  CHECKPOINT: 'double-checkpoint',
-  'NEW-VIEW': 'double-new-view',
-} as const;
-
-/**
- * Returns the offense that two signed statements prove, or null. An honest replica never signs different digests for
- * the same message type, view and sequence number, nor a COMMIT and a later VIEW-CHANGE that omits it. Two VIEW-CHANGEs
- * for one view are allowed, because the second may carry a newer checkpoint.
- */
-export function conflictRule(first: Uint8Array, second: Uint8Array): string | null {
-  const [a, b] = [readStatement(first), readStatement(second)];
-  if (a === null || b === null) return null;
-  if (a.t === 'COMMIT' && b.t === 'VIEW-CHANGE') return isForgotten(a, b) ? FORGOTTEN : null;
-  if (b.t === 'COMMIT' && a.t === 'VIEW-CHANGE') return isForgotten(b, a) ? FORGOTTEN : null;
-  if (a.t !== b.t || a.t === 'VIEW-CHANGE') return null;
-  if (positionOf(a) !== positionOf(b) || hashKey(a.digest) === hashKey(b.digest)) return null;
-  return OFFENCES[a.t];
-}
-
-const FORGOTTEN = 'forgotten-commit';
-
-function positionOf(statement: Statement): string {
-  const view = 'view' in statement ? statement.view : 0;
-  return `${view}/${'number' in statement ? statement.number : 0}`;
-}
-
-/**
- * Returns whether a VIEW-CHANGE omits a COMMIT. A committed request must stay in P until a later view prepares at that
- * sequence number or a checkpoint covers it.
- */
-function isForgotten(commit: Commit, change: Extract<Statement, { t: 'VIEW-CHANGE' }>): boolean {
-  if (commit.view >= change.view || commit.number <= change.number) return false;
-  const claim = change.prepared.find(({ number }) => number === commit.number);
-  if (claim === undefined || claim.view < commit.view) return true;
-  return claim.view === commit.view && claim.key !== hashKey(commit.digest);
-}
-
-export function makeGuard({
-  self,
-  epoch,
-  table,
-  config,
-}: Pick<Setup, 'self' | 'epoch' | 'table' | 'config'>): ByzantineGuard {
-  const maxPayload = MAX_STATEMENT + CLAIM_BYTES * config.watermarkWindow;
-  return new ByzantineGuard({ self, members: table, epoch, conflict: conflictRule, maxPayload });
-}
+import { encodeStatement, type Phase } from './wire/statements.ts';
 
 interface SignedDigest {
   readonly digest: Uint8Array;
@@ -107,7 +46,12 @@ export function suspectContradiction(
   };
   const tag = s.inbox.enter(from, conflict, 256);
   if (tag === null) return s.drop('flood', from);
-  onVerdict(s, s.authenticator.verifyGroup(s.fx, from, tag, [conflict.first, conflict.second]));
+  const verdict = s.authenticator.verifyGroup(s.fx, from, tag, [conflict.first, conflict.second]);
+  // A verdict that is not known at once arrives later as a `verified` input.
+  if (verdict?.kind !== 'group') return;
+  s.inbox.leave(tag);
+  if (verdict.valid) onConflict(s, conflict);
+  else s.drop('signature', from);
 }
 
 export function onConflict(s: State, { first, second }: Conflict): void {

@@ -1,19 +1,18 @@
 import {
-  certifierOf,
   ByteReader,
   ByteWriter,
+  certifierOf,
   hashKey,
-  type SignedBatch,
   type Signed,
+  type SignedBatch,
   type WeightTable,
 } from '@hypersync/consensus-kit';
 import { decideAccusation } from '@hypersync/governance';
-import { digestOfIds, extendChain, MAX_REQUESTS, NULL_BATCH, type Batch } from './wire/batch.ts';
 import { takeCheckpoint } from './checkpointing.ts';
-import { keepBody } from './normal-case.ts';
-import { restartTimers } from './timers.ts';
+import { restartTimers } from './request-timers.ts';
 import type { Slot } from './slots.ts';
 import type { State } from './state.ts';
+import { digestOfIds, extendChain, MAX_REQUESTS, NULL_BATCH, NULL_KEY, type Batch } from './wire/batch.ts';
 import {
   certificateStatements,
   readCertificate,
@@ -140,4 +139,16 @@ export function readCommitProof(
   const commit = readCertificate(reader, 'COMMIT', table);
   if (!reader.done() || hashKey(digestOfIds(requestIds)) !== commit.key) return null;
   return { proof: { requestIds, commit }, statements: certificateStatements(commit) };
+}
+
+export function keepBody(s: State, slot: Slot, batch: Batch): void {
+  if (slot.bodies.has(batch.key)) return;
+  slot.bodies.add(batch.key);
+  s.fetched.delete(batch.key);
+  s.batches.hold(batch);
+  s.writes.push(...s.setup.journal.batch(slot.number, batch));
+}
+
+export function hasBatch(s: State, key: string): boolean {
+  return key === NULL_KEY || s.batches.get(key) !== undefined || s.fetched.has(key);
 }

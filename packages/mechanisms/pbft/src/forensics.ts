@@ -1,10 +1,8 @@
 import type { NodeId } from '@hypersync/interface';
-import type { Signed } from '@hypersync/consensus-kit';
-import { ACCOUNT, encodeMessage, type Message } from './wire/messages.ts';
 import type { State } from './state.ts';
-import { certificateStatements, encodeStatement, type Certificate } from './wire/statements.ts';
 import { sizeOf, viewChangeStatement, type NewView, type ViewChange } from './views/view-change.ts';
-import { newViewStatements } from './views/view-change-handlers.ts';
+import { ACCOUNT, encodeMessage, type Message } from './wire/messages.ts';
+import { certificateStatements, encodeStatement, type Certificate } from './wire/statements.ts';
 
 /**
  * @file Identifies the faulty replicas after a safety violation, which requires over 1/3 of the weight to be Byzantine
@@ -54,11 +52,6 @@ export function isAccountWanted(s: State, from: NodeId): boolean {
   const wanted = s.now - (s.accountReceivedAt.get(from) ?? -Infinity) >= s.setup.config.retransmitMs * 1000;
   if (wanted) s.accountReceivedAt.set(from, s.now);
   return wanted;
-}
-
-export function accountStatements(s: State, { proofs, commits, newViews }: Account): Signed[] {
-  const certificates = [...proofs, ...commits].flatMap(certificateStatements);
-  return [...certificates, ...newViews.flatMap((newView) => newViewStatements(s, newView))];
 }
 
 /** Compares a peer's verified certificates with ours, reports the conflicts and replies with our own ACCOUNT. */

@@ -1,13 +1,12 @@
-import type { NodeId } from '@hypersync/interface';
 import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
-import { makeBatch, type Batch } from './wire/batch.ts';
-import { executeReady } from './executing.ts';
-import { encodeMessage, type Message, type VoteMessage } from './wire/messages.ts';
+import type { NodeId } from '@hypersync/interface';
 import { reportContradiction, suspectContradiction } from './evidence.ts';
-import { verifyHeldVotes } from './receiving.ts';
+import { executeReady, keepBody } from './executing.ts';
 import { tallyVotes, type Accepted, type Slot, type Vote } from './slots.ts';
 import type { State } from './state.ts';
-import { makeCertificate, type Certificate, type Commit } from './wire/statements.ts';
+import { makeBatch, type Batch } from './wire/batch.ts';
+import { encodeMessage, type Message, type VoteMessage } from './wire/messages.ts';
+import { encodeStatement, makeCertificate, type Certificate, type Commit } from './wire/statements.ts';
 
 type PrePrepare = Extract<Message, { t: 'PRE-PREPARE' }>;
 
@@ -136,14 +135,6 @@ function prePrepare(s: State, slot: Slot, batch: Batch): void {
   if (slot.committed !== null) executeReady(s);
 }
 
-export function keepBody(s: State, slot: Slot, batch: Batch): void {
-  if (slot.bodies.has(batch.key)) return;
-  slot.bodies.add(batch.key);
-  s.fetched.delete(batch.key);
-  s.batches.hold(batch);
-  s.writes.push(...s.setup.journal.batch(slot.number, batch));
-}
-
 /** Adds a request with a verified signature to the pool. */
 export function admitRequest(s: State, bundle: SignedBatch): void {
   if (s.pool.add(bundle, s.ledger)) s.primaryMonitor.arrived(s.now, bundle);
@@ -258,4 +249,35 @@ function commitCertificate(
  */
 function isOwnCommitPending(s: State, slot: Slot, { view, key }: { view: number; key: string }): boolean {
   return slot.prepared && slot.accepted?.view === view && slot.accepted.key === key && !slot.commits.has(s.setup.self);
+}
+
+/**
+ * Verifies as many held votes as are still needed for a quorum.
+ * @param weight The weight of the votes that are verified or being verified.
+ */
+function verifyHeldVotes(
+  s: State,
+  number: number,
+  t: VoteMessage['t'],
+  weight: number,
+  held: readonly (readonly [NodeId, Vote])[],
+): void {
+  const { table } = s.setup;
+  let sum = weight;
+  for (const [voter, vote] of held) {
+    if (table.isByzantineQuorum(sum)) return;
+    const { view, digest, signature } = vote;
+    const message: VoteMessage = { t, view, number, digest, signature };
+    const tag = s.inbox.enter(voter, message, 160);
+    if (tag === null) continue;
+    vote.state = 'asked';
+    sum += table.weightOf(voter);
+    const statement = { signer: voter, payload: encodeStatement(message), signature };
+    const verdict = s.authenticator.verifyGroup(s.fx, voter, tag, [statement]);
+    // A verdict that is not known at once arrives later as a `verified` input.
+    if (verdict?.kind !== 'group') continue;
+    s.inbox.leave(tag);
+    if (!verdict.valid) s.drop('signature', voter);
+    voteVerified(s, voter, message, verdict.valid);
+  }
 }

@@ -1,12 +1,12 @@
-import type { NodeId, Token } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
+import type { Token } from '@hypersync/interface';
 import { recordCheckpoint } from './checkpointing.ts';
-import { encodeMessage, type Message } from './wire/messages.ts';
 import { countVote } from './normal-case.ts';
+import { sendGated, sendOwnVote } from './sending.ts';
 import type { OwnStatement } from './slots.ts';
 import type { OutgoingStatement, State } from './state.ts';
+import { broadcastNewView, enterOffered, recordChange } from './views/view-change-handlers.ts';
 import { encodeStatement, type Phase } from './wire/statements.ts';
-import { enterOffered, recordChange, broadcastNewView } from './views/view-change-handlers.ts';
 
 type PhaseStatement = Extract<OutgoingStatement, { t: Phase }>;
 
@@ -78,22 +78,6 @@ function finishPhase(s: State, statement: PhaseStatement, token: Token, signatur
   if (statement.t !== 'COMMIT') return;
   if (token > s.fx.durable) s.undurableCommits.push({ number: statement.number, view: statement.view, token });
   else countOwnCommit(s, statement.number, statement.view);
-}
-
-/** Sends our statement for a phase and sequence number in the current view, if we made one, once it is durable. */
-export function sendOwnVote(s: State, t: Phase, number: number, to: NodeId): void {
-  const slot = s.slots.peek(number);
-  const own = slot?.own[t];
-  if (slot === undefined || own?.signature == null || own.view !== s.view) return;
-  const { view, digest, signature, token } = own;
-  if (t !== 'PRE-PREPARE') return sendGated(s, to, { t, view, number, digest, signature }, token);
-  const ids = slot.accepted?.ids;
-  if (ids != null) sendGated(s, to, { t, view, number, ids, digest, signature }, token);
-}
-
-/** Sends a message once the write identified by `token` is durable. */
-export function sendGated(s: State, to: NodeId, message: Message, token: Token): void {
-  s.fx.send(to, encodeMessage(message, s.setup.shape), { after: token });
 }
 
 /**

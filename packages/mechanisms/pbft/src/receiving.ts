@@ -1,23 +1,20 @@
+import { batchSignature, type Signed, type SignedBatch, type Verdict } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
-import { batchSignature, type SignedBatch, type Signed, type Verdict } from '@hypersync/consensus-kit';
-import { isCheckpointWanted, onCheckpoint, onSnapshot } from './checkpointing.ts';
-import { accountStatements, isAccountWanted, onAccount } from './forensics.ts';
+import { isCheckpointWanted, onCheckpoint } from './checkpointing.ts';
 import { onConflict } from './evidence.ts';
-import { decodeMessage, isVote, type Message, type VoteMessage } from './wire/messages.ts';
+import { isAccountWanted, onAccount, type Account } from './forensics.ts';
 import {
   admitRequest,
-  retryIncompleteBatches,
   isPrePrepareWanted,
   onPrePrepare,
   onVote,
+  retryIncompleteBatches,
   voteVerified,
 } from './normal-case.ts';
-import type { Vote } from './slots.ts';
+import { onSnapshot } from './snapshots.ts';
 import type { Conflict, State } from './state.ts';
-import { certificateStatements, encodeStatement } from './wire/statements.ts';
 import { onStatus } from './status.ts';
-import { isMetaDataWanted, onData, onFetch, onMetaData, filterData } from './transfer.ts';
-import { viewChangeStatements } from './views/view-change.ts';
+import { filterData, isMetaDataWanted, onData, onFetch, onMetaData } from './transfer.ts';
 import {
   isChangeWanted,
   isNewViewWanted,
@@ -25,6 +22,9 @@ import {
   onNewView,
   onViewChange,
 } from './views/view-change-handlers.ts';
+import { viewChangeStatements } from './views/view-change.ts';
+import { decodeMessage, isVote, type Message, type VoteMessage } from './wire/messages.ts';
+import { certificateStatements, encodeStatement } from './wire/statements.ts';
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
@@ -105,31 +105,6 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   }
 }
 
-/**
- * Verifies as many held votes as are still needed for a quorum.
- * @param weight The weight of the votes that are verified or being verified.
- */
-export function verifyHeldVotes(
-  s: State,
-  number: number,
-  t: VoteMessage['t'],
-  weight: number,
-  held: readonly (readonly [NodeId, Vote])[],
-): void {
-  const { table } = s.setup;
-  let sum = weight;
-  for (const [voter, vote] of held) {
-    if (table.isByzantineQuorum(sum)) return;
-    const { view, digest, signature } = vote;
-    const message: VoteMessage = { t, view, number, digest, signature };
-    const tag = s.inbox.enter(voter, message, 160);
-    if (tag === null) continue;
-    vote.state = 'asked';
-    sum += table.weightOf(voter);
-    onVerdict(s, s.authenticator.verifyGroup(s.fx, voter, tag, statementsOf(s, voter, message)));
-  }
-}
-
 /** Handles the result of verifying a message's signatures. */
 export function onVerdict(s: State, verdict: Verdict | null): void {
   if (verdict === null || verdict.kind !== 'group') return;
@@ -171,4 +146,9 @@ function dispatch(s: State, from: NodeId, message: Exclude<Message, VoteMessage>
     case 'CONFLICT':
       return onConflict(s, message);
   }
+}
+
+export function accountStatements(s: State, { proofs, commits, newViews }: Account): Signed[] {
+  const certificates = [...proofs, ...commits].flatMap(certificateStatements);
+  return [...certificates, ...newViews.flatMap((newView) => newViewStatements(s, newView))];
 }

@@ -1,3 +1,5 @@
+import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
+import { emitSealed, reportMisbehaviour } from '@hypersync/governance';
 import type {
   ConsensusMechanism,
   DurableImage,
@@ -8,20 +10,18 @@ import type {
   Status,
   Token,
 } from '@hypersync/interface';
-import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
-import { reportMisbehaviour, emitSealed } from '@hypersync/governance';
-import { onStatementSigned, countDurable, flushStep } from './outbox.ts';
-import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';
-import { encodeMessage } from './wire/messages.ts';
-import { admitRequest, retryIncompleteBatches, propose } from './normal-case.ts';
-import { nextTimerDeadline, runTimers } from './timers.ts';
-import { receive, onVerdict } from './receiving.ts';
-import { advanceResignation, resign, resignationDeadline } from './views/resignation.ts';
+import { admitRequest, propose, retryIncompleteBatches } from './normal-case.ts';
+import { countDurable, flushStep, onStatementSigned } from './outbox.ts';
+import { onVerdict, receive } from './receiving.ts';
 import { restore } from './restoring.ts';
+import { compact, installDownload, snapshotSigned } from './snapshots.ts';
 import { makeSetup, State } from './state.ts';
+import { nextTimerDeadline, runTimers } from './timers.ts';
 import { bodyDeadline, fetchDeadline, fetchMissing } from './transfer.ts';
+import { advanceResignation, resign, resignationDeadline } from './views/resignation.ts';
 import { onSuspicion } from './views/view-change-handlers.ts';
+import { encodeMessage } from './wire/messages.ts';
 
 type TotalOrderInput = Input<'total-order'>;
 type Request = Extract<TotalOrderInput, { t: 'propose' | 'read' | 'stop' }>;

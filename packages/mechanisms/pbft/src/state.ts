@@ -1,36 +1,69 @@
-import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, StoreOp, Token } from '@hypersync/interface';
 import {
   Authenticator,
   BATCH_OVERHEAD,
-  SignedBatchPool,
-  RequestTracker,
   Compaction,
   EffectsBuilder,
   Inbox,
   Ledger,
   OPERATION_OVERHEAD,
+  RequestTracker,
   Savepoints,
   ServingBudget,
+  SignedBatchPool,
   StateWriter,
   WeightTable,
   type LedgerOptions,
   type Signed,
 } from '@hypersync/consensus-kit';
-import type { ByzantineGuard, PendingEvidenceCheck, Suspicion } from '@hypersync/governance';
-import type { Batch } from './wire/batch.ts';
+import { ByzantineGuard, type PendingEvidenceCheck, type Suspicion } from '@hypersync/governance';
+import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, StoreOp, Ticket, Token } from '@hypersync/interface';
 import { mergeConfig, type Config } from './config.ts';
-import { makeGuard } from './evidence.ts';
-import { PrimaryMonitor } from './views/primary-monitor.ts';
 import { FlowControl } from './flow-control.ts';
 import { domainOf, genesisOf } from './genesis.ts';
 import { Journal } from './journal.ts';
 import { ExecutedLog, type Savepoint } from './log.ts';
-import type { Message, Shape } from './wire/messages.ts';
-import type { Resignation } from './views/resignation.ts';
 import { BatchStore, Slots } from './slots.ts';
-import { makeCertificate, type Phase, type StableCheckpoint } from './wire/statements.ts';
+import { PrimaryMonitor } from './views/primary-monitor.ts';
 import type { NewView, ViewChange } from './views/view-change.ts';
-import type { Fetch, TransferPlan } from './transfer.ts';
+import type { Batch } from './wire/batch.ts';
+import { conflictRule } from './wire/conflicts.ts';
+import type { Message, Shape } from './wire/messages.ts';
+import { CLAIM_BYTES, makeCertificate, MAX_STATEMENT, type Phase, type StableCheckpoint } from './wire/statements.ts';
+
+/**
+ * A pending request to give up the role of primary. The primary stops proposing, lets its batches finish and sends an
+ * ordinary VIEW-CHANGE, which the backups follow. The request stays open until the next view works, because the host
+ * keeps this replica running, and therefore voting, for that long.
+ */
+export interface Resignation {
+  readonly ticket: Ticket;
+  /** When the primary leaves its view even if batches are still in flight. The next view takes them over. */
+  readonly leaveAt: Micros;
+  /** When the request ends as `unknown`. */
+  readonly deadline: Micros;
+}
+
+/**
+ * Digests of the batches that this replica still has to execute. They are confirmed by a stable checkpoint or by over
+ * 1/3 of the weight.
+ */
+export interface TransferPlan {
+  /** Sequence number of the first digest. */
+  readonly first: number;
+  readonly digests: readonly Uint8Array[];
+}
+
+/** An outstanding FETCH. */
+export type Fetch = {
+  /** Key of the most urgent batch requested. */
+  readonly key: string;
+  readonly attempt: number;
+  readonly asked: Micros;
+  /** The fetch timeout, adapted to recent response times because link latencies differ. */
+  readonly patience: Micros;
+  /** The peer that was asked. DATA from any other peer is ignored. */
+  readonly peer: NodeId;
+};
 
 /** The part of a replica's state that is constant until it restarts. */
 export interface Setup {
@@ -407,4 +440,14 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
       mayStop: (origins) => table.hasOneThird(origins),
     },
   };
+}
+
+export function makeGuard({
+  self,
+  epoch,
+  table,
+  config,
+}: Pick<Setup, 'self' | 'epoch' | 'table' | 'config'>): ByzantineGuard {
+  const maxPayload = MAX_STATEMENT + CLAIM_BYTES * config.watermarkWindow;
+  return new ByzantineGuard({ self, members: table, epoch, conflict: conflictRule, maxPayload });
 }

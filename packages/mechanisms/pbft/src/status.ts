@@ -1,11 +1,11 @@
-import type { NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
-import { sendOwnVote, sendGated } from './outbox.ts';
+import type { NodeId } from '@hypersync/interface';
 import { resendCheckpoints } from './checkpointing.ts';
 import { sendAccount } from './forensics.ts';
-import { encodeMessage, SLOT, type Message, type StatusReport } from './wire/messages.ts';
+import { sendGated, sendOwnVote } from './sending.ts';
 import type { State } from './state.ts';
 import { sendMetaData } from './transfer.ts';
+import { encodeMessage, SLOT, type Message, type StatusReport } from './wire/messages.ts';
 
 /** Maximum number of slots that a STATUS reports and that its reply covers. */
 const MAX_STATUS_SLOTS = 64;

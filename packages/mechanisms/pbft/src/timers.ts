@@ -1,13 +1,11 @@
-import type { Micros, NodeId } from '@hypersync/interface';
 import type { SignedBatch } from '@hypersync/consensus-kit';
-import { encodeMessage } from './wire/messages.ts';
+import type { Micros, NodeId } from '@hypersync/interface';
 import { mayPropose } from './normal-case.ts';
+import { IN_FLIGHT, stopTimer } from './request-timers.ts';
 import type { State } from './state.ts';
 import { sendStatus } from './status.ts';
 import { startViewChange, viewTimeout } from './views/view-change-handlers.ts';
-
-/** Pseudo-origin whose timer covers batches that are accepted but not yet executed. */
-const IN_FLIGHT = '';
+import { encodeMessage } from './wire/messages.ts';
 
 /**
  * Runs the view-change, retransmission and heartbeat timers. A replica starts a view change if a request times out or
@@ -48,21 +46,6 @@ function noteWaiting(s: State): void {
   if (s.active && s.assigned > s.executed) waiting.add(IN_FLIGHT);
   for (const origin of waiting) if (!s.requestTimers.has(origin)) s.requestTimers.set(origin, s.now);
   for (const origin of s.requestTimers.keys()) if (!waiting.has(origin)) stopTimer(s, origin);
-}
-
-/** Resets the timers of the origins whose requests were just executed. They restart at the end of this step. */
-export function restartTimers(s: State, requests: readonly SignedBatch[]): void {
-  stopTimer(s, IN_FLIGHT);
-  for (const { origin } of requests) {
-    const since = s.forwardedAt.get(origin);
-    if (since !== undefined && s.plan === null) s.primaryMonitor.served(origin, s.now - since);
-    stopTimer(s, origin);
-  }
-}
-
-function stopTimer(s: State, origin: NodeId): void {
-  s.requestTimers.delete(origin);
-  s.forwardedAt.delete(origin);
 }
 
 /**

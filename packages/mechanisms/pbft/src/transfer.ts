@@ -1,13 +1,14 @@
-import type { Micros, NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
-import { extendChain, NULL_KEY, type Batch } from './wire/batch.ts';
-import { becomeStable, offerSnapshot } from './checkpointing.ts';
+import type { Micros, NodeId } from '@hypersync/interface';
+import { becomeStable } from './checkpointing.ts';
+import { executeReady, hasBatch, plannedDigest } from './executing.ts';
 import { sendAccount } from './forensics.ts';
-import { executeReady, plannedDigest } from './executing.ts';
-import { encodeMessage, MAX_DIGESTS, type Message } from './wire/messages.ts';
 import { admitRequest, retryIncompleteBatches } from './normal-case.ts';
+import { offerSnapshot } from './snapshots.ts';
 import type { State } from './state.ts';
 import { considerNewView } from './views/view-change-handlers.ts';
+import { extendChain, NULL_KEY, type Batch } from './wire/batch.ts';
+import { encodeMessage, MAX_DIGESTS, type Message } from './wire/messages.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
@@ -18,28 +19,6 @@ const ANSWER_BYTES = 1.5 * MIB;
 const FETCH_AHEAD = 256;
 /** Maximum fetch timeout, in units of `retransmitMs`. */
 const MAX_FETCH_TIMEOUT = 16;
-
-/**
- * Digests of the batches that this replica still has to execute. They are confirmed by a stable checkpoint or by over
- * 1/3 of the weight.
- */
-export interface TransferPlan {
-  /** Sequence number of the first digest. */
-  readonly first: number;
-  readonly digests: readonly Uint8Array[];
-}
-
-/** An outstanding FETCH. */
-export type Fetch = {
-  /** Key of the most urgent batch requested. */
-  readonly key: string;
-  readonly attempt: number;
-  readonly asked: Micros;
-  /** The fetch timeout, adapted to recent response times because link latencies differ. */
-  readonly patience: Micros;
-  /** The peer that was asked. DATA from any other peer is ignored. */
-  readonly peer: NodeId;
-};
 
 function reply(s: State, peer: NodeId, message: Message): void {
   s.served.answer(s.fx, peer, s.now, () => encodeMessage(message, s.setup.shape));
@@ -85,10 +64,6 @@ export function onMetaData(s: State, from: NodeId, { proof, first, digests }: Of
 function isReached(s: State, number: number, chain: string): boolean {
   const there = [...s.peerProgress].filter(([, claim]) => claim.executed === number && hashKey(claim.chain) === chain);
   return s.setup.table.hasOneThird(there.map(([id]) => id));
-}
-
-export function hasBatch(s: State, key: string): boolean {
-  return key === NULL_KEY || s.batches.get(key) !== undefined || s.fetched.has(key);
 }
 
 /** Returns the keys of the batches that this replica needs, most urgent first. */

@@ -4,7 +4,7 @@ import { hashKey, WeightTable } from '@hypersync/consensus-kit';
 import { decodeEvidence } from '@hypersync/governance';
 import { makeBatch } from '../src/wire/batch.ts';
 import type { Account } from '../src/forensics.ts';
-import { conflictRule } from '../src/evidence.ts';
+import { conflictRule } from '../src/wire/conflicts.ts';
 import { readCommitProof } from '../src/executing.ts';
 import type { Message } from '../src/wire/messages.ts';
 import { encodeStatement } from '../src/wire/statements.ts';

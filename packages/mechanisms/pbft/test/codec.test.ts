@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hashKey, makeSignedBatch, WeightTable } from '@hypersync/consensus-kit';
 import { digestOfIds, makeBatch } from '../src/wire/batch.ts';
-import { conflictRule } from '../src/evidence.ts';
+import { conflictRule } from '../src/wire/conflicts.ts';
 import { readCommitProof } from '../src/executing.ts';
 import plugin from '../src/index.ts';
 import { decodeMessage, encodeMessage, type Message, type Shape } from '../src/wire/messages.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeProvenFaults, encodeEvidence, makeEvidence } from '@hypersync/governance';
 import { convictedBy, endEpoch } from '@hypersync/testkit/consensus';
 import { digestOfIds } from '../src/wire/batch.ts';
-import { conflictRule } from '../src/evidence.ts';
+import { conflictRule } from '../src/wire/conflicts.ts';
 import { encodeStatement, type Statement } from '../src/wire/statements.ts';
 import { Cluster } from './cluster.ts';
 

@@ -63,7 +63,7 @@
     A checkpoint counts as stable with f+1 votes. Others do not accept such a proof, and what it forgets may be needed.
 
 - id: statement-sent-before-durable
-  file: src/outbox.ts
+  file: src/sending.ts
   anchor: "s.fx.send(to, encodeMessage(message, s.setup.shape), { after: token });"
   replacement: "s.fx.send(to, encodeMessage(message, s.setup.shape));"
   story: >-

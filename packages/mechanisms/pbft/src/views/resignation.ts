@@ -1,19 +1,6 @@
-import type { Input, Micros, Ticket } from '@hypersync/interface';
+import type { Input, Micros } from '@hypersync/interface';
 import type { State } from '../state.ts';
 import { startViewChange } from './view-change-handlers.ts';
-
-/**
- * A pending request to give up the role of primary. The primary stops proposing, lets its batches finish and sends an
- * ordinary VIEW-CHANGE, which the backups follow. The request stays open until the next view works, because the host
- * keeps this replica running, and therefore voting, for that long.
- */
-export interface Resignation {
-  readonly ticket: Ticket;
-  /** When the primary leaves its view even if batches are still in flight. The next view takes them over. */
-  readonly leaveAt: Micros;
-  /** When the request ends as `unknown`. */
-  readonly deadline: Micros;
-}
 
 /** Handles a `transfer` input. The order of primaries is fixed, so the request cannot name a successor. */
 export function resign(s: State, { ticket, to }: Extract<Input<'total-order'>, { t: 'transfer' }>): void {

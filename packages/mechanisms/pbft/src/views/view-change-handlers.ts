@@ -1,13 +1,12 @@
-import { SUSPECT_PHI, type Micros, type NodeId } from '@hypersync/interface';
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
-import { sendGated } from '../outbox.ts';
+import { SUSPECT_PHI, type Micros, type NodeId } from '@hypersync/interface';
 import { becomeStable } from '../checkpointing.ts';
-import { executeReady } from '../executing.ts';
-import { ACCOUNT, encodeMessage } from '../wire/messages.ts';
+import { executeReady, hasBatch } from '../executing.ts';
 import { accept } from '../normal-case.ts';
+import { sendGated } from '../sending.ts';
 import type { State } from '../state.ts';
+import { ACCOUNT, encodeMessage } from '../wire/messages.ts';
 import { encodeStatement } from '../wire/statements.ts';
-import { hasBatch } from '../transfer.ts';
 import {
   chooseChanges,
   decideNewView,
