@@ -50,12 +50,9 @@ describe.for(Object.entries(FOLDERS))('$0', ([root, order]) => {
 
 const SOURCE_ROOTS = PACKAGES.map(({ path }) => `${path}/src`).filter((root) => existsSync(join(ROOT, root)));
 
-it.for(SOURCE_ROOTS.filter((root) => !/^packages\/(mechanisms|sdk)\//.test(root)))(
-  '%s has no import cycle between files',
-  (root) => {
-    expect(cycles(importGraph(root))).toEqual([]);
-  },
-);
+it.for(SOURCE_ROOTS)('%s has no import cycle between files', (root) => {
+  expect(cycles(importGraph(root))).toEqual([]);
+});
 
 it('the folder checks detect an upward import and a cycle', () => {
   const graph = new Map([
