@@ -46,9 +46,12 @@ it('a lease is lost as soon as the cluster does not know it', async () => {
 
 it('a lease with the longest TTL does not overflow its timer', async () => {
   let requests = 0;
+  // Other files in this worker may still set timers, so the next timer to fire need not be the lease's.
+  using timers = vi.spyOn(globalThis, 'setTimeout');
   await leasesWith(() => requests++).grant(300_000_000);
-  await vi.advanceTimersToNextTimerAsync();
-  expect([performance.now() > 1e9, requests]).toEqual([true, 1]);
+  await vi.advanceTimersByTimeAsync(1000);
+  const longest = Math.max(...timers.mock.calls.map(([, ms = 0]) => ms));
+  expect([longest > 1e9, longest < 2 ** 31, requests]).toEqual([true, true, 1]);
 });
 
 it('a grant chooses another ID if its first is taken', async () => {

@@ -37,10 +37,11 @@ describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
     host = await fixtureHost([await realMechanism(mechanism)]);
     peers = await Promise.all(['a', 'b', 'c'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })));
     const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));
-    for (const color of ['red', 'green', 'blue'])
+    for (const color of ['red', 'green'])
       await nodes[0]!.propose({ key: 'color', value: color }, { timeoutMs: 20_000 });
-    // The other two may have decided without the survivor, so make it catch up.
-    await nodes[1]!.read('color', { timeoutMs: 20_000 });
+    // A member may apply entries that only the others have synced. Without c, every quorum needs the survivor's disk.
+    await nodes.pop()!.stop();
+    await nodes[0]!.propose({ key: 'color', value: 'blue' }, { timeoutMs: 20_000 });
     await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
   });
   afterAll(() => rmSync(folder, { recursive: true }));
