@@ -5,6 +5,9 @@ import { LongestFirst } from './runner/sequencer.ts';
 import { INTEGRATION_FILES, SUITES, type Suite } from './runner/suites.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+const PRELOAD = `--import=${new URL('runner/preload.ts', import.meta.url).href}`;
+/** Simulations allocate many short-lived objects, and the other workers leave no core for parallel collection. */
+const SIMULATION_FLAGS = ['--max-semi-space-size=64', '--single-threaded-gc'];
 
 function project({ name, include, exclude = [], timeoutSeconds }: Suite): TestProjectInlineConfiguration {
   const isIntegration = name === 'integration';
@@ -19,6 +22,8 @@ function project({ name, include, exclude = [], timeoutSeconds }: Suite): TestPr
       ],
       // The e2e and chaos suites add network addresses, which makes Chromium drop its queued requests.
       sequence: { groupOrder: isIntegration ? 2 : 1 },
+      // Vitest defaults to one worker fewer than there are cores. Most tests also wait, for servers above all.
+      maxWorkers: Math.max(isIntegration ? 4 : 3, availableParallelism() - 1),
       testTimeout: timeoutSeconds * 1000,
       hookTimeout: timeoutSeconds * 1000,
       // Conditions usually hold within milliseconds, but a busy machine can starve the signing threads for a second.
@@ -27,7 +32,7 @@ function project({ name, include, exclude = [], timeoutSeconds }: Suite): TestPr
       isolate: false,
       // Let Node load TypeScript. Vite turns each use of an import into a getter, which slows simulations by a third.
       experimental: { viteModuleRunner: false },
-      execArgv: [`--import=${new URL('runner/preload.ts', import.meta.url).href}`],
+      execArgv: [PRELOAD, ...(name === 'sim' ? SIMULATION_FLAGS : [])],
     },
   };
 }
@@ -35,8 +40,6 @@ function project({ name, include, exclude = [], timeoutSeconds }: Suite): TestPr
 export default defineConfig({
   test: {
     root,
-    // Vitest defaults to one worker fewer than there are cores. Cluster tests mostly wait, so two cores can run three.
-    maxWorkers: Math.max(3, availableParallelism() - 1),
     globalSetup: 'test/e2e/harness/shared.ts',
     sequence: { sequencer: LongestFirst },
     projects: SUITES.map(project),

@@ -5,11 +5,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { installedOnDemand } from '../../packages/benchmark/src/on-demand.ts';
+import { installedOnDemand, TOOL_CACHE } from '../../packages/benchmark/src/on-demand.ts';
 
 const NETWORK = fileURLToPath(new URL('../../packages/runtime/network/', import.meta.url));
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
-const cache = fileURLToPath(new URL('../../node_modules/.cache/hypersync-clients/', import.meta.url));
 
 /** The folders that hold .proto files. Each is its own buf module, which keeps its name out of the file descriptors. */
 const MODULES = ['src/rpc', 'src/peer', 'proto', '../etcd-api/proto'];
@@ -43,7 +42,7 @@ function portableProto(): string {
 /** Returns the expected content of each generated file, by path. */
 export function generatedCode(): ReadonlyMap<string, string> {
   const manifest = fileURLToPath(new URL('tools/protobuf/package.json', import.meta.url));
-  const modules = join(installedOnDemand(cache, readFileSync(manifest)), 'node_modules');
+  const modules = join(installedOnDemand(TOOL_CACHE, readFileSync(manifest)), 'node_modules');
   const out = mkdtempSync(join(tmpdir(), 'hypersync-protobuf-'));
   try {
     const plugin = [process.execPath, join(modules, '@bufbuild/protoc-gen-es/bin/protoc-gen-es')];

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { installedOnDemand } from '../../packages/benchmark/src/on-demand.ts';
+import { installedOnDemand, TOOL_CACHE } from '../../packages/benchmark/src/on-demand.ts';
 
 /** The absolute paths of third-party programs. `command` says whether each runs directly or with `process.execPath`. */
 export interface Tools {
@@ -13,11 +13,10 @@ export interface Tools {
 }
 
 const folder = fileURLToPath(new URL('tools/', import.meta.url));
-const cache = fileURLToPath(new URL('../../node_modules/.cache/hypersync-clients/', import.meta.url));
 
 /** Pinned, and installed once, outside the product's dependencies. */
 export function stockTools(): Tools {
-  const home = installedOnDemand(cache, readFileSync(join(folder, 'package.json')));
+  const home = installedOnDemand(TOOL_CACHE, readFileSync(join(folder, 'package.json')));
   const modules = join(home, 'node_modules');
   return {
     npm: [process.execPath, join(modules, 'npm/bin/npm-cli.js')],
@@ -29,11 +28,5 @@ export function stockTools(): Tools {
 
 /** Returns the directory whose node_modules has the npm package etcd3. */
 export function etcdClientHome(): string {
-  return installedOnDemand(cache, readFileSync(join(folder, 'etcd/package.json')));
-}
-
-// `npm test` runs this at its start, so that a new checkout has them before the first test asks.
-if (import.meta.main) {
-  stockTools();
-  etcdClientHome();
+  return installedOnDemand(TOOL_CACHE, readFileSync(join(folder, 'etcd/package.json')));
 }

@@ -17,7 +17,7 @@ afterAll(() => rig.close());
 
 // This timeout only guards against hangs on a busy machine.
 it.for(NAMES)(
-  '%s survives SIGKILL before every change to the disk',
+  '%s survives SIGKILL between its changes to the disk',
   { timeout: 400_000 },
   async (name, { annotate }) => {
     const scenario = scenarios.find((one) => one.name === name);

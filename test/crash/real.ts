@@ -6,12 +6,16 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { nodeFileSystem } from '@hypersync/store';
 import { rolldown } from 'rolldown';
+import { IS_LONG } from '../strict.ts';
 import { checkOutcome } from './check.ts';
 import type { Tally } from './model.ts';
 import { runCommand } from './run-command.ts';
 import type { Scenario } from './scenarios.ts';
 import { saveRelease } from './vendor.ts';
 import type { Job } from './victim.ts';
+
+const SAMPLED_POINTS = 15;
+const SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);
 
 /**
  * Creates a directory with a bundled copy of the process to kill, because starting it from source would dominate the
@@ -41,8 +45,9 @@ export class KillRig {
   }
 
   /**
-   * Kills the command with SIGKILL at every change that it makes to the disk, each time on a fresh copy of the initial
-   * state, with `width` processes at a time. The in-memory model covers half-written files.
+   * Kills the command with SIGKILL at the changes that it makes to the disk, each time on a fresh copy of the initial
+   * state, with `width` processes at a time. The scheduled run tries every change, and other runs an evenly spaced
+   * sample. The in-memory model always covers every change, and half-written files too.
    */
   async killEverywhere(scenario: Scenario, width: number): Promise<Tally> {
     const folder = join(this.box, scenario.name);
@@ -55,7 +60,10 @@ export class KillRig {
       if (code !== 0) throw new Error(`${scenario.name}: preparing ended with ${code}: ${stderr}`);
     }
     const log = await this.#count(scenario, release, start);
-    const faults = log.map((operation, at) => ({ kind: 'kill' as const, at, operation }));
+    const stride = IS_LONG ? 1 : Math.max(1, Math.floor(log.length / SAMPLED_POINTS));
+    const faults = log
+      .map((operation, at) => ({ kind: 'kill' as const, at, operation }))
+      .filter(({ at }) => (at + SEED) % stride === 0);
     const tally: Tally = { points: 0, old: 0, new: 0 };
     const lane = async (): Promise<void> => {
       for (let fault = faults.shift(); fault !== undefined; fault = faults.shift()) {

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { IS_STRICT } from '../strict.ts';
+import { IS_LONG } from '../strict.ts';
 import { StoreWriter, writeAt } from './store-writer.ts';
 
 const VICTIM = fileURLToPath(new URL('store-victim.ts', import.meta.url));
@@ -30,7 +30,7 @@ async function checkAndAdvance(checkpoints: number): Promise<number> {
 }
 
 it('after SIGKILL during checkpoints, the store has the last reported checkpoint or a later one', async () => {
-  for (let round = 0; round < (IS_STRICT ? 10 : 3); round++) {
+  for (let round = 0; round < (IS_LONG ? 10 : 3); round++) {
     const child = spawn(process.execPath, [VICTIM, state()], { stdio: ['ignore', 'pipe', 'inherit'] });
     const reported: number[] = [];
     const closed = once(child, 'close');

@@ -6,8 +6,10 @@ import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
+import { buildable } from '../../packages/delivery/publisher/src/builds.ts';
 import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
 import { writeSequencer } from '../../packages/delivery/publisher/test/mechanism-folder.ts';
+import { IS_LONG } from '../strict.ts';
 import { removeTree } from './harness/shared.ts';
 
 const CHECKOUT = ownCheckout();
@@ -89,6 +91,8 @@ describe('the npm package', () => {
     box = mkdtempSync(join(tmpdir(), 'hypersync package '));
     port = String(await freePort());
     await makeClone(at('clone'));
+    // Packing installs the dependencies if they are missing. The installation from a git URL covers that.
+    if (!IS_LONG) await run('cp', ['-a', '--reflink=auto', join(CHECKOUT, 'node_modules'), at('clone')]);
     tarball = at((await run('npm', ['pack', '--silent', '--pack-destination', box], at('clone'))).trim());
     await npm('install', '--prefix', at('tools'), '--ignore-scripts', tarball);
     await run('chmod', ['-R', 'a-w', at('tools')]);
@@ -102,7 +106,7 @@ describe('the npm package', () => {
 
   it('builds the same packages and installer as the checkout', async () => {
     const { packages, skipped } = JSON.parse(await publisherOfCheckout('build', '--output', 'json'));
-    expect([packages.length, skipped]).toEqual([15, []]);
+    expect([packages.length, skipped]).toEqual([buildable(CHECKOUT).length, []]);
     await publisherOfCheckout('installer', '--out', 'from-checkout');
     expect(await run('diff', ['-r', 'dist', 'from-checkout'])).toBe('');
   });

@@ -1,7 +1,11 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { sha256Hex } from '@hypersync/base';
+
+/** A cache that outlives `npm ci` and that all checkouts of this user share. */
+export const TOOL_CACHE = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'hypersync-test-tools');
 
 /**
  * Installs the dependencies of `manifest` (a package.json) into `cache` on first use and returns the directory. Install

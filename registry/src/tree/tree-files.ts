@@ -98,8 +98,8 @@ export async function treeFingerprint(directory: string): Promise<string | null>
 }
 
 /**
- * Returns a value that changes when `hyper-publish` starts or finishes a publication. Unlike the fingerprint, it is cheap
- * enough to read for every request, but it misses changes that other programs make.
+ * Returns a value that changes when `hyper-publish` starts or finishes a publication. Unlike the fingerprint, it is
+ * cheap enough to read for every request, but it misses changes that other programs make.
  */
 export async function publicationMarker(directory: string): Promise<string> {
   const journal = join(directory, JOURNAL_PATH);

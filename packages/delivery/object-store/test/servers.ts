@@ -6,9 +6,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { toUtf8 } from '@hypersync/base';
-import { installedOnDemand } from '../../../benchmark/src/on-demand.ts';
+import { installedOnDemand, TOOL_CACHE } from '../../../benchmark/src/on-demand.ts';
 import { freePort } from '../../../runtime/network/src/primitives/free-port.ts';
 import { openStore } from '../src/index.ts';
 
@@ -52,8 +51,10 @@ export async function startSeaweed(): Promise<StoreServer> {
 
 /** Starts Azurite's Blob service, which is installed on first use. */
 export async function startAzurite(): Promise<StoreServer> {
-  const cache = fileURLToPath(new URL('../../../../node_modules/.cache/hypersync-azurite/', import.meta.url));
-  const home = installedOnDemand(cache, toUtf8(JSON.stringify({ private: true, dependencies: { azurite: '3.37.0' } })));
+  const home = installedOnDemand(
+    TOOL_CACHE,
+    toUtf8(JSON.stringify({ private: true, dependencies: { azurite: '3.37.0' } })),
+  );
   const directory = mkdtempSync(join(tmpdir(), 'azurite-'));
   const [account, key, port] = ['testaccount', randomBytes(32).toString('base64'), await freePort()];
   const command = [process.execPath, join(home, 'node_modules/azurite/dist/src/blob/main.js')];

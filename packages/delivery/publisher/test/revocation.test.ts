@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { sha512Hex, toUtf8 } from '@hypersync/base';
 import { memoryMetadataStore, verifyArtifact, type MetadataStore } from '@hypersync/trust';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { artifactOf, readState, STATE_PATH, stateBytes, withArtifact } from '../src/tree/catalog-state.ts';
 import { signEvidence, signForNpm } from '../src/evidence.ts';
 import { publish, readKeys, rotateKeys, yank, type KeyRole, type YankRequest } from '../src/index.ts';
@@ -51,8 +51,8 @@ describe('a stolen package key', () => {
     publish: () => publish(vendor.workspace, vendor.passphrase),
     revoke: () => rotate('plugins', 'plugins-1'),
   };
-  // The strict run tries all 120 orders, and other runs a sample.
-  const orders = permutations(Object.keys(steps) as (keyof typeof steps)[]).filter((_, i) => IS_STRICT || i % 13 === 0);
+  // The scheduled run tries all 120 orders. The sample has each step before and after each other step.
+  const orders = permutations(Object.keys(steps) as (keyof typeof steps)[]).filter((_, i) => IS_LONG || i % 13 === 0);
 
   it.for(orders.map((order) => ({ order, name: order.join(', ') })))('is revoked by: $name', async ({ order }) => {
     vendor = await vendorThat('published');
