@@ -42,6 +42,18 @@ export function formatExpiries(expiries: readonly RoleExpiry[]): string {
   return ['Signed metadata', ...expiries.map((one) => `  ${one.role.padEnd(17)} ${expiryPhrase(one)}`)].join('\n');
 }
 
+/** Like `formatExpiries`, but with one line for the roles that expire on the same day. */
+export function summarizeExpiries(expiries: readonly RoleExpiry[]): string {
+  const lines = [...Map.groupBy(expiries, expiryPhrase)].map(([phrase, group]) => {
+    const roles = group.map(({ role }) => role);
+    const tiers = roles.filter((role) => role.startsWith('tier-'));
+    const names =
+      tiers.length > 1 ? [...roles.filter((role) => !tiers.includes(role)), `${tiers.length} tiers`] : roles;
+    return `  ${names.join(', ').padEnd(17)} ${phrase}`;
+  });
+  return ['Signed metadata', ...lines].join('\n');
+}
+
 /** Returns a warning for each role that is due for renewal or has expired. */
 export function expiryWarnings(expiries: readonly RoleExpiry[]): string[] {
   return expiries

@@ -26,6 +26,7 @@ describe('hyper-publish', () => {
     });
     const dry = await run(['publish', '--dry-run', '--output', 'json']);
     expect(dry).toMatchObject({ code: 0, stderr: expect.stringContaining('CORE         new, 6 packages') });
+    expect(dry.stderr.match(/gossip/g), 'the plan names each package once').toHaveLength(1);
     expect(dry.json()).toMatchObject({
       schemaVersion: 1,
       kind: 'publication',

@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { YankLevel } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.ts';
-import { expiryWarnings, formatExpiries } from '../expiry.ts';
+import { expiryWarnings, summarizeExpiries } from '../expiry.ts';
 import { KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { formatPlan } from '../publication/publication-plan.ts';
 import type { AddCommand, CommandContext } from './command.ts';
@@ -185,7 +185,7 @@ export function report(
   const { plan, written, files, recovered, expiries } = result;
   const dryRun = flags.dryRun ?? false;
   if (recovered) context.console.note('An interrupted publication was completed first.');
-  context.console.note(formatExpiries(expiries));
+  context.console.note(summarizeExpiries(expiries));
   const body = { kind: 'publication', dryRun, written, files, recovered, expiries, ...plan, ...more };
   context.console.result(body, dryRun ? 'Dry run: nothing was written.' : outcomeOf(result));
   for (const warning of expiryWarnings(expiries)) context.console.warning(warning);

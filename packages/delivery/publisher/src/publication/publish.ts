@@ -69,8 +69,10 @@ export async function publish(
     }
     let state = before;
     const artifacts: TreeFile[] = [];
+    const names = fresh.map(({ name, version }) => `${name}@${version}`);
+    if (names.length > 0)
+      workspace.onProgress({ step: 'sign', detail: names.length > 3 ? `${names.length} packages` : names.join(', ') });
     for (const build of fresh) {
-      workspace.onProgress({ step: 'sign', detail: `${build.name}@${build.version}` });
       const made = await signBuild(build, workspace, keyring, stage, now);
       artifacts.push(...made.files);
       state = withArtifact(state, made.artifact);
