@@ -20,7 +20,7 @@ export interface Blow {
 }
 
 export interface Fault {
-  /** The name shown in ledger.md and accepted by `--only`. */
+  /** The name shown in the report and accepted by `--only`. */
   readonly name: string;
   /** Returns why this network cannot inject the fault, or null if it can. */
   readonly lacks?: (lan: Lan) => string | null;

@@ -1,11 +1,10 @@
 // `npm run chaos` injects one fault after another into a cluster under load. Each round uses its own keys and is
 // checked for linearizability. At the end, all keys are read again.
-import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { setup } from '../e2e/harness/shared.ts';
 import { Vendor } from '../e2e/harness/vendor.ts';
 import { FAULTS, sortOut, type Fault } from './faults.ts';
-import { LEDGER, ledgerText } from './ledger.ts';
+import { formatReport } from './report.ts';
 import { BUSY } from './load.ts';
 import { openLan } from './open-lan.ts';
 import { Trial } from './trial.ts';
@@ -15,7 +14,6 @@ const USAGE = `usage: npm run chaos -- [options]
   --minutes N  duration; the run continues until every kind of fault has occurred once (default: 3)
   --seed N     seed for the fault order, target hosts and other random choices (default: 1)
   --only NAME  inject only this kind of fault; repeatable (default: all)
-  --ledger     write the results to test/chaos/ledger.md
 
 Running every kind needs root and the Debian packages iproute2, vde-switch and vde-wirefilter. Without network namespaces, or with
 HYPERSYNC_LAN=loopback, proxies on loopback are used instead. Unsupported faults are skipped and reported.
@@ -26,7 +24,6 @@ interface Options {
   readonly minutes: number;
   readonly seed: number;
   readonly faults: readonly Fault[];
-  readonly ledger: boolean;
 }
 
 function parse(args: readonly string[]): Options | 'help' {
@@ -36,7 +33,6 @@ function parse(args: readonly string[]): Options | 'help' {
       minutes: { type: 'string', default: '3' },
       seed: { type: 'string', default: '1' },
       only: { type: 'string', multiple: true },
-      ledger: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
@@ -51,11 +47,10 @@ function parse(args: readonly string[]): Options | 'help' {
     minutes: count('minutes'),
     seed: count('seed'),
     faults: FAULTS.filter(({ name }) => values.only?.includes(name) ?? true),
-    ledger: values.ledger,
   };
 }
 
-async function main({ minutes, seed, faults, ledger }: Options): Promise<void> {
+async function main({ minutes, seed, faults }: Options): Promise<void> {
   const removeShared = setup();
   const vendor = await Vendor.create();
   const lan = openLan();
@@ -72,9 +67,8 @@ async function main({ minutes, seed, faults, ledger }: Options): Promise<void> {
     if (possible.length === 0) throw new Error('none of these faults can happen here');
     await trial.begin();
     const rounds = await trial.run(minutes * 60_000, (line) => process.stdout.write(`${line}\n`));
-    const text = ledgerText({ network: lan.kind, minutes, seed, rounds, missing });
+    const text = formatReport({ network: lan.kind, minutes, seed, rounds, missing });
     process.stdout.write(`\n${text}`);
-    if (ledger) writeFileSync(LEDGER, text);
   } finally {
     await end();
   }
