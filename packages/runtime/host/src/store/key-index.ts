@@ -4,6 +4,7 @@ import { Memtable, merged, type Bounds, type IndexEntry } from './memtable.ts';
 import { versionOf, type Key, type Version } from './record.ts';
 import type { Segment, SegmentLog } from './segment-log.ts';
 import type { Geometry } from './settings.ts';
+import { backgroundErrorHandler } from '../primitives/background-errors.ts';
 
 /** Rows written per turn of the event loop, which takes about 10 ms. */
 const SLICE_ROWS = 2048;
@@ -34,6 +35,7 @@ export interface Obsolete {
  * depend on whether it still has an obsolete entry.
  */
 export class KeyIndex {
+  readonly #onBackgroundWriteFailed = backgroundErrorHandler('Updating the key index');
   readonly #path: string;
   readonly #batchEntries: number;
   /** Null if no entry has been written yet. */
@@ -103,7 +105,7 @@ export class KeyIndex {
     [this.#writing, this.#filling] = [batch, null];
     this.#background = this.#write(batch)
       .then(() => this.#remove(obsolete))
-      .catch(() => {});
+      .catch(this.#onBackgroundWriteFailed);
   }
 
   /**
