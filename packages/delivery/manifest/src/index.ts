@@ -32,7 +32,6 @@ export { readCatalogEntry, withCatalogEntry } from './catalog-entry.ts';
 export type { CatalogEntry } from './catalog-types.ts';
 export { effectiveConfig, mechanismOf } from './mechanism.ts';
 export { canonicalSettings } from '@hypersync/settings';
-export { configurationProblems } from '@hypersync/settings';
 export type { CatalogRule, Rules } from './catalog-types.ts';
 export type { ConfigurationRule } from '@hypersync/settings';
 export { parseAccessTable, parseRegistryInfo, parseTierView } from './registry-tree.ts';
@@ -48,13 +47,7 @@ export {
 } from './recommend.ts';
 export { compareMechanisms, type Aspect } from './compare.ts';
 export { parseYaml, type YamlLimits } from '@hypersync/document-parser';
-export {
-  readNodeConfiguration,
-  type AuditConfiguration,
-  type MechanismOffer,
-  type NodeConfiguration,
-  type PeerConfiguration,
-} from '@hypersync/settings';
+export type { AuditConfiguration, NodeConfiguration, PeerConfiguration } from '@hypersync/settings';
 export type { SettingSources, SettingSources as NodeSettingSources } from '@hypersync/settings';
 export { interfaceAccepts, newestVersion } from './compatibility.ts';
 export { isOlderVersion, planChanges, type PlanChange, type PlanChanges } from './plan-changes.ts';
@@ -82,3 +75,4 @@ export {
   type EvidenceAnchor,
   type SignedEvidence,
 } from './evidence/signed.ts';
+export { configurationProblems, readNodeConfiguration, type MechanismOffer } from './settings/released-signatures.ts';
