@@ -31,9 +31,7 @@ function failed(what: string, again: string, seed: number): void {
 }
 
 function printReport(lines: readonly string[]): void {
-  if (process.exitCode === undefined) say(`
-${lines.join('
-')}`);
+  if (process.exitCode === undefined) say(`\n${lines.join('\n')}`);
 }
 
 async function pairs(conditions: Conditions, between: readonly string[] | undefined): Promise<void> {
