@@ -95,8 +95,8 @@ function row(bug: PlantedBug, finding: Verdict['finding']): string {
   const { caught, seeds, cpuSeconds } = finding;
   const cost = `${String(seeds).padStart(5)} seeds ${cpuSeconds.toFixed(1).padStart(6)} s`;
   if (caught === null) return `${bug.id.padEnd(44)} ${cost}  NOT CAUGHT`;
-  const said = caught.message.split('\n')[0]!;
-  return `${bug.id.padEnd(44)} ${cost}  ${caught.check}: ${said.length > 150 ? `${said.slice(0, 150)}...` : said}`;
+  const summary = caught.message.split('\n')[0]!;
+  return `${bug.id.padEnd(44)} ${cost}  ${caught.check}: ${summary.length > 150 ? `${summary.slice(0, 150)}...` : summary}`;
 }
 
 function report(ledger: Ledger, verdicts: readonly Verdict[]): boolean {

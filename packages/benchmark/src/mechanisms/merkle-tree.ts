@@ -200,7 +200,7 @@ function differenceRows(plugin: MechanismPlugin<G>): readonly BenchmarkRow[] {
   ];
 }
 
-interface Letter {
+interface ClusterMessage {
   readonly to: number;
   readonly bytes: Uint8Array;
 }
@@ -209,7 +209,7 @@ interface Letter {
 class Pair {
   readonly #plugin: MechanismPlugin<G>;
   readonly #nodes: readonly ConsensusMechanism<G>[];
-  #letters: Letter[] = [];
+  #letters: ClusterMessage[] = [];
   #now = 0;
   #ticket = 0;
   /** Bytes sent to replicate the initial million keys. */
@@ -264,7 +264,7 @@ class Pair {
     return a!.root === b!.root && Object.values(a!.frontier).join() === Object.values(b!.frontier).join();
   }
 
-  #until(done: () => boolean, seen: (letter: Letter) => void = () => undefined): void {
+  #until(done: () => boolean, seen: (letter: ClusterMessage) => void = () => undefined): void {
     for (let steps = 0; !done(); steps++) {
       if (steps > 10_000) throw new TypeError('The two members did not converge.');
       const letter = this.#letters.shift();

@@ -60,7 +60,7 @@ function perSecond(trio: Trio): number {
   return PROPOSALS / ((user + system) / 1e6);
 }
 
-interface Letter {
+interface ClusterMessage {
   readonly from: number;
   readonly to: number;
   readonly bytes: Uint8Array;
@@ -69,7 +69,7 @@ interface Letter {
 class Trio {
   readonly #nodes: readonly ConsensusMechanism<G>[];
   readonly #ids = new Map(NODES.map((id, index) => [id, index]));
-  readonly #letters: Letter[] = [];
+  readonly #letters: ClusterMessage[] = [];
   #sent = 0;
   #now = 0;
   #ticket = 0;

@@ -322,7 +322,7 @@ export class Crdt implements ConsensusMechanism<G> {
     this.#collectGarbage();
     const peers = this.#members.map((_, i) => i).filter((i) => i !== this.#self);
     if (peers.length === 0) return;
-    const overdue = this.#transfers.overdue(now);
+    const overdue = this.#transfers.pollRetry(now);
     if (overdue !== null) this.#sendTo(overdue.from, { type: 'want', id: overdue.id, index: overdue.index });
     const asked = this.#timer.gapDue(now, this.#prng.pick(peers), this.#prng);
     if (asked !== null) this.#ask(now, asked);

@@ -64,7 +64,7 @@ export class ObjectNode {
   }
 
   /** Returns the child for a field, creating it if necessary. */
-  childFor(field: string): ObjectNode {
+  ensureChild(field: string): ObjectNode {
     this.#children ??= new Map();
     let child = this.#children.get(field);
     if (child === undefined) this.#children.set(field, (child = new ObjectNode(this, field)));
@@ -157,8 +157,8 @@ export class ObjectTree {
   }
 
   nodeFor({ name, path }: Address): ObjectNode {
-    let node = this.#root.childFor(name);
-    for (const field of path) node = node.childFor(field);
+    let node = this.#root.ensureChild(name);
+    for (const field of path) node = node.ensureChild(field);
     return node;
   }
 

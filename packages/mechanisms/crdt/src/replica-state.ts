@@ -168,7 +168,7 @@ export class ReplicaState {
 
   #insertRuns(placement: readonly Placement[], names: Set<string>, grow: boolean): DotRange[] {
     return placement.map(({ address, record }) => {
-      this.#sequences.at(address).insert(record, grow);
+      this.#sequences.ensure(address).insert(record, grow);
       if (record.content !== null) names.add(address.name);
       return dotsOfRun(record);
     });

@@ -141,8 +141,8 @@ describe('a chunked transfer', () => {
     const first = from.begin(0, 1, whole)!;
     expect(to.receive(0, 0, first)).toBe(1);
     from.part(0, 1, first.id, 1); // lost on the way
-    expect(to.overdue(50)).toBeNull();
-    expect(to.overdue(100)).toEqual({ from: 0, id: first.id, index: 1 });
+    expect(to.pollRetry(50)).toBeNull();
+    expect(to.pollRetry(100)).toEqual({ from: 0, id: first.id, index: 1 });
     expect(to.receive(100, 0, from.part(100, 1, first.id, 1)!)).toBe(2);
     from.part(100, 1, first.id, 2); // the last one lost
     expect(to.receive(300, 0, from.part(300, 1, first.id, 2)!)).toEqual(whole);
@@ -156,7 +156,7 @@ describe('a chunked transfer', () => {
     expect(to.receive(0, 0, from.part(0, 1, first.id, 1)!)).toBeNull(); // 20 bytes are too many
     expect(from.begin(1, 2, whole)).toBeNull(); // another member is being served
     expect(from.begin(6_000_000, 2, whole)?.id).toBe(first.id + 1);
-    expect(to.overdue(6_000_000)).toBeNull();
+    expect(to.pollRetry(6_000_000)).toBeNull();
     expect(to.isReceiving(6_000_000)).toBe(false);
     expect(from.part(0, 1, first.id, 1)).toMatchObject({ id: first.id, count: 0 });
   });
@@ -164,7 +164,7 @@ describe('a chunked transfer', () => {
   it('backs off while no chunk arrives', () => {
     const [from, to] = [transfers(100), transfers(100)];
     to.receive(0, 0, from.begin(0, 1, whole)!);
-    const asked = Array.from({ length: 2_000 }, (_, now) => (to.overdue(now) === null ? [] : [now])).flat();
+    const asked = Array.from({ length: 2_000 }, (_, now) => (to.pollRetry(now) === null ? [] : [now])).flat();
     expect(asked).toEqual([100, 300, 700, 1_500]);
     expect(to.isReceiving(1_999)).toBe(true);
     expect(to.isReceiving(2_000)).toBe(false);
@@ -174,7 +174,7 @@ describe('a chunked transfer', () => {
     const [from, to, reborn] = [transfers(100), transfers(100), transfers(100, 7)];
     to.receive(0, 0, from.begin(0, 1, whole)!);
     reborn.begin(0, 1, whole.toReversed()); // which is lost
-    const { id, index } = to.overdue(100)!;
+    const { id, index } = to.pollRetry(100)!;
     const gone = reborn.part(100, 1, id, index)!;
     expect(to.receive(100, 2, gone)).toBeNull();
     expect(to.isReceiving(100)).toBe(true); // another member cannot cancel it

@@ -19,7 +19,7 @@ export type Event =
   | { readonly do: 'meet'; readonly from: number; readonly to: number }
   | { readonly do: 'receive'; readonly at: number; readonly which: number };
 
-interface Letter {
+interface ClusterMessage {
   readonly to: number;
   readonly bytes: Uint8Array;
   readonly seen: ReadonlySet<number>;
@@ -38,7 +38,7 @@ interface Replica {
 export class World {
   readonly model = new OpSetModel();
   readonly replicas: readonly Replica[];
-  readonly letters: Letter[] = [];
+  readonly letters: ClusterMessage[] = [];
 
   constructor(logDots: number) {
     const zero = Array.from({ length: REPLICAS }, () => 0);
@@ -90,7 +90,7 @@ export class World {
     this.#take(to, this.letters.pop()!);
   }
 
-  #take(at: number, letter: Letter): void {
+  #take(at: number, letter: ClusterMessage): void {
     const { state, log, seen } = this.replicas[at]!;
     const delta = decodeDelta(letter.bytes, REPLICAS)!;
     const replica = this.replicas[at]!;

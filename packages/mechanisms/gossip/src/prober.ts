@@ -119,7 +119,7 @@ export class Prober {
     }
     if (now < this.#nextProbe) return actions;
     this.#concludeProbe(known, actions);
-    const target = this.#nextTarget(known, prng);
+    const target = this.#takeNextTarget(known, prng);
     const scale = 1 + this.#doubt;
     this.#nextProbe = now + this.#times.interval * scale;
     this.#current = null;
@@ -163,7 +163,7 @@ export class Prober {
     }
   }
 
-  #nextTarget(known: Known, prng: Prng): number | null {
+  #takeNextTarget(known: Known, prng: Prng): number | null {
     for (let i = 0; i <= this.#peers.length; i++) {
       const [urgent, ...others] = this.#urgent;
       if (urgent !== undefined) {

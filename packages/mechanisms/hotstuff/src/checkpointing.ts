@@ -161,7 +161,7 @@ export function installDownload(s: State): void {
   s.fx.persist([journal.forgetCommit(), ...journal.forget(lost)], false);
   rebase(s, snapshot);
   s.pool.prune(s.ledger);
-  s.desk.installed(s.fx, s.ledger);
+  s.requestTracker.installed(s.fx, s.ledger);
   verifyPendingEvidence(s);
   commitBy(s, s.highQc);
 }

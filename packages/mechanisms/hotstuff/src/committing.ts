@@ -79,6 +79,6 @@ function deliver(s: State, { bundles }: FullBlock, certificate: Uint8Array): voi
       });
       s.delivered = true;
     }
-    s.desk.applied(s.fx, bundle, results);
+    s.requestTracker.applied(s.fx, bundle, results);
   }
 }

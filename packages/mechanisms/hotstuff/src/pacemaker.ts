@@ -69,7 +69,7 @@ export function timeOutRound(s: State): void {
   if (!s.proposals.has(s.round)) s.guard.suspect(s.now, leader, 'silence');
   s.repeatAt = s.now + s.setup.base;
   const record = s.safety.timeOut(s.round);
-  const token = s.fx.persist([s.setup.journal.safety(record), ...s.unsavedCertificates()]);
+  const token = s.fx.persist([s.setup.journal.safety(record), ...s.takeUnsavedCertificates()]);
   s.ownTimeout = { round: s.round, highQc: s.highQc, signature: new Uint8Array(0), token };
   sign(s, { kind: 'timeout', round: s.round, highRound: s.highQc.round }, token);
 }
@@ -130,26 +130,26 @@ export function onSync(s: State, from: NodeId, { highQc, tc }: Of<'sync'>): void
 /** Handles a peer's status, so that the node that is ahead brings the other up to date. */
 export function onStatus(s: State, from: NodeId, { round, highRound, height }: Of<'status'>): void {
   if (round < s.round || highRound < s.highQc.round) sendSync(s, from);
-  else if (height < s.tree.tip.height && mayAnswer(s, from)) sendCommitted(s, from, height);
+  else if (height < s.tree.tip.height && tryReserveReply(s, from)) sendCommitted(s, from, height);
   else if (round > s.round || highRound > s.highQc.round) sendSync(s, from);
   else if (height > s.tree.tip.height) replyWithStatus(s, from);
 }
 
 /** Rate-limits replies to one per peer per quarter of the base timeout. */
-function mayAnswer(s: State, peer: NodeId): boolean {
+function tryReserveReply(s: State, peer: NodeId): boolean {
   if (s.now - (s.repliedAt.get(peer) ?? -Infinity) < s.setup.base / 4) return false;
   s.repliedAt.set(peer, s.now);
   return true;
 }
 
 function sendSync(s: State, peer: NodeId): void {
-  if (!mayAnswer(s, peer)) return;
+  if (!tryReserveReply(s, peer)) return;
   const tc = s.highTc?.round === s.round - 1 ? s.highTc : null;
   s.fx.send(peer, encodeMessage({ t: 'sync', highQc: s.highQc, tc }, s.setup.table));
 }
 
 function replyWithStatus(s: State, peer: NodeId): void {
-  if (mayAnswer(s, peer)) sendStatus(s, peer);
+  if (tryReserveReply(s, peer)) sendStatus(s, peer);
 }
 
 function sendStatus(s: State, peer: NodeId): void {

@@ -58,7 +58,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     restore(s);
     installDownload(s);
     for (const input of s.guard.inTurn(s.now, inputs, () => s.malformed++)) this.#take(input);
-    s.desk.expire(s.fx, s.now);
+    s.requestTracker.expire(s.fx, s.now);
     voteOnProposal(s);
     runPacemaker(s);
     wantMissing(s);
@@ -66,7 +66,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     heartbeat(s);
     emitSealed(s);
     for (const report of s.guard.takeReports()) s.fx.evidence(report);
-    s.desk.flush(s.fx, s.authenticator);
+    s.requestTracker.flush(s.fx, s.authenticator);
     return s.fx.take();
   }
 
@@ -78,7 +78,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       case 'propose':
       case 'read':
       case 'stop':
-        return s.desk.accept(s.fx, s.now, input, s.ledger);
+        return s.requestTracker.accept(s.fx, s.now, input, s.ledger);
       case 'durable':
         s.fx.noteDurable(input.token);
         this.#broadcastBundles();
@@ -104,7 +104,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     const s = this.#s;
     const signed = s.authenticator.signed(s.fx, token, signature);
     if (signed === null) return;
-    const bundle = s.desk.signed(signed);
+    const bundle = s.requestTracker.signed(signed);
     if (bundle !== null) {
       s.early = [...s.early, bundle];
       return this.#broadcastBundles();
@@ -154,7 +154,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     if (s.stored !== null) return s.now;
     const times = [
       nextPacemakerDeadline(s),
-      s.desk.nextDeadline(),
+      s.requestTracker.nextDeadline(),
       s.fetch?.until ?? null,
       s.want?.until ?? null,
       s.heartbeatAt,
@@ -189,7 +189,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         openBlocks: tree.size,
         checkpointIndex: compaction.stableIndex,
         undecidedBundles: s.pool.size,
-        pending: s.desk.pending,
+        pending: s.requestTracker.pending,
         quarantined: s.guard.quarantined(s.now).length,
         quarantinedMembers: s.guard.quarantined(s.now).join(','),
         proven: new Set(s.guard.provenEvidence().map(({ culprit }) => culprit)).size,

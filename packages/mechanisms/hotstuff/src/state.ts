@@ -93,7 +93,7 @@ export class State {
   /** Messages and committed evidence whose signatures are being verified. */
   inbox = new Inbox<Message | PendingEvidenceCheck>(MAX_PEER_BYTES);
   guard: ByzantineGuard;
-  desk: RequestTracker;
+  requestTracker: RequestTracker;
   pool = new SignedBatchPool();
   ledger: Ledger;
   tree: BlockTree;
@@ -187,7 +187,7 @@ export class State {
       queuePerPeer: 4096,
       cache: 4096,
     });
-    this.desk = new RequestTracker({
+    this.requestTracker = new RequestTracker({
       self,
       epoch,
       incarnation: setup.incarnation,
@@ -215,7 +215,7 @@ export class State {
    * Returns the writes for the highest QC and TC, if they are newer than those stored. They must accompany a vote or
    * timeout.
    */
-  unsavedCertificates(): StoreOp[] {
+  takeUnsavedCertificates(): StoreOp[] {
     const { journal } = this.setup;
     const writes: StoreOp[] = [];
     if (this.highQc.round > this.saved.qc) writes.push(journal.highQc(this.highQc));
@@ -230,7 +230,7 @@ export class State {
     copy.authenticator = this.authenticator.clone();
     copy.inbox = this.inbox.clone();
     copy.guard = this.guard.clone();
-    copy.desk = this.desk.clone();
+    copy.requestTracker = this.requestTracker.clone();
     copy.pool = this.pool.clone();
     copy.ledger = this.ledger.clone();
     copy.tree = this.tree.clone();
@@ -283,7 +283,7 @@ export class State {
       this.authenticator,
       this.inbox,
       this.guard,
-      this.desk,
+      this.requestTracker,
       this.pool,
       this.ledger,
       this.tree,

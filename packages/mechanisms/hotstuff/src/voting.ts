@@ -53,7 +53,7 @@ export function castVote(s: State, full: FullBlock, tc: TimeoutCertificate | nul
   const { journal, config } = s.setup;
   const record = s.safety.vote(full.block, tc);
   s.tree.add(full);
-  const writes = [journal.safety(record), journal.block(full), ...s.unsavedCertificates()];
+  const writes = [journal.safety(record), journal.block(full), ...s.takeUnsavedCertificates()];
   if (tc !== null && config.chainLength === 2) {
     keepJustification(s, tc);
     writes.push(journal.justification(tc));

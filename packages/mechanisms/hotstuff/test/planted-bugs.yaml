@@ -43,8 +43,8 @@
     The safety record is never read, so a restarted member votes again in earlier rounds.
 - id: safety-record-not-written
   file: src/voting.ts
-  anchor: 'const writes = [journal.safety(record), journal.block(full), ...s.unsavedCertificates()];'
-  replacement: 'const writes = [journal.block(full), ...s.unsavedCertificates()];'
+  anchor: 'const writes = [journal.safety(record), journal.block(full), ...s.takeUnsavedCertificates()];'
+  replacement: 'const writes = [journal.block(full), ...s.takeUnsavedCertificates()];'
   story: The vote leaves with its block on disk but not with the round, so that a crash lets the member vote again.
 - id: votes-after-timeout
   file: src/safety.ts

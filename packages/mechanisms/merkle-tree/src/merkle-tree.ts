@@ -338,7 +338,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
     const final = () => ({ position: this.#position(), state: encodeSealedState(this.#set) });
     if (this.#end.settle(this.#output, this.#set.vector, final)) this.#disk.cut(this.#end.cut);
     if (this.#peers.length === 0) return;
-    const overdue = this.#repair.overdue(now);
+    const overdue = this.#repair.pollRetry(now);
     if (overdue !== null) this.#send(this.#members[overdue.peer]!, overdue.message);
     const asked = this.#timer.gapDue(now, this.#prng.pick(this.#peers), this.#prng);
     if (asked !== null) this.#sendDigest(asked, false);

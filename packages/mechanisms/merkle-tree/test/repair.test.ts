@@ -44,7 +44,7 @@ function pull(to: KeyedSet, from: KeyedSet, budget: number): number {
   const session = new PullSession(0, 0, rootHash(tree), from.vector, 1_000_000);
   for (let asks = 0; !session.complete; asks++) {
     expect(asks).toBeLessThan(1_000);
-    const { ranges, keys } = session.nextAsk();
+    const { ranges, keys } = session.takeNextAsk();
     // A small budget: only the first of the ranges and keys is answered each time.
     const answers = ranges.slice(0, 2).map((range) => answerRange(tree, range, budget));
     for (const answer of answers) expect(isWellFormed(answer)).toBe(true);
@@ -98,7 +98,7 @@ describe('repair by range diff', () => {
     const session = new PullSession(0, 0, rootHash(a.tree), a.vector, 1_000_000);
     let summaries = 0;
     while (!session.complete) {
-      const { ranges, keys } = session.nextAsk();
+      const { ranges, keys } = session.takeNextAsk();
       const answers = ranges.map((range) => answerRange(a.tree, range, 100_000));
       for (const answer of answers) if (answer.mode === 'page') summaries += answer.summaries.length;
       session.receive(
@@ -133,7 +133,7 @@ describe('repair by range diff', () => {
     expect(isWellFormed({ mode: 'rows', low: null, high: null, rows: [], upTo: 'x' })).toBe(false);
     const set = new KeyedSet(MEMBERS);
     const session = new PullSession(0, 0, new Uint8Array(32), [1, 0], 1_000);
-    session.nextAsk();
+    session.takeNextAsk();
     const bad: Answer = { ...page([], 1), low: null, high: null };
     expect(session.receive(0, set, [bad], [])).toBe(false);
   });
@@ -145,7 +145,7 @@ describe('repair by range diff', () => {
     const session = new PullSession(0, 0, rootHash(other.tree), other.vector, 500);
     let good = true;
     while (good && !session.complete) {
-      const { ranges, keys } = session.nextAsk();
+      const { ranges, keys } = session.takeNextAsk();
       const answers = ranges.map((range) => answerRange(other.tree, range, 100_000));
       good = session.receive(
         0,
@@ -157,10 +157,10 @@ describe('repair by range diff', () => {
     expect(good).toBe(false);
 
     const silent = new PullSession(0, 0, rootHash(other.tree), other.vector, 500);
-    const ask = silent.nextAsk();
+    const ask = silent.takeNextAsk();
     const asked: number[] = [];
     let now = 0;
-    for (let verdict = silent.overdue(now, 100); verdict !== 'dead'; verdict = silent.overdue(++now, 100)) {
+    for (let verdict = silent.pollRetry(now, 100); verdict !== 'dead'; verdict = silent.pollRetry(++now, 100)) {
       if (verdict === 'ask') asked.push(now);
     }
     expect(asked).toEqual([100, 300, 700, 1_500]);

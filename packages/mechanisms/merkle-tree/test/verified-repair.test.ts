@@ -40,7 +40,7 @@ function read(
   let rounds = 0;
   for (; !session.complete; rounds++) {
     if (rounds > 1_000) throw new Error('no end');
-    const { ranges, keys } = session.nextAsk();
+    const { ranges, keys } = session.takeNextAsk();
     const answers = ranges.map((range) => answerRange(theirs.tree, range, budget));
     const rows = keys.map((key) => find(theirs.tree, key)!);
     const twisted = twist({ answers, rows });

@@ -80,7 +80,7 @@ export function onFetch(node: PaxosNode, from: NodeId, m: FetchMessage): void {
     send(node, from, { type: 'fetched', ballot: promise, from: m.from, entries }, 'none', 'bulk');
     return;
   }
-  const { index, payload } = snapshotFor(node, m);
+  const { index, payload } = pinSnapshot(node, m);
   const offset = m.snapshot === index && m.offset <= payload.length ? m.offset : 0;
   const bytes = payload.slice(offset, offset + settings.snapshotChunkBytes);
   send(node, from, { type: 'snapshot', ballot: promise, index, total: payload.length, offset, bytes }, 'none', 'bulk');
@@ -90,7 +90,7 @@ export function onFetch(node: PaxosNode, from: NodeId, m: FetchMessage): void {
  * Chooses the snapshot to serve. It stays the same during a download, which would otherwise restart at every
  * compaction.
  */
-function snapshotFor(node: PaxosNode, asked: FetchMessage): Snapshot {
+function pinSnapshot(node: PaxosNode, asked: FetchMessage): Snapshot {
   const { served, log, now, settings } = node;
   const index = served?.snapshot.index ?? 0;
   if (served === null || index <= asked.from) node.served = { snapshot: node.snapshot, until: now };

@@ -1,5 +1,5 @@
 import type { NodeId, Outcome } from '@hypersync/interface';
-import { Cluster, type ClusterOptions, type Letter } from '@hypersync/testkit/log-cluster';
+import { Cluster, type ClusterOptions, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 import plugin from '../src/index.ts';
 import { decodeMessage } from '../src/messages.ts';
 
@@ -31,7 +31,7 @@ export function values(cluster: PaxosCluster, id: NodeId): string[] {
   return cluster.site(id).decisions.map(({ value }) => new TextDecoder().decode(value));
 }
 
-export function isType(type: string): (letter: Letter) => boolean {
+export function isType(type: string): (letter: ClusterMessage) => boolean {
   return ({ bytes }) => decodeMessage(1, bytes)?.type === type;
 }
 

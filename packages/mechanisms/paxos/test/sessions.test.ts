@@ -3,7 +3,7 @@ import type { NodeId } from '@hypersync/interface';
 import plugin from '../src/index.ts';
 import { decodeMessage } from '../src/messages.ts';
 import { Paxos } from '../src/paxos.ts';
-import { Cluster, type ClusterOptions, type Letter } from '@hypersync/testkit/log-cluster';
+import { Cluster, type ClusterOptions, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 
 const THREE = ['a', 'b', 'c'];
 type PaxosCluster = Cluster<'total-order'>;
@@ -42,7 +42,7 @@ function lengthAt(cluster: PaxosCluster, id: NodeId): number {
 
 const isType =
   (type: string) =>
-  ({ bytes }: Letter): boolean =>
+  ({ bytes }: ClusterMessage): boolean =>
     decodeMessage(1, bytes)?.type === type;
 
 describe('sessions: a retry is the operation that it repeats', () => {

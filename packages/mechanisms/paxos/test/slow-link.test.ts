@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeId } from '@hypersync/interface';
-import { writeBeside, type Letter } from '@hypersync/testkit/log-cluster';
+import { writeBeside, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 import { decodeMessage } from '../src/messages.ts';
 import { elected, isType, THREE, values, type PaxosCluster } from './elected.ts';
 
 const STATE = new Uint8Array(950);
 const append = (value: string) => ({ kind: 'append', value: new TextEncoder().encode(value) }) as const;
 
-function entriesIn(letters: readonly Letter[]): string[] {
+function entriesIn(letters: readonly ClusterMessage[]): string[] {
   return letters.flatMap(({ bytes }) => {
     const message = decodeMessage(1, bytes);
     return message?.type === 'accept' ? message.entries.map(({ value }) => new TextDecoder().decode(value)) : [];

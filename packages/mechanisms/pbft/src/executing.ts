@@ -106,7 +106,7 @@ export function deliver(s: State, batch: Batch, certificate: Uint8Array): void {
       });
       s.delivered = true;
     }
-    s.desk.applied(s.fx, bundle, results);
+    s.requestTracker.applied(s.fx, bundle, results);
     if (bundle.origin === s.setup.self) s.flow.served(results.length, s.now);
   }
 }

@@ -44,7 +44,7 @@ function ownCommits(s: State): Account['commits'] {
  * Rate-limits incoming ACCOUNTs to one per `retransmitMs` and peer. Once over 1/3 of the weight is proven faulty, no
  * more are needed, and we only reply with our own.
  */
-export function isAccountWanted(s: State, from: NodeId): boolean {
+export function admitAccount(s: State, from: NodeId): boolean {
   if (s.setup.table.hasOneThird(s.guard.provenEvidence().map(({ culprit }) => culprit))) {
     sendAccount(s, from);
     return false;
@@ -73,9 +73,9 @@ export function onAccount(s: State, from: NodeId, theirs: Account): void {
 
 /** Accuses every replica that signed both of two conflicting certificates. */
 function accuseBoth(s: State, one: Certificate, other: Certificate): void {
-  const said = new Map(certificateStatements(one).map((statement) => [statement.signer, statement]));
+  const bySigner = new Map(certificateStatements(one).map((statement) => [statement.signer, statement]));
   for (const statement of certificateStatements(other)) {
-    const earlier = said.get(statement.signer);
+    const earlier = bySigner.get(statement.signer);
     if (earlier !== undefined) s.guard.contradiction(s.now, statement.signer, earlier, statement);
   }
 }
@@ -85,9 +85,9 @@ function accuseOmittedCommits(s: State, commits: Account['commits'], changes: re
   for (const change of changes) {
     for (const { statement, signatures } of commits) {
       if (statement.view >= change.view || statement.number <= change.stable.statement.number) continue;
-      const said = signatures.find(({ signer }) => signer === change.sender);
-      if (said === undefined) continue;
-      const commit = { ...said, payload: encodeStatement(statement) };
+      const signed = signatures.find(({ signer }) => signer === change.sender);
+      if (signed === undefined) continue;
+      const commit = { ...signed, payload: encodeStatement(statement) };
       if (s.guard.contradiction(s.now, change.sender, commit, viewChangeStatement(change)) !== null) break;
     }
   }

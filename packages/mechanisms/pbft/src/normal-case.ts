@@ -33,7 +33,7 @@ export function propose(s: State): void {
 
 function assign(s: State, bundles: readonly SignedBatch[]): void {
   const number = ++s.assigned;
-  const slot = s.slots.at(number)!;
+  const slot = s.slots.ensure(number)!;
   const wanted = makeBatch(bundles);
   const batch = slot.admits(wanted.key) ? wanted : makeBatch([]);
   const { digest, key } = batch;
@@ -69,7 +69,7 @@ function refuse(s: State, from: NodeId, reason: 'view' | 'watermark' | 'malforme
 /** Handles an authenticated PRE-PREPARE. Only the first one for a sequence number is accepted in each view. */
 export function onPrePrepare(s: State, message: PrePrepare): void {
   const { view, number, digest, ids, signature } = message;
-  const slot = s.slots.at(number);
+  const slot = s.slots.ensure(number);
   if (slot === null || view !== s.view || !s.active) return;
   const key = hashKey(digest);
   if (slot.accepted !== null) {
@@ -145,7 +145,7 @@ export function onVote(s: State, from: NodeId, message: VoteMessage): void {
   const { view, number } = message;
   if (!s.slots.isInWindow(number)) return s.drop('watermark', from);
   if (message.t === 'PREPARE' && (view !== s.view || from === s.primaryOf(view))) return s.drop('view', from);
-  const slot = s.slots.at(number)!;
+  const slot = s.slots.ensure(number)!;
   const votes = votesOf(slot, message);
   const earlier = votes.get(from);
   if (earlier !== undefined && earlier.view >= view) {
@@ -174,7 +174,7 @@ function votesOf(slot: Slot, { t }: Pick<VoteMessage, 't'>): Map<NodeId, Vote> {
 
 /** Records a vote and advances its slot. */
 export function countVote(s: State, voter: NodeId, message: VoteMessage, state: Vote['state']): void {
-  const slot = s.slots.at(message.number);
+  const slot = s.slots.ensure(message.number);
   if (slot === null) return;
   const { view, digest, signature } = message;
   votesOf(slot, message).set(voter, { view, digest, key: hashKey(digest), signature, state });

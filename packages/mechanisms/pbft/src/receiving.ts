@@ -2,7 +2,7 @@ import { batchSignature, type Signed, type SignedBatch, type Verdict } from '@hy
 import type { NodeId } from '@hypersync/interface';
 import { isCheckpointWanted, onCheckpoint } from './checkpointing.ts';
 import { onConflict } from './evidence.ts';
-import { isAccountWanted, onAccount, type Account } from './forensics.ts';
+import { admitAccount, onAccount, type Account } from './forensics.ts';
 import {
   admitRequest,
   isPrePrepareWanted,
@@ -63,7 +63,7 @@ function filterMessage(s: State, from: NodeId, message: Exclude<Message, VoteMes
     case 'SNAPSHOT':
       return s.compaction.wants(message.message, s.ledger.index) ? message : null;
     case 'ACCOUNT':
-      return isAccountWanted(s, from) ? message : null;
+      return admitAccount(s, from) ? message : null;
     case 'STATUS':
     case 'FETCH':
       return message;

@@ -53,7 +53,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     }
     for (const { from, bytes } of deferred) receive(s, from, bytes);
     reportMisbehaviour(s, s.maySign);
-    s.desk.expire(s.fx, s.now);
+    s.requestTracker.expire(s.fx, s.now);
     advanceResignation(s);
     runTimers(s);
     propose(s);
@@ -61,7 +61,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     flushStep(s);
     reportMisbehaviour(s, s.maySign);
     emitSealed(s);
-    s.desk.flush(s.fx, s.authenticator);
+    s.requestTracker.flush(s.fx, s.authenticator);
     return s.fx.take();
   }
 
@@ -96,21 +96,21 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   /** Accepts a client request, or rejects it as `overloaded` if it would only lengthen the queue. */
   #accept(request: Request): void {
     const s = this.#s;
-    if (request.t === 'propose' && s.desk.pending >= s.flow.admission && s.ledger.sealed === null) {
+    if (request.t === 'propose' && s.requestTracker.pending >= s.flow.admission && s.ledger.sealed === null) {
       const { session, sequence, op } = request;
       if (s.ledger.indexOf({ kind: 'append', session, sequence, value: op.value }) === null) {
         s.fx.open(request.ticket);
         return s.fx.reject(request.ticket, 'overloaded');
       }
     }
-    s.desk.accept(s.fx, s.now, request, s.ledger);
+    s.requestTracker.accept(s.fx, s.now, request, s.ledger);
   }
 
   #signed(token: Token, signature: Uint8Array): void {
     const s = this.#s;
     const statement = s.authenticator.signed(s.fx, token, signature);
     if (statement === null) return;
-    const bundle = s.desk.signed(statement);
+    const bundle = s.requestTracker.signed(statement);
     if (bundle !== null) return this.#broadcastRequest(bundle);
     if (!snapshotSigned(s, statement)) onStatementSigned(s, statement);
   }
@@ -131,7 +131,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     if (!s.started) return s.now;
     const times = [
       nextTimerDeadline(s),
-      s.desk.nextDeadline(),
+      s.requestTracker.nextDeadline(),
       fetchDeadline(s),
       bodyDeadline(s),
       resignationDeadline(s),
@@ -158,7 +158,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         logBatches: s.log.entries.length,
         snapshotIndex: s.compaction.stableIndex,
         undecided: s.pool.size,
-        pending: s.desk.pending,
+        pending: s.requestTracker.pending,
         failedViews: s.attempts,
         newViewRequests: s.viewStart?.keys.length ?? 0,
         transferring: s.plan !== null,

@@ -60,7 +60,7 @@ function restoreStable(s: State, { proofs }: Restored): void {
 }
 
 function restoreSlot(s: State, stored: StoredSlot, bodyAt: (number: number, key: string) => Batch | null): void {
-  const slot = s.slots.at(stored.number);
+  const slot = s.slots.ensure(stored.number);
   if (slot === null) return;
   for (const claim of stored.prePrepared) {
     slot.prePreparedClaims.set(claim.key, claim);

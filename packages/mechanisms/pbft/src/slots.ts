@@ -160,7 +160,7 @@ export class Slots {
   }
 
   /** Returns a slot, creating it if necessary, or null outside the watermarks. */
-  at(number: number): Slot | null {
+  ensure(number: number): Slot | null {
     if (!this.isInWindow(number)) return null;
     let slot = this.#slots.get(number);
     if (slot === undefined) this.#slots.set(number, (slot = new Slot(number)));

@@ -124,7 +124,7 @@ export function installDownload(s: State): void {
   s.forwardedAt.clear();
   s.fetched.clear();
   s.pool.prune(s.ledger);
-  s.desk.installed(s.fx, s.ledger);
+  s.requestTracker.installed(s.fx, s.ledger);
   verifyPendingEvidence(s);
   checkAgainstStable(s);
   executeReady(s);

@@ -105,6 +105,7 @@ export interface Conflict {
 
 /**
  * Maps each reason for dropping a message to the suspicion that it raises, or to null if an honest peer can cause it.
+ * The keys are part of the state fingerprint, so renaming one changes every recorded trace.
  */
 const DROPS = {
   malformed: 'malformed',
@@ -127,7 +128,7 @@ export class State {
   fx = new EffectsBuilder<'total-order'>();
   authenticator: Authenticator<'total-order'>;
   inbox = new Inbox<Message | Conflict | PendingEvidenceCheck>(MAX_PEER_BYTES);
-  desk: RequestTracker;
+  requestTracker: RequestTracker;
   pool = new SignedBatchPool();
   ledger: Ledger;
   slots: Slots;
@@ -248,7 +249,7 @@ export class State {
       queuePerPeer: 16_384,
       cache: 4096,
     });
-    this.desk = new RequestTracker({
+    this.requestTracker = new RequestTracker({
       self,
       epoch,
       incarnation: setup.incarnation,
@@ -369,7 +370,7 @@ const COMPONENTS = [
   'fx',
   'authenticator',
   'inbox',
-  'desk',
+  'requestTracker',
   'pool',
   'ledger',
   'slots',

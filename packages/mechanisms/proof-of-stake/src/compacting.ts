@@ -113,7 +113,7 @@ export function installDownload(s: State): void {
   s.wanted.clear();
   s.pool.prune(s.ledger);
   s.pruneRequests();
-  s.desk.installed(s.fx, s.ledger);
+  s.requestTracker.installed(s.fx, s.ledger);
   advanceFinality(s);
 }
 

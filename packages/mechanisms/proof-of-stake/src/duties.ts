@@ -56,7 +56,7 @@ function openEpoch(s: State): void {
   requestExitOrActivation(s);
   if (!s.isActive) return;
   const onChain = bundlesBelow(s, s.fork.head(s.tree, s.slot));
-  for (const bundle of s.desk.undecided) {
+  for (const bundle of s.requestTracker.undecided) {
     if (onChain.has(bundle.key)) continue;
     s.fx.send('all', encodeMessage({ t: 'bundles', bundles: [bundle] }, s.setup.shape), {
       lane: 'bulk',

@@ -63,7 +63,7 @@ export function deliver(s: State, block: Block, certificate: Uint8Array): void {
       });
       s.delivered = true;
     }
-    s.desk.applied(s.fx, bundle, results);
+    s.requestTracker.applied(s.fx, bundle, results);
   }
 }
 

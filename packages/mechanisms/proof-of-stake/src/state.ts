@@ -90,7 +90,7 @@ export class State {
   authenticator: Authenticator<'total-order'>;
   inbox = new Inbox<Message>(MAX_PEER_BYTES);
   served: ServingBudget;
-  desk: RequestTracker;
+  requestTracker: RequestTracker;
   pool = new SignedBatchPool();
   ledger: Ledger;
   clock: SlotClock;
@@ -160,7 +160,7 @@ export class State {
       queuePerPeer: 4096,
       cache: 8192,
     });
-    this.desk = new RequestTracker({
+    this.requestTracker = new RequestTracker({
       self,
       epoch,
       incarnation: setup.incarnation,
@@ -225,7 +225,7 @@ export class State {
       'authenticator',
       'inbox',
       'served',
-      'desk',
+      'requestTracker',
       'pool',
       'ledger',
       'clock',
@@ -274,7 +274,7 @@ export class State {
       this.authenticator,
       this.inbox,
       this.served,
-      this.desk,
+      this.requestTracker,
       this.pool,
       this.ledger,
       this.clock,

@@ -45,13 +45,13 @@ export class Validator implements ConsensusMechanism<'total-order'> {
     installDownload(s);
     tick(s);
     for (const input of s.guard.inTurn(s.now, inputs, () => s.malformed++)) this.#take(input);
-    s.desk.expire(s.fx, s.now);
+    s.requestTracker.expire(s.fx, s.now);
     tick(s);
     fetchWanted(s);
     if (s.now >= s.heartbeatAt) sendStatus(s);
     emitSealed(s);
     for (const report of s.guard.takeReports()) s.fx.evidence(report);
-    s.desk.flush(s.fx, s.authenticator);
+    s.requestTracker.flush(s.fx, s.authenticator);
     return s.fx.take();
   }
 
@@ -63,7 +63,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
       case 'propose':
       case 'read':
       case 'stop':
-        return s.desk.accept(s.fx, s.now, input, s.ledger);
+        return s.requestTracker.accept(s.fx, s.now, input, s.ledger);
       case 'durable':
         s.fx.noteDurable(input.token);
         return countOwn(s);
@@ -88,7 +88,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
     const s = this.#s;
     const statement = s.authenticator.signed(s.fx, token, signature);
     if (statement === null) return;
-    const bundle = s.desk.signed(statement);
+    const bundle = s.requestTracker.signed(statement);
     if (bundle !== null) this.#broadcastBundle(bundle);
     else if (!snapshotSigned(s, statement)) dutySigned(s, statement);
   }
@@ -106,7 +106,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
   nextDeadline(): Micros | null {
     const s = this.#s;
     if (!s.started) return s.now;
-    const times = [s.heartbeatAt, s.desk.nextDeadline(), ...[...s.wanted.values()].map(({ until }) => until)];
+    const times = [s.heartbeatAt, s.requestTracker.nextDeadline(), ...[...s.wanted.values()].map(({ until }) => until)];
     if (s.compaction.isComplete) times.push(s.now);
     if (s.isActive && s.slot >= 0) {
       times.push(s.clock.timeOf(s.slot + 1));
@@ -154,7 +154,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
         logBlocks: s.log.length,
         checkpointIndex: s.compaction.stableIndex,
         undecidedBundles: s.pool.size,
-        pending: s.desk.pending,
+        pending: s.requestTracker.pending,
         dropped: s.authenticator.dropped + s.malformed,
         sealed: ledger.sealed !== null,
       },

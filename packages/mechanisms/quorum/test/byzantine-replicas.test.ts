@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { ByteWriter, WeightTable } from '@hypersync/consensus-kit';
 import type { Outcome } from '@hypersync/interface';
 import { ATTACKERS, attacker, simulate, type AttackerName } from '@hypersync/testkit/consensus';
-import { Cluster, type Letter } from '@hypersync/testkit/log-cluster';
+import { Cluster, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 import { quorumsOf, readSettings } from '../src/config.ts';
 import plugin from '../src/index.ts';
 import { decodeMessage, encodeMessage, type Message } from '../src/messages.ts';
@@ -119,7 +119,7 @@ describe('a Byzantine replica', () => {
 
   test('forged replies do not count towards a quorum', () => {
     const cluster = start();
-    const forge = (letter: Letter): boolean => {
+    const forge = (letter: ClusterMessage): boolean => {
       const m = decodeMessage(1, letter.bytes);
       if (letter.from !== 'd' || m?.type !== 'query-reply') return true;
       const register = { tag: { ts: 77, writer: 'b' }, value: bytes('evil'), signature: new Uint8Array(32) };

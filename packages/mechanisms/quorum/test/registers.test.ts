@@ -3,7 +3,7 @@ import { SUSPECT_PHI, type Outcome } from '@hypersync/interface';
 import plugin from '../src/index.ts';
 import { decodeMessage, describeMessage, encodeMessage } from '../src/messages.ts';
 import { Quorum } from '../src/quorum.ts';
-import { Cluster, type ClusterOptions, type Letter } from '@hypersync/testkit/log-cluster';
+import { Cluster, type ClusterOptions, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 
 const THREE = ['a', 'b', 'c'];
 const write = (key: string, value: string) => ({ kind: 'write', key, value: new TextEncoder().encode(value) }) as const;
@@ -12,7 +12,7 @@ function start(ids: readonly string[] = THREE, options: ClusterOptions = {}): Cl
   return new Cluster(plugin, ids, options);
 }
 
-function isType(type: string): (letter: Letter) => boolean {
+function isType(type: string): (letter: ClusterMessage) => boolean {
   return ({ bytes }) => decodeMessage(1, bytes)?.type === type;
 }
 
@@ -238,7 +238,7 @@ describe('what makes it atomic', () => {
 
   test('ignores a reply to an earlier incarnation', () => {
     const cluster = start();
-    const replies: Letter[] = [];
+    const replies: ClusterMessage[] = [];
     cluster.passes = (letter) => {
       const keep = letter.to === 'a' && isType('query-reply')(letter);
       if (keep) replies.push(letter);

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import plugin from '../src/index.ts';
 import { decodeMessage } from '../src/messages.ts';
 import { Quorum } from '../src/quorum.ts';
-import { Cluster, type ClusterOptions, type Letter } from '@hypersync/testkit/log-cluster';
+import { Cluster, type ClusterOptions, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 
 const THREE = ['a', 'b', 'c'];
 const INTERVAL = 1_000_000;
@@ -10,7 +10,7 @@ const write = (key: string, value: string) => ({ kind: 'write', key, value: new 
 const start = (options: ClusterOptions = {}): Cluster<'register'> => new Cluster(plugin, THREE, options);
 const isType =
   (type: string) =>
-  ({ bytes }: Letter): boolean =>
+  ({ bytes }: ClusterMessage): boolean =>
     decodeMessage(1, bytes)?.type === type;
 
 function tagAt(cluster: Cluster<'register'>, id: string, key = 'x'): string {

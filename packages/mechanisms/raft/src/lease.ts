@@ -22,8 +22,8 @@ export function guardAgainstOldLease(node: RaftNode): void {
   node.leaseGuard = { latest: node.log.at(last)?.latest ?? 0, until: node.now + longest + Math.ceil(longest / 8) };
 }
 
-/** Returns whether the previous lease has expired, so that this leader may commit. */
-export function oldLeaseIsOver(node: RaftNode): boolean {
+/** Drops the guard once the previous lease has expired. Returns whether this leader may commit. */
+export function tryExpireOldLease(node: RaftNode): boolean {
   const guard = node.leaseGuard;
   if (guard === null) return true;
   const clock = freshClock(node);
@@ -33,7 +33,7 @@ export function oldLeaseIsOver(node: RaftNode): boolean {
   return true;
 }
 
-/** Returns the next time at which `oldLeaseIsOver` can become true. */
+/** Returns the next time at which `tryExpireOldLease` can become true. */
 export function guardDeadline(node: RaftNode): Micros {
   const guard = node.leaseGuard!;
   if (guard.latest === 0 || node.clock === null || node.clock.at !== node.now) return guard.until;

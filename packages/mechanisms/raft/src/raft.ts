@@ -23,7 +23,7 @@ import {
   startPreVote,
 } from './election.ts';
 import { acceptLeader, learnCommit, onAppend, onHeartbeat, onSnapshotChunk } from './follower.ts';
-import { guardDeadline, leaseHolds, oldLeaseIsOver } from './lease.ts';
+import { guardDeadline, leaseHolds, tryExpireOldLease } from './lease.ts';
 import { advanceChange, announceMembers, onReconfigure } from './membership.ts';
 import { decodeMessage, type Message } from './messages.ts';
 import { createNode, flush, resetElectionTimer, type RaftNode } from './node.ts';
@@ -272,7 +272,7 @@ function fireTimers(node: RaftNode): void {
 
 /** Finishes a step: advances the commit index, delivers entries, answers reads and replicates. */
 function advance(node: RaftNode): void {
-  if (node.role === 'leader' && oldLeaseIsOver(node)) advanceCommit(node);
+  if (node.role === 'leader' && tryExpireOldLease(node)) advanceCommit(node);
   deliver(node);
   if (node.role === 'leader') {
     advanceChange(node);

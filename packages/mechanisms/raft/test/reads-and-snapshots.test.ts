@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { NodeId, Outcome } from '@hypersync/interface';
 import plugin from '../src/index.ts';
 import { decodeMessage, describeMessage, encodeMessage } from '../src/messages.ts';
-import { Cluster, type ClusterOptions, type Letter } from '@hypersync/testkit/log-cluster';
+import { Cluster, type ClusterOptions, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 
 const THREE = ['a', 'b', 'c'];
 const append = (value: string) => ({ kind: 'append', value: new TextEncoder().encode(value) }) as const;
@@ -23,7 +23,7 @@ function electAmong(cluster: RaftCluster, ids: readonly NodeId[]): NodeId {
   return ids.find(leads)!;
 }
 
-function isType(type: string): (letter: Letter) => boolean {
+function isType(type: string): (letter: ClusterMessage) => boolean {
   return ({ bytes }) => decodeMessage(1, bytes)?.type === type;
 }
 
@@ -241,7 +241,7 @@ describe('snapshots', () => {
     const leader = electAmong(cluster, five);
     const [first, second] = five.filter((id) => id !== leader) as [NodeId, NodeId];
     const behind = [first, second];
-    const cut = ({ from, to }: Letter): boolean => !behind.includes(from) && !behind.includes(to);
+    const cut = ({ from, to }: ClusterMessage): boolean => !behind.includes(from) && !behind.includes(to);
     cluster.passes = cut;
     for (let i = 1; i <= 10; i++) cluster.propose(leader, append(`v${i}`));
     cluster.run(100_000);

@@ -3,7 +3,7 @@ import type { NodeId, Outcome } from '@hypersync/interface';
 import plugin from '../src/index.ts';
 import { decodeMessage, encodeMessage, type Message } from '../src/messages.ts';
 import { Raft } from '../src/raft.ts';
-import { Cluster, type ClusterOptions, type Letter } from '@hypersync/testkit/log-cluster';
+import { Cluster, type ClusterOptions, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 
 const THREE = ['a', 'b', 'c'];
 const FIVE = ['a', 'b', 'c', 'd', 'e'];
@@ -35,7 +35,7 @@ function values(cluster: RaftCluster, id: NodeId): string[] {
   return cluster.site(id).decisions.map((decision) => new TextDecoder().decode(decision.value));
 }
 
-function isType(type: string): (letter: Letter) => boolean {
+function isType(type: string): (letter: ClusterMessage) => boolean {
   return ({ bytes }) => decodeMessage(1, bytes)?.type === type;
 }
 
@@ -343,7 +343,7 @@ describe('commitment', () => {
     expect(raftAt(cluster, s2).termAt(index)).toBe(oldTerm);
     // (c) s2 leads a later term; its own entry reaches nobody, the older one reaches a majority.
     cluster.crash(s1);
-    const isOwnTerm = ({ bytes }: Letter): boolean => {
+    const isOwnTerm = ({ bytes }: ClusterMessage): boolean => {
       const message = decodeMessage(1, bytes);
       return message?.type === 'append' && message.entries.some((entry) => entry.term > oldTerm);
     };

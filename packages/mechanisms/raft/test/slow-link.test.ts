@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeId } from '@hypersync/interface';
-import { Cluster, writeBeside, type Letter } from '@hypersync/testkit/log-cluster';
+import { Cluster, writeBeside, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 import plugin from '../src/index.ts';
 import { decodeMessage } from '../src/messages.ts';
 
@@ -12,7 +12,7 @@ type RaftCluster = Cluster<'total-order'>;
 const leaderOf = (cluster: RaftCluster): NodeId | undefined =>
   THREE.find((id) => cluster.site(id).alive && cluster.site(id).mechanism.status().role === 'leader');
 
-function entriesIn(letters: readonly Letter[]): string[] {
+function entriesIn(letters: readonly ClusterMessage[]): string[] {
   return letters.flatMap(({ bytes }) => {
     const message = decodeMessage(1, bytes);
     return message?.type === 'append' ? message.entries.map(({ value }) => new TextDecoder().decode(value)) : [];

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeId } from '@hypersync/interface';
-import { Cluster, type ClusterOptions, type Letter } from '@hypersync/testkit/log-cluster';
+import { Cluster, type ClusterOptions, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 import { ByteReader, ByteWriter, SESSION_WINDOW, Sessions } from '@hypersync/consensus-kit';
 import plugin from '../src/index.ts';
 
@@ -286,7 +286,7 @@ describe('leases in the log (LeaseGuard)', () => {
   });
 
   describe('that were released in a leadership transfer', () => {
-    const isTimeoutNow = ({ text }: Letter): boolean => text.startsWith('raft timeout-now');
+    const isTimeoutNow = ({ text }: ClusterMessage): boolean => text.startsWith('raft timeout-now');
 
     /** `x` is committed at index 1, and its lease is long. */
     function leased(): { cluster: RaftCluster; old: NodeId; next: NodeId; rest: readonly NodeId[] } {

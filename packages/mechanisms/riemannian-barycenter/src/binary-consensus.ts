@@ -15,7 +15,7 @@ export const MAX_BINARY_ROUNDS = 200;
 interface Round {
   /** The members that have sent the estimate 0, and those that have sent 1. */
   readonly estimates: readonly [Set<number>, Set<number>];
-  readonly said: Set<Bit>;
+  readonly sentEstimates: Set<Bit>;
   coordinated: Bit | null;
   sentCoordinate: boolean;
   readonly aux: Map<number, readonly Bit[]>;
@@ -66,7 +66,7 @@ export class BinaryConsensus {
 
   /** The estimates sent in round 1, proposed or echoed, for invariant checks. */
   get estimated(): readonly Bit[] {
-    return [...(this.#rounds.get(1)?.said ?? [])];
+    return [...(this.#rounds.get(1)?.sentEstimates ?? [])];
   }
 
   takeStatements(): BinaryStatement[] {
@@ -87,10 +87,10 @@ export class BinaryConsensus {
     this.#sendEstimate(round, estimate);
   }
 
-  #state(round: number): Round {
+  #ensureRound(round: number): Round {
     const known = this.#rounds.get(round) ?? {
       estimates: [new Set<number>(), new Set<number>()] as const,
-      said: new Set<Bit>(),
+      sentEstimates: new Set<Bit>(),
       coordinated: null,
       sentCoordinate: false,
       aux: new Map<number, readonly Bit[]>(),
@@ -102,16 +102,16 @@ export class BinaryConsensus {
   }
 
   #sendEstimate(round: number, bit: Bit): void {
-    const { said } = this.#state(round);
-    if (said.has(bit)) return;
-    said.add(bit);
+    const { sentEstimates } = this.#ensureRound(round);
+    if (sentEstimates.has(bit)) return;
+    sentEstimates.add(bit);
     this.#outbox.push({ kind: 'estimate', round, bit });
   }
 
   /** Restores a statement that this member sent before a restart. */
   recall(statement: BinaryStatement): void {
-    const state = this.#state(statement.round);
-    if (statement.kind === 'estimate') state.said.add(statement.bit);
+    const state = this.#ensureRound(statement.round);
+    if (statement.kind === 'estimate') state.sentEstimates.add(statement.bit);
     else if (statement.kind === 'coordinate') state.sentCoordinate = true;
     else state.sentAux = true;
   }
@@ -120,7 +120,7 @@ export class BinaryConsensus {
   hear(now: Micros, from: number, statement: BinaryStatement): boolean {
     const { round } = statement;
     if (round < 1 || round > MAX_BINARY_ROUNDS) return false;
-    const state = this.#state(round);
+    const state = this.#ensureRound(round);
     if (statement.kind === 'estimate') this.#heardEstimate(from, round, state, statement.bit);
     else if (statement.kind === 'aux') {
       if (!state.aux.has(from)) state.aux.set(from, statement.bits);
@@ -151,7 +151,7 @@ export class BinaryConsensus {
 
   get deadline(): Micros | null {
     if (this.#round === 0 || this.#round > this.#lastRound) return null;
-    const { timeoutAt, sentAux } = this.#state(this.#round);
+    const { timeoutAt, sentAux } = this.#ensureRound(this.#round);
     return sentAux ? null : timeoutAt;
   }
 
@@ -162,7 +162,7 @@ export class BinaryConsensus {
   /** Runs the current round as far as possible. Returns true if it has ended. */
   #step(now: Micros): boolean {
     const round = this.#round;
-    const state = this.#state(round);
+    const state = this.#ensureRound(round);
     const usable = this.#usable(state);
     if (usable.length === 0) return false;
     state.timeoutAt ??= now + this.#delta * round;
@@ -208,7 +208,7 @@ export class BinaryConsensus {
       copy.#rounds.set(round, {
         ...state,
         estimates: [new Set(state.estimates[0]), new Set(state.estimates[1])],
-        said: new Set(state.said),
+        sentEstimates: new Set(state.sentEstimates),
         aux: new Map(state.aux),
       });
     copy.#round = this.#round;
@@ -220,10 +220,13 @@ export class BinaryConsensus {
 
   writeTo(state: StateWriter): void {
     state.data([this.#round, this.#decision, this.#lastRound]);
-    state.map(this.#rounds, (writer, { estimates, said, coordinated, sentCoordinate, aux, sentAux, timeoutAt }) => {
-      writer.set(estimates[0]).set(estimates[1]).set(said).data(aux);
-      writer.data([coordinated, sentCoordinate, sentAux, timeoutAt]);
-    });
+    state.map(
+      this.#rounds,
+      (writer, { estimates, sentEstimates, coordinated, sentCoordinate, aux, sentAux, timeoutAt }) => {
+        writer.set(estimates[0]).set(estimates[1]).set(sentEstimates).data(aux);
+        writer.data([coordinated, sentCoordinate, sentAux, timeoutAt]);
+      },
+    );
     state.list(this.#outbox, (writer, says) => void writer.data({ ...says }));
   }
 }

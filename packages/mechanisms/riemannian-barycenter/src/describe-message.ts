@@ -12,14 +12,14 @@ export function describeMessage(bytes: Uint8Array): string {
 
 function describeStatement(bytes: Uint8Array): string {
   for (let pointBytes = 0; pointBytes <= MAX_POINT_BYTES; pointBytes += 8) {
-    const said = decodeStatement(bytes, pointBytes);
-    if (said?.kind === 'binary') {
-      const { kind, round } = said.statement;
-      const bits = said.statement.kind === 'aux' ? said.statement.bits.join(' or ') : said.statement.bit;
-      return `${kind} ${bits} about ${said.member} in round ${round}`;
+    const decoded = decodeStatement(bytes, pointBytes);
+    if (decoded?.kind === 'binary') {
+      const { kind, round } = decoded.statement;
+      const bits = decoded.statement.kind === 'aux' ? decoded.statement.bits.join(' or ') : decoded.statement.bit;
+      return `${kind} ${bits} about ${decoded.member} in round ${round}`;
     }
-    if (said?.kind === 'step') return `step ${said.step}`;
-    if (said !== null) return 'output';
+    if (decoded?.kind === 'step') return `step ${decoded.step}`;
+    if (decoded !== null) return 'output';
   }
   return 'nonsense';
 }

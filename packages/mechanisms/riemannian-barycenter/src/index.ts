@@ -25,7 +25,7 @@ function create(init: MechanismInit, image: DurableImage): AgreementSeries {
   const committee = { n: ids.length, f, self: ids.indexOf(init.self) };
   // Statements per agreement. Mode `agree`: a reading, an echo and a ready per member, and per member and round two
   // estimates, a coordinator message and an aux. Mode `iterate`: one point per step.
-  const said = mode === 'agree' ? 2 * ids.length + 1 + ids.length * MAX_BINARY_ROUNDS * 4 : maxRounds + 1;
+  const maxStatements = mode === 'agree' ? 2 * ids.length + 1 + ids.length * MAX_BINARY_ROUNDS * 4 : maxRounds + 1;
   return new AgreementSeries(
     {
       descriptor: DESCRIPTOR,
@@ -35,7 +35,7 @@ function create(init: MechanismInit, image: DurableImage): AgreementSeries {
       committee,
       settings,
       epsilon: mode === 'agree' ? 0 : config.epsilon,
-      limits: { statements: said + 1, bytes: maxStatement(ball.pointBytes) },
+      limits: { statements: maxStatements + 1, bytes: maxStatement(ball.pointBytes) },
       start: () => (mode === 'agree' ? new SetAgreement(config, committee) : new Iteration(config, committee)),
       admit(reading) {
         const point = ball.admit(reading);

@@ -57,25 +57,25 @@ export class Iteration implements AgreementProtocol {
   }
 
   recall(bytes: Uint8Array): boolean {
-    const said = decodeStatement(bytes, this.#config.ball.pointBytes);
-    if (said?.kind === 'step') this.#step = said.step;
-    else if (said?.kind === 'done') this.#over = true;
+    const decoded = decodeStatement(bytes, this.#config.ball.pointBytes);
+    if (decoded?.kind === 'step') this.#step = decoded.step;
+    else if (decoded?.kind === 'done') this.#over = true;
     else return false;
     return true;
   }
 
   hear(_now: Micros, from: number, bytes: Uint8Array): boolean {
     const { ball, maxRounds } = this.#config;
-    const said = decodeStatement(bytes, ball.pointBytes);
-    if (said?.kind === 'done') {
-      if (from === this.#committee.self) this.#output = said.output;
+    const decoded = decodeStatement(bytes, ball.pointBytes);
+    if (decoded?.kind === 'done') {
+      if (from === this.#committee.self) this.#output = decoded.output;
       return true;
     }
-    const point = said?.kind === 'step' && said.step <= maxRounds ? ball.decode(said.point) : null;
-    if (said?.kind !== 'step' || point === null) return false;
-    for (let step = this.#points.length; step <= said.step; step++)
+    const point = decoded?.kind === 'step' && decoded.step <= maxRounds ? ball.decode(decoded.point) : null;
+    if (decoded?.kind !== 'step' || point === null) return false;
+    for (let step = this.#points.length; step <= decoded.step; step++)
       this.#points.push(Array.from({ length: this.#committee.n }, () => null));
-    this.#points[said.step]![from] ??= point;
+    this.#points[decoded.step]![from] ??= point;
     this.#advance();
     return true;
   }

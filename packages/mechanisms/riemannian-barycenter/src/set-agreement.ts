@@ -83,34 +83,34 @@ export class SetAgreement implements AgreementProtocol {
   }
 
   recall(bytes: Uint8Array): boolean {
-    const said = decodeStatement(bytes, this.#config.ball.pointBytes);
-    if (said?.kind === 'broadcast') {
-      this.#broadcast.recall(said.statement);
-      if (said.statement.step === 'send') this.#joined = true;
-    } else if (said?.kind === 'binary') this.#instances[said.member]?.recall(said.statement);
-    else if (said?.kind === 'done') this.#sentDone = true;
+    const decoded = decodeStatement(bytes, this.#config.ball.pointBytes);
+    if (decoded?.kind === 'broadcast') {
+      this.#broadcast.recall(decoded.statement);
+      if (decoded.statement.step === 'send') this.#joined = true;
+    } else if (decoded?.kind === 'binary') this.#instances[decoded.member]?.recall(decoded.statement);
+    else if (decoded?.kind === 'done') this.#sentDone = true;
     else return false;
     return true;
   }
 
   hear(now: Micros, from: number, bytes: Uint8Array): boolean {
-    const said = decodeStatement(bytes, this.#config.ball.pointBytes);
-    if (said === null || !this.#take(now, from, said)) return false;
+    const decoded = decodeStatement(bytes, this.#config.ball.pointBytes);
+    if (decoded === null || !this.#take(now, from, decoded)) return false;
     this.#advance(now);
     return true;
   }
 
-  #take(now: Micros, from: number, said: Statement): boolean {
-    switch (said.kind) {
+  #take(now: Micros, from: number, decoded: Statement): boolean {
+    switch (decoded.kind) {
       case 'broadcast': {
-        if (!this.#broadcast.hear(from, said.statement)) return false;
+        if (!this.#broadcast.hear(from, decoded.statement)) return false;
         for (const slot of this.#broadcast.takeDelivered()) this.#delivered(slot);
         return true;
       }
       case 'binary':
-        return this.#instances[said.member]?.hear(now, from, said.statement) ?? false;
+        return this.#instances[decoded.member]?.hear(now, from, decoded.statement) ?? false;
       case 'done':
-        if (from === this.#committee.self) this.#output = said.output;
+        if (from === this.#committee.self) this.#output = decoded.output;
         return true;
       case 'step':
         return false;

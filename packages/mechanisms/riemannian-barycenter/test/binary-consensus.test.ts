@@ -4,7 +4,7 @@ import { BinaryConsensus, MAX_BINARY_ROUNDS, type BinaryStatement, type Bit } fr
 
 const DELTA = 1000;
 
-interface Letter {
+interface ClusterMessage {
   readonly from: number;
   readonly to: number;
   readonly statement: BinaryStatement;
@@ -22,7 +22,7 @@ function run(
 ): { decisions: (Bit | null)[]; rounds: number } {
   const random = new Prng(seed);
   const members = Array.from({ length: n }, (_, self) => new BinaryConsensus({ n, f, self }, DELTA, seed));
-  const links = new Map<number, Letter[]>();
+  const links = new Map<number, ClusterMessage[]>();
   let now = 0;
   const post = (from: number, to: number, statement: BinaryStatement) => {
     const link = links.get(from * n + to) ?? [];

@@ -110,7 +110,7 @@ export function installDownload(s: State): void {
   s.ballots.forgetUpTo(snapshot.place);
   s.votes.forgetUpTo(snapshot.place);
   s.pool.prune(s.ledger);
-  s.desk.installed(s.fx, s.ledger);
+  s.requestTracker.installed(s.fx, s.ledger);
   verifyPendingEvidence(s);
   finalizeChain(s);
 }

@@ -72,7 +72,7 @@ export class State {
   fx = new EffectsBuilder<'total-order'>();
   authenticator: Authenticator<'total-order'>;
   inbox = new Inbox<Message | PendingEvidenceCheck>(MAX_PEER_BYTES);
-  desk: RequestTracker;
+  requestTracker: RequestTracker;
   pool = new SignedBatchPool();
   ledger: Ledger;
   chain: Chain;
@@ -133,7 +133,7 @@ export class State {
       queuePerPeer: 4096,
       cache: 4096,
     });
-    this.desk = new RequestTracker({
+    this.requestTracker = new RequestTracker({
       self,
       epoch,
       incarnation: setup.incarnation,
@@ -166,7 +166,7 @@ export class State {
     copy.fx = this.fx.clone();
     copy.authenticator = this.authenticator.clone();
     copy.inbox = this.inbox.clone();
-    copy.desk = this.desk.clone();
+    copy.requestTracker = this.requestTracker.clone();
     copy.pool = this.pool.clone();
     copy.ledger = this.ledger.clone();
     copy.chain = this.chain.clone();
@@ -202,7 +202,7 @@ export class State {
       this.fx,
       this.authenticator,
       this.inbox,
-      this.desk,
+      this.requestTracker,
       this.pool,
       this.ledger,
       this.chain,

@@ -30,7 +30,7 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
     return reply(s, from, { t: 'certificates', certificates: [s.log.at(height)!.commit] });
   if (height > s.chain.height) return replyWithStatus(s, from);
   if (height === s.chain.height) return sendMissingVotes(s, from, status);
-  if (!status.asks && !isOurTurn(s)) return;
+  if (!status.asks && !takeTurn(s)) return;
   if (height < s.log.base) return offerSnapshot(s, from, height);
   const blocks = decidedFrom(s, height + 1);
   if (blocks.length > 0) reply(s, from, { t: 'decided', blocks });
@@ -43,7 +43,7 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
 function sendMissingVotes(s: State, from: NodeId, { round, prevotes, precommits, asks }: Of<'status'>): void {
   const { instance: i } = s;
   if (round > i.round || i.step === 'new-height') return;
-  const relays = asks || isOurTurn(s);
+  const relays = asks || takeTurn(s);
   const votes = [...i.votes.ofRound(round)].filter(({ voter, vote }) => {
     const known = (vote.type === 'prevote' ? prevotes : precommits).has(voter);
     return !known && voter !== from && (relays || voter === s.setup.self);
@@ -52,10 +52,10 @@ function sendMissingVotes(s: State, from: NodeId, { round, prevotes, precommits,
 }
 
 /**
- * Returns whether it is this node's turn to answer a broadcast status. Taking turns limits duplicates in a large
- * cluster.
+ * Counts a turn and returns whether it is this node's to answer a broadcast status. Taking turns limits
+ * duplicates in a large cluster.
  */
-function isOurTurn(s: State): boolean {
+function takeTurn(s: State): boolean {
   const { ids } = s.setup.table;
   s.turn++;
   return (ids.indexOf(s.setup.self) + s.turn) % Math.ceil(ids.length / RESPONDERS) === 0;

@@ -94,7 +94,7 @@ export function installDownload(s: State): void {
   rebase(s, snapshot, chain);
   s.past.clear();
   s.pool.prune(s.ledger);
-  s.desk.installed(s.fx, s.ledger);
+  s.requestTracker.installed(s.fx, s.ledger);
 }
 
 /** Replaces the chain and ledger with the snapshot, and passes its state to the application if that is behind. */

@@ -21,7 +21,7 @@ const PROPOSALS_AHEAD = 8;
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = decodeMessage(bytes, s.setup.shape);
   if (message === null) return refuse(s, from, 'malformed');
-  if (isEarly(s, from, message, bytes)) return;
+  if (bufferIfEarly(s, from, message, bytes)) return;
   const useful = filterMessage(s, message);
   if (useful === null) return;
   const tag = s.inbox.enter(from, useful, bytes.length);
@@ -43,7 +43,7 @@ function refuse(s: State, from: NodeId, why: Suspicion): void {
  * Buffers a message for a future height and schedules a catch-up request to its sender. Returns false for other
  * messages.
  */
-function isEarly(s: State, from: NodeId, message: Message, bytes: Uint8Array): boolean {
+function bufferIfEarly(s: State, from: NodeId, message: Message, bytes: Uint8Array): boolean {
   const height = heightOf(message);
   if (height === null || height <= s.instance.height) return false;
   s.early.keep(from, height, bytes, s.instance.height);

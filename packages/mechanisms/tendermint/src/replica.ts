@@ -55,14 +55,14 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     if (!s.started) restore(s);
     installDownload(s);
     for (const input of s.guard.inTurn(s.now, inputs, () => s.dropped++)) this.#take(input);
-    s.desk.expire(s.fx, s.now);
+    s.requestTracker.expire(s.fx, s.now);
     this.#decideOn();
     fetchMissing(s);
     if (s.now >= s.heartbeatAt) sendStatus(s);
     emitSealed(s);
     s.guard.tick(s.now);
     for (const suspicion of s.guard.takeReports()) s.fx.evidence(suspicion);
-    s.desk.flush(s.fx, s.authenticator);
+    s.requestTracker.flush(s.fx, s.authenticator);
     return s.fx.take();
   }
 
@@ -85,7 +85,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       case 'propose':
       case 'read':
       case 'stop':
-        return s.desk.accept(s.fx, s.now, input, s.ledger);
+        return s.requestTracker.accept(s.fx, s.now, input, s.ledger);
       case 'durable':
         s.fx.noteDurable(input.token);
         return countOwnVotes(s);
@@ -111,7 +111,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     const s = this.#s;
     const statement = s.authenticator.signed(s.fx, token, signature);
     if (statement === null) return;
-    const bundle = s.desk.signed(statement);
+    const bundle = s.requestTracker.signed(statement);
     if (bundle !== null) return this.#broadcastBundle(bundle);
     if (snapshotSigned(s, statement)) return;
     voteSigned(s, statement);
@@ -131,7 +131,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   nextDeadline(): Micros | null {
     const s = this.#s;
     if (!s.started) return s.now;
-    const times = [nextTimerDeadline(s), s.desk.nextDeadline(), s.fetch?.until ?? null, s.heartbeatAt];
+    const times = [nextTimerDeadline(s), s.requestTracker.nextDeadline(), s.fetch?.until ?? null, s.heartbeatAt];
     if (s.compaction.isComplete) times.push(s.now);
     return Math.min(...times.filter((time) => time !== null));
   }
@@ -164,7 +164,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         checkpointIndex: compaction.stableIndex,
         quarantined: s.guard.quarantined(s.now).join(','),
         undecidedBundles: s.pool.size,
-        pending: s.desk.pending,
+        pending: s.requestTracker.pending,
         dropped: s.authenticator.dropped + s.dropped,
         sealed: ledger.sealed !== null,
         broken: s.broken,

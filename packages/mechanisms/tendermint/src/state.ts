@@ -73,7 +73,7 @@ export class State {
   authenticator: Authenticator<'total-order'>;
   inbox = new Inbox<Message>(MAX_PEER_BYTES);
   early: FutureMessages;
-  desk: RequestTracker;
+  requestTracker: RequestTracker;
   pool = new SignedBatchPool();
   ledger: Ledger;
   chain: ChainState;
@@ -162,7 +162,7 @@ export class State {
       queuePerPeer: 4096,
       cache: 4096,
     });
-    this.desk = new RequestTracker({
+    this.requestTracker = new RequestTracker({
       self,
       epoch,
       incarnation: setup.incarnation,
@@ -196,7 +196,7 @@ export class State {
       authenticator: this.authenticator.clone(),
       inbox: this.inbox.clone(),
       early: this.early.clone(),
-      desk: this.desk.clone(),
+      requestTracker: this.requestTracker.clone(),
       pool: this.pool.clone(),
       ledger: this.ledger.clone(),
       chain: this.chain,
@@ -237,7 +237,7 @@ export class State {
       this.authenticator,
       this.inbox,
       this.early,
-      this.desk,
+      this.requestTracker,
       this.pool,
       this.ledger,
       this.log,

@@ -29,7 +29,7 @@ export {
 export { mechanismCompliance, type ComplianceOptions } from './compliance/compliance.ts';
 export { worldOf, type SmallWorld } from './compliance/options.ts';
 export { messageCodecTests, type MessageCodec } from './message-codec.ts';
-export { accountsOf, type Accounts } from './compliance/accountability.ts';
+export { checkAccountability, type Accounts } from './compliance/accountability.ts';
 export { collectGarbage } from './collect-garbage.ts';
 export { fuzz, type FuzzReport } from './compliance/fuzz.ts';
 export { campaignRun, sizeWithFaulty, type CampaignRun } from './compliance/campaign.ts';
@@ -49,3 +49,4 @@ export { convictionsAgree, neverDecreases, oneLeaderPerTerm, ordered } from './i
 export { ofAgreements } from './agreement-invariants.ts';
 export { explore, type ExploreReport } from './explorer/explore.ts';
 export type { ExploreOptions } from './explorer/options.ts';
+export { accountsOf } from './deprecated.ts';

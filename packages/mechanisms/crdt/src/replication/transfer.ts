@@ -113,7 +113,7 @@ export class Transfers {
   }
 
   /** Returns the part to request again, if one is overdue. */
-  overdue(now: Micros): { readonly from: number; readonly id: number; readonly index: number } | null {
+  pollRetry(now: Micros): { readonly from: number; readonly id: number; readonly index: number } | null {
     if (this.#incoming !== null && now >= this.#incoming.expires) this.#incoming = null;
     const incoming = this.#incoming;
     if (incoming === null || now < incoming.askAt) return null;

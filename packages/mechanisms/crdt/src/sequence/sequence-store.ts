@@ -53,7 +53,7 @@ export class SequenceStore implements SequenceContext {
   }
 
   /** Returns the sequence at an address, creating it if necessary. */
-  at(address: Address): Sequence {
+  ensure(address: Address): Sequence {
     const node = this.#tree.nodeFor(address);
     const found = node.sequence(address.type);
     if (found !== null) return found;

@@ -58,7 +58,7 @@ export class PullSession {
   }
 
   /** Builds the next request; call it after every answer. Takes the deepest ranges first to keep the backlog small. */
-  nextAsk(): Ask {
+  takeNextAsk(): Ask {
     const keys = this.#keys.slice(0, KEYS_PER_ASK);
     const ranges = this.#ranges.slice(-RANGES_PER_ASK);
     this.#keys = this.#keys.slice(keys.length);
@@ -142,7 +142,7 @@ export class PullSession {
   }
 
   /** Returns 'ask' if the last request should be retried, 'dead' if the peer has timed out, and otherwise null. */
-  overdue(now: Micros, retryInterval: Micros): 'ask' | 'dead' | null {
+  pollRetry(now: Micros, retryInterval: Micros): 'ask' | 'dead' | null {
     if (now < this.deadline(retryInterval)) return null;
     if (now >= this.#heard + MAX_SILENCE * retryInterval) return 'dead';
     this.#askedAt = now;

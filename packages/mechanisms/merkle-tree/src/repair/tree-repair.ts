@@ -79,7 +79,7 @@ export class TreeRepair {
   begin(now: Micros, peer: number, root: Uint8Array, vector: Vector): Message | null {
     if (this.#pull !== null) return null;
     this.#pull = new PullSession(now, peer, root, vector, this.#limits.maxTransferBytes);
-    return { type: 'ask', root, ask: this.#pull.nextAsk() };
+    return { type: 'ask', root, ask: this.#pull.takeNextAsk() };
   }
 
   /** Processes an answer. Returns null if it does not match the outstanding request. */
@@ -91,7 +91,7 @@ export class TreeRepair {
       this.#pull = null;
       return { kind: 'failed' };
     }
-    if (!pull.complete) return { kind: 'ask', message: { type: 'ask', root: pull.root, ask: pull.nextAsk() } };
+    if (!pull.complete) return { kind: 'ask', message: { type: 'ask', root: pull.root, ask: pull.takeNextAsk() } };
     this.#pull = null;
     this.#finished++;
     return { kind: 'done', rows: pull.rows, vector: pull.vector };
@@ -103,9 +103,9 @@ export class TreeRepair {
   }
 
   /** Returns the request to retry, if one is due. Aborts the repair if the peer has timed out. */
-  overdue(now: Micros): { readonly peer: number; readonly message: Message } | null {
+  pollRetry(now: Micros): { readonly peer: number; readonly message: Message } | null {
     const pull = this.#pull;
-    const verdict = pull?.overdue(now, this.#limits.retryInterval) ?? null;
+    const verdict = pull?.pollRetry(now, this.#limits.retryInterval) ?? null;
     if (verdict === 'dead') this.#pull = null;
     if (pull === null || verdict !== 'ask') return null;
     return { peer: pull.peer, message: { type: 'ask', root: pull.root, ask: pull.lastAsk() } };

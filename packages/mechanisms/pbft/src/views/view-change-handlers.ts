@@ -202,7 +202,7 @@ function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
   s.viewChanged = true;
   s.writes.push(s.setup.journal.view(s.view, true, s.attempts), s.setup.journal.newView(newView));
   for (const [i, digest] of plan.digests.entries()) {
-    const slot = s.slots.at(start + 1 + i);
+    const slot = s.slots.ensure(start + 1 + i);
     if (slot === null) continue;
     accept(s, slot, { view: s.view, digest, key: hashKey(digest), ids: null, signature: new Uint8Array(0) });
   }

@@ -59,7 +59,7 @@ export function deliver(s: State, decided: Decided): void {
       });
       s.delivered = true;
     }
-    s.desk.applied(s.fx, bundle, results);
+    s.requestTracker.applied(s.fx, bundle, results);
   }
 }
 

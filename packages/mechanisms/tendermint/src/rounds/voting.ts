@@ -23,8 +23,8 @@ export function castVote(
   const { instance: i } = s;
   const vote: Vote = { type, height: i.height, round: i.round, id, polRound: type === 'prevote' ? polRound : -1 };
   i.step = type;
-  const said = signOnce(s, vote, type, voteStatement(vote), writes);
-  if (!said && writes.length > 0) s.fx.persist(writes, false);
+  const isSigning = signOnce(s, vote, type, voteStatement(vote), writes);
+  if (!isSigning && writes.length > 0) s.fx.persist(writes, false);
 }
 
 /**

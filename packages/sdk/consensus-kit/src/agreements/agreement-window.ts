@@ -75,9 +75,9 @@ export class AgreementWindow {
 
   /** Whether the peer's reports show that it has sent statements that this member has not received. */
   lacks(peer: number, reports: readonly AgreementReport[]): boolean {
-    return reports.some(({ round, said }) => {
+    return reports.some(({ round, said: made }) => {
       const heard = this.#agreements.get(round)?.heard[peer] ?? 0;
-      return said > heard && this.accepts(round);
+      return made > heard && this.accepts(round);
     });
   }
 

@@ -19,8 +19,8 @@ export function describeSeriesMessage(
     if (message.kind === 'say' && message.round === STOP_ROUND)
       return `end of the epoch, from ${message.first}: ${message.statements.length} statements`;
     if (message.kind === 'say') {
-      const said = message.statements.map((statement) => describeStatement(statement, describeOther));
-      return `agreement ${message.round}, from ${message.first}: ${said.join(', ')}`;
+      const statements = message.statements.map((statement) => describeStatement(statement, describeOther));
+      return `agreement ${message.round}, from ${message.first}: ${statements.join(', ')}`;
     }
     const { last, frozen, reports } = message;
     const standing = reports.map(({ round, said, heard }) => `, in ${round} said ${said}, heard ${heard.join(' ')}`);

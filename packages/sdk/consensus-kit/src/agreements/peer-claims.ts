@@ -38,8 +38,8 @@ export class PeerClaims {
 
   /** The (f + 1)th largest round that peers report as finished. At least one correct member has finished it. */
   get provenLast(): number {
-    const said = this.#claims.filter((_, member) => member !== this.#self).map(({ last }) => last);
-    return said.sort((a, b) => b - a)[this.#f] ?? 0;
+    const claimed = this.#claims.filter((_, member) => member !== this.#self).map(({ last }) => last);
+    return claimed.sort((a, b) => b - a)[this.#f] ?? 0;
   }
 
   /** The highest `oldest` round that any peer reports. That peer claims to have discarded all earlier agreements. */
@@ -60,7 +60,7 @@ export class PeerClaims {
   }
 
   /** Rate-limits status replies. Returns true at most once per `window` for each member. */
-  mayReply(member: number, now: Micros, window: Micros): boolean {
+  tryReserveReply(member: number, now: Micros, window: Micros): boolean {
     if (now - this.#lastReply[member]! < window) return false;
     this.#lastReply[member] = now;
     return true;

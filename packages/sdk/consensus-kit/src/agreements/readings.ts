@@ -48,7 +48,7 @@ export class Readings {
   }
 
   /** Removes and returns the active reading. */
-  done(): Reading | null {
+  finish(): Reading | null {
     const done = this.#active;
     this.#active = null;
     return done;
@@ -65,7 +65,7 @@ export class Readings {
     const over = this.#waiting.filter(({ expires }) => expires <= now);
     if (over.length > 0) this.#waiting = this.#waiting.filter(({ expires }) => expires > now);
     if (this.#active === null || this.#active.expires > now) return over;
-    return [this.done()!, ...over];
+    return [this.finish()!, ...over];
   }
 
   /** Removes and returns all waiting readings. */

@@ -123,7 +123,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     for (const input of inputs) if (input.t === 'read') this.#read(input.ticket, input.level);
     for (const agreement of this.#window.all.values()) this.#reportContradictions(agreement);
     this.#outbox.flush(this.#fx, this.#window.all);
-    if (this.#statusTimer.due(this.#now, this.#busy)) this.#sendStatus('all');
+    if (this.#statusTimer.poll(this.#now, this.#busy)) this.#sendStatus('all');
     return this.#fx.take();
   }
 
@@ -200,7 +200,8 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     }
     const behind = status.last + 1 < this.#window.oldest; // needs a discarded agreement
     const ahead = status.last > this.#window.last || this.#window.lacks(peer, status.reports);
-    if ((behind || ahead) && this.#claims.mayReply(peer, this.#now, settings.retransmitMs * 500)) this.#sendStatus(id);
+    if ((behind || ahead) && this.#claims.tryReserveReply(peer, this.#now, settings.retransmitMs * 500))
+      this.#sendStatus(id);
   }
 
   #progress(): void {
@@ -241,7 +242,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     if (this.#stop.sealed || value === null) return false;
     const round = ++window.last;
     this.#output = { round, value };
-    const done = this.#readings.done();
+    const done = this.#readings.finish();
     this.#fx.deliver(decisionOf(this.#options, this.#output, done));
     if (done !== null) this.#fx.resolve(done.ticket, { kind: 'committed', position: this.#position });
     this.#outbox.remember(writes.output(round, value), writes.last(round));
@@ -306,7 +307,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     const { last } = this.#window;
     const resting = this.#claims.countIdlePeers(last) + 1 >= committee.n - committee.f;
     if (!this.#stop.shouldSeal(this.#now, this.#idle, resting && this.#claims.provenLast <= last)) return;
-    const taking = this.#readings.done();
+    const taking = this.#readings.finish();
     if (taking !== null) this.#fx.resolve(taking.ticket, { kind: 'unknown' });
     const sign = this.#emitSealed();
     this.#outbox.remember(writes.sealed(sign));

@@ -39,7 +39,7 @@ export class StatusTimer {
   }
 
   /** Returns true if a status message is due, and then schedules the next one. */
-  due(now: Micros, busy: boolean): boolean {
+  poll(now: Micros, busy: boolean): boolean {
     if (busy && !this.#busy) this.#limit = now + MAX_BACKOFF * this.#retransmit;
     this.#busy = busy;
     if (this.#progressed) {

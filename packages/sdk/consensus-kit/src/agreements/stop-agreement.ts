@@ -43,16 +43,16 @@ export class StopAgreement implements AgreementProtocol {
   }
 
   recall(statement: Uint8Array): boolean {
-    const said = decodeBroadcast(statement, STOP_STATEMENT_BYTES);
-    if (said === null) return false;
-    if (said.step === 'send') this.#joined = true;
-    this.#broadcast.recall(said);
+    const decoded = decodeBroadcast(statement, STOP_STATEMENT_BYTES);
+    if (decoded === null) return false;
+    if (decoded.step === 'send') this.#joined = true;
+    this.#broadcast.recall(decoded);
     return true;
   }
 
   hear(_now: Micros, from: number, statement: Uint8Array): boolean {
-    const said = decodeBroadcast(statement, STOP_STATEMENT_BYTES);
-    if (said === null || !this.#broadcast.hear(from, said)) return false;
+    const decoded = decodeBroadcast(statement, STOP_STATEMENT_BYTES);
+    if (decoded === null || !this.#broadcast.hear(from, decoded)) return false;
     for (const slot of this.#broadcast.takeDelivered()) this.#count(this.#broadcast.delivered(slot)!);
     return true;
   }

@@ -101,12 +101,12 @@ export class ReliableBroadcast {
 
   /** Records a statement that this member made before a restart, so that it is neither repeated nor contradicted. */
   recall({ step, slot }: BroadcastStatement): void {
-    const state = this.#slot(slot);
+    const state = this.#ensureSlot(slot);
     if (step === 'echo') state.saidEcho = true;
     if (step === 'ready') state.saidReady = true;
   }
 
-  #slot(slot: number): Slot {
+  #ensureSlot(slot: number): Slot {
     const state = this.#slots.get(slot) ?? emptySlot();
     this.#slots.set(slot, state);
     return state;
@@ -115,10 +115,10 @@ export class ReliableBroadcast {
   /** Processes a member's statement. Returns false if no correct member could have made it. */
   hear(from: number, { step, slot, payload }: BroadcastStatement): boolean {
     if (slot >= this.#slotLimit) return false;
-    const state = this.#slot(slot);
+    const state = this.#ensureSlot(slot);
     switch (step) {
       case 'send':
-        return this.#heardSend(from, slot, state, payload);
+        return this.#recordSend(from, slot, state, payload);
       case 'echo':
         this.#heardEcho(from, state, payload);
         break;
@@ -130,7 +130,7 @@ export class ReliableBroadcast {
     return true;
   }
 
-  #heardSend(from: number, slot: number, state: Slot, payload: Uint8Array): boolean {
+  #recordSend(from: number, slot: number, state: Slot, payload: Uint8Array): boolean {
     if (from !== slot % this.#committee.n || !this.#accepts(slot, payload)) return false;
     const key = keyOf(payload);
     if (state.sent !== null) {
@@ -146,19 +146,19 @@ export class ReliableBroadcast {
   }
 
   #heardEcho(from: number, state: Slot, payload: Uint8Array): void {
-    if (!this.#first(from, state.echoed)) return;
+    if (!this.#recordFirst(from, state.echoed)) return;
     candidateOf(state, payload).echoes++;
   }
 
   #heardReady(from: number, state: Slot, payload: Uint8Array): void {
-    if (!this.#first(from, state.readied)) return;
+    if (!this.#recordFirst(from, state.readied)) return;
     candidateOf(state, payload).readies++;
   }
 
   /**
    * Returns true for a member's first ECHO or READY in a slot. Links never duplicate, so a second one is a violation.
    */
-  #first(from: number, heard: Set<number>): boolean {
+  #recordFirst(from: number, heard: Set<number>): boolean {
     if (heard.has(from)) this.#contradicting.push(from);
     else {
       heard.add(from);

@@ -158,7 +158,7 @@ export class ByzantineGuard {
 
   /** Penalizes the peers whose expected message is overdue. */
   tick(now: Micros): void {
-    for (const peer of this.#silence.due(now)) this.suspect(now, peer, 'silence');
+    for (const peer of this.#silence.takeOverdue(now)) this.suspect(now, peer, 'silence');
   }
 
   /**

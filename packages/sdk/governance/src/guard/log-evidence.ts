@@ -3,17 +3,19 @@ import type { Authenticator, EffectsBuilder, Ledger, RequestTracker } from '@hyp
 import type { ByzantineGuard } from './byzantine-guard.ts';
 import type { EvidenceCheck } from './evidence-checks.ts';
 
+/** A state with a request tracker. `desk` is the field's former name, which is still accepted. */
+type WithRequestTracker = { readonly requestTracker: RequestTracker } | { readonly desk: RequestTracker };
+
 /** The parts of a total-order mechanism's state that are needed to seal an epoch. */
-export interface SealingState {
+export type SealingState = WithRequestTracker & {
   readonly setup: { readonly self: NodeId; readonly epoch: Epoch };
   readonly now: Micros;
   readonly fx: EffectsBuilder<'total-order'>;
   readonly guard: ByzantineGuard;
-  readonly desk: RequestTracker;
   readonly ledger: Ledger;
   /** True once the `sealed` effect has been emitted since the last restart. */
   sealedTold: boolean;
-}
+};
 
 /** The inbox entry for an evidence check in progress. The mechanism passes its result to `ByzantineGuard.answer`. */
 export interface PendingEvidenceCheck {
@@ -22,20 +24,24 @@ export interface PendingEvidenceCheck {
 }
 
 /** The state of a mechanism that commits evidence first and has each member verify it afterwards. */
-export interface EvidenceState extends SealingState {
+export type EvidenceState = SealingState & {
   readonly authenticator: Authenticator<'total-order'>;
   /** The mechanism's `Inbox`. */
   readonly inbox: {
     enter(from: NodeId, message: PendingEvidenceCheck, bytes: number): Uint8Array | null;
     leave(tag: Uint8Array): unknown;
   };
-}
+};
 
 /**
  * The inbox quota charged for one check, in bytes. The number of checks is bounded by the log's limit on accusations.
  */
 const CHECK_BYTES = 64;
 const NO_FAULTS = new Uint8Array(0);
+
+function requestTrackerOf(s: WithRequestTracker): RequestTracker {
+  return 'requestTracker' in s ? s.requestTracker : s.desk;
+}
 
 /**
  * Emits the guard's reports as effects. Also submits provable ones to the log, because only committed evidence removes
@@ -47,7 +53,7 @@ export function reportMisbehaviour(s: EvidenceState & { readonly accused: Set<No
     s.fx.evidence(found);
     const { culprit, provable, proof } = found;
     const isKnown = s.accused.has(culprit) || s.guard.isDoomed(culprit) || culprit === s.setup.self;
-    if (provable && !isKnown && participating && s.ledger.sealed === null && s.desk.accuse(proof))
+    if (provable && !isKnown && participating && s.ledger.sealed === null && requestTrackerOf(s).accuse(proof))
       s.accused.add(culprit);
   }
 }
@@ -82,7 +88,7 @@ function verifyEvidence(s: EvidenceState, { id, statements }: EvidenceCheck): vo
 export function emitSealed(s: SealingState): void {
   const sign = s.ledger.sealed;
   if (sign === null || s.sealedTold) return;
-  s.desk.sealed(s.fx);
+  requestTrackerOf(s).sealed(s.fx);
   if (!s.guard.mayEndEpoch) return;
   s.sealedTold = true;
   s.guard.endEpoch(s.now);

@@ -29,7 +29,7 @@ export class SilenceWatch {
   }
 
   /** Returns the overdue peers, sorted by ID, and clears their deadlines. */
-  due(now: Micros): NodeId[] {
+  takeOverdue(now: Micros): NodeId[] {
     const late = [...this.#deadlines].filter(([, due]) => due <= now).map(([peer]) => peer);
     for (const peer of late) this.#deadlines.delete(peer);
     return late.sort();

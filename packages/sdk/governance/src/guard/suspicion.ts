@@ -62,7 +62,7 @@ export class SuspicionTracker {
   /** Adds points for a member. Returns its new standing if that changed, otherwise null. */
   charge(now: Micros, peer: NodeId, what: Suspicion, count: number): Standing | null {
     const before = this.standingOf(now, peer);
-    const record = this.#updatedRecord(now, peer);
+    const record = this.#updateRecord(now, peer);
     const { points, network } = SUSPICIONS[what];
     const mark = network ? 'network' : 'culpable';
     record[mark] = Math.min(MAX_POINTS, record[mark] + points * count);
@@ -146,7 +146,7 @@ export class SuspicionTracker {
     return decayed(Math.min(record.culpable, this.#config.slowAt), now - record.quarantinedUntil, halfLife);
   }
 
-  #updatedRecord(now: Micros, peer: NodeId): PeerRecord {
+  #updateRecord(now: Micros, peer: NodeId): PeerRecord {
     const known = this.#records.get(peer);
     if (known === undefined) {
       const none = { culpable: 0, network: 0, quarantinedUntil: 0, quarantines: 0, allowance: 0 };

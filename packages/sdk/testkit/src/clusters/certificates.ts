@@ -21,7 +21,7 @@ export async function flawsOf(
   const others: [string, Partial<DecisionClaim>][] = [
     ['a different value', { value: Uint8Array.of(...value, 0) }],
     ['a different epoch', { epoch: EPOCH + 1 }],
-    ['different members', { members: members.map((member, i) => (i === 0 ? { ...member, id: 'stranger' } : member)) }],
+    ['different members', { members: members.map((member, i) => (i === 0 ? { ...member, id: 'outsider' } : member)) }],
     ['different weights', { members: members.map(({ id }, i) => ({ id, weight: i === 0 ? 2 : 3 })) }],
     ['invalid signatures', { verify: () => false }],
     ['a truncated certificate', { certificate: certificate.subarray(0, certificate.length / 2) }],

@@ -22,7 +22,7 @@ import { Prng } from '@hypersync/consensus-kit';
 import { SignatureOracle } from '../simulator/crypto.ts';
 
 /** A message between two nodes. `text` is the output of `describeMessage`. */
-export interface Letter {
+export interface ClusterMessage {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly lane: Lane;
@@ -31,12 +31,12 @@ export interface Letter {
 }
 
 interface Waiting {
-  readonly letter: Letter;
+  readonly letter: ClusterMessage;
   readonly after: Token;
 }
 
 /** One node of a `Cluster`, with its disk and everything that it has delivered or reported. */
-export interface Site<G extends Guarantee> {
+export interface SimulatedNode<G extends Guarantee> {
   readonly id: NodeId;
   mechanism: ConsensusMechanism<G>;
   alive: boolean;
@@ -82,15 +82,15 @@ export interface ClusterOptions {
  * decides which messages are delivered, and disk syncs can be held back. For randomized tests, use `simulate`.
  */
 export class Cluster<G extends Guarantee> {
-  readonly sites = new Map<NodeId, Site<G>>();
+  readonly sites = new Map<NodeId, SimulatedNode<G>>();
   readonly #plugin: MechanismPlugin<G>;
   readonly #options: ClusterOptions;
   now = 1_000_000;
   /** Message filter. A message for which it returns false is dropped. */
-  passes: (letter: Letter) => boolean = () => true;
+  passes: (message: ClusterMessage) => boolean = () => true;
   /** Every message sent, including dropped ones. */
-  log: Letter[] = [];
-  #mail: { readonly at: number; readonly order: number; readonly letter: Letter }[] = [];
+  log: ClusterMessage[] = [];
+  #inFlight: { readonly at: number; readonly order: number; readonly message: ClusterMessage }[] = [];
   #order = 0;
   #nextTicket = 1;
   #incarnation = 1;
@@ -141,33 +141,33 @@ export class Cluster<G extends Guarantee> {
     return { self: id, members, epoch, seed, now: this.now, config, applied: this.site(id).applied };
   }
 
-  site(id: NodeId): Site<G> {
+  site(id: NodeId): SimulatedNode<G> {
     return this.sites.get(id)!;
   }
 
   start(id: NodeId): void {
-    const site = this.site(id);
-    const image = new Map([...site.disk].sort(([a], [b]) => (a < b ? -1 : 1)));
-    site.mechanism = this.#plugin.create(this.#initOf(id), image);
+    const node = this.site(id);
+    const image = new Map([...node.disk].sort(([a], [b]) => (a < b ? -1 : 1)));
+    node.mechanism = this.#plugin.create(this.#initOf(id), image);
     this.#incarnation++;
-    site.alive = true;
+    node.alive = true;
     this.step(id, []);
   }
 
   /** Stops a node. It loses its memory and all writes that were not synced. */
   crash(id: NodeId): void {
-    const site = this.site(id);
-    site.alive = false;
-    site.buffered = [];
-    site.gated = [];
-    site.outcomes = new Map(site.outcomes);
+    const node = this.site(id);
+    node.alive = false;
+    node.buffered = [];
+    node.gated = [];
+    node.outcomes = new Map(node.outcomes);
   }
 
   step(id: NodeId, inputs: readonly Input<G>[]): void {
-    const site = this.site(id);
-    if (!site.alive) return;
-    this.#absorb(site, site.mechanism.step(this.now, [...this.#clock(), ...inputs]));
-    if (!site.slowDisk) this.sync(id);
+    const node = this.site(id);
+    if (!node.alive) return;
+    this.#absorb(node, node.mechanism.step(this.now, [...this.#clock(), ...inputs]));
+    if (!node.slowDisk) this.sync(id);
   }
 
   /** Returns the `clock` input that starts each batch, if enabled. Virtual time serves as the true time. */
@@ -178,84 +178,84 @@ export class Cluster<G extends Guarantee> {
 
   /** Makes all of a node's buffered writes durable, and sends the messages that waited for them. */
   sync(id: NodeId): void {
-    const site = this.site(id);
-    while (site.alive && site.buffered.length > 0) {
-      const { token, writes } = site.buffered.shift()!;
-      for (const write of writes) apply(site.disk, write);
-      const released = site.gated.filter((waiting) => waiting.after <= token);
-      site.gated = site.gated.filter((waiting) => waiting.after > token);
-      for (const { letter } of released) this.#post(letter);
-      this.#absorb(site, site.mechanism.step(this.now, [...this.#clock(), { t: 'durable', token }]));
+    const node = this.site(id);
+    while (node.alive && node.buffered.length > 0) {
+      const { token, writes } = node.buffered.shift()!;
+      for (const write of writes) apply(node.disk, write);
+      const released = node.gated.filter((waiting) => waiting.after <= token);
+      node.gated = node.gated.filter((waiting) => waiting.after > token);
+      for (const { letter: message } of released) this.#send(message);
+      this.#absorb(node, node.mechanism.step(this.now, [...this.#clock(), { t: 'durable', token }]));
     }
   }
 
-  #absorb(site: Site<G>, effects: Effects<G>): void {
-    for (const { token, writes } of effects.persist) site.buffered.push({ token, writes });
+  #absorb(node: SimulatedNode<G>, effects: Effects<G>): void {
+    for (const { token, writes } of effects.persist) node.buffered.push({ token, writes });
     for (const { to, lane, bytes, after } of effects.send) {
-      const targets = to === 'all' ? [...this.sites.keys()].filter((id) => id !== site.id) : [to];
+      const targets = to === 'all' ? [...this.sites.keys()].filter((id) => id !== node.id) : [to];
       for (const target of targets) {
-        const letter = { from: site.id, to: target, lane, bytes, text: this.#plugin.describeMessage(bytes) };
-        if (after === undefined) this.#post(letter);
-        else site.gated.push({ letter, after });
+        const message = { from: node.id, to: target, lane, bytes, text: this.#plugin.describeMessage(bytes) };
+        if (after === undefined) this.#send(message);
+        else node.gated.push({ letter: message, after });
       }
     }
     if (effects.install !== null) {
-      site.installed.push(effects.install);
-      site.applied = effects.install.index;
+      node.installed.push(effects.install);
+      node.applied = effects.install.index;
     }
     for (const decision of effects.deliver) {
-      site.decisions.push(decision);
-      if (decision.position.class === 'total-order') site.applied = decision.position.index;
+      node.decisions.push(decision);
+      if (decision.position.class === 'total-order') node.applied = decision.position.index;
     }
     for (const { ticket, outcome } of effects.resolve) {
-      if (site.outcomes.has(ticket)) throw new Error(`Ticket ${ticket} was resolved twice.`);
-      site.outcomes.set(ticket, outcome);
+      if (node.outcomes.has(ticket)) throw new Error(`Ticket ${ticket} was resolved twice.`);
+      node.outcomes.set(ticket, outcome);
     }
-    site.evidence.push(...effects.evidence);
-    if (effects.sealed !== null) site.sealed = effects.sealed;
-    if (effects.membership !== null) site.membership = effects.membership;
-    this.#answerCrypto(site, effects);
+    node.evidence.push(...effects.evidence);
+    if (effects.sealed !== null) node.sealed = effects.sealed;
+    if (effects.membership !== null) node.membership = effects.membership;
+    this.#answerCrypto(node, effects);
   }
 
   /** Completes sign and verify requests immediately. */
-  #answerCrypto(site: Site<G>, { crypto }: Effects<G>): void {
-    if (crypto.length === 0 || !site.alive) return;
+  #answerCrypto(node: SimulatedNode<G>, { crypto }: Effects<G>): void {
+    if (crypto.length === 0 || !node.alive) return;
     const answers = crypto.map((request): Input<G> =>
       request.op === 'sign'
-        ? { t: 'signed', token: request.token, signature: this.oracle.sign(site.id, request.message) }
+        ? { t: 'signed', token: request.token, signature: this.oracle.sign(node.id, request.message) }
         : {
             t: 'verified',
             token: request.token,
             valid: this.oracle.verify(request.signer, request.message, request.signature),
           },
     );
-    this.#absorb(site, site.mechanism.step(this.now, [...this.#clock(), ...answers]));
+    this.#absorb(node, node.mechanism.step(this.now, [...this.#clock(), ...answers]));
   }
 
-  #post(letter: Letter): void {
-    this.log.push(letter);
-    if (!this.passes(letter)) return;
+  #send(message: ClusterMessage): void {
+    this.log.push(message);
+    if (!this.passes(message)) return;
     const jitter = this.#rng.nextInt(200);
-    this.#mail.push({ at: this.now + (this.#options.latency ?? 1000) + jitter, order: this.#order++, letter });
+    this.#inFlight.push({ at: this.now + (this.#options.latency ?? 1000) + jitter, order: this.#order++, message });
   }
 
   /** Advances time by `micros`, firing timers and delivering messages in time order. */
   run(micros: number): void {
     const end = this.now + micros;
     for (;;) {
-      this.#mail.sort((a, b) => a.at - b.at || a.order - b.order);
-      const mail = this.#mail[0];
+      this.#inFlight.sort((a, b) => a.at - b.at || a.order - b.order);
+      const arrival = this.#inFlight[0];
       let due: { at: number; id: NodeId } | null = null;
-      for (const site of this.sites.values()) {
-        const at = site.alive ? site.mechanism.nextDeadline() : null;
-        if (at !== null && (due === null || at < due.at)) due = { at, id: site.id };
+      for (const node of this.sites.values()) {
+        const at = node.alive ? node.mechanism.nextDeadline() : null;
+        if (at !== null && (due === null || at < due.at)) due = { at, id: node.id };
       }
-      const next = Math.min(mail?.at ?? Infinity, due?.at ?? Infinity);
+      const next = Math.min(arrival?.at ?? Infinity, due?.at ?? Infinity);
       if (next > end) break;
       this.now = Math.max(this.now, next);
-      if (mail !== undefined && mail.at <= (due?.at ?? Infinity)) {
-        this.#mail.shift();
-        this.step(mail.letter.to, [{ t: 'message', from: mail.letter.from, bytes: mail.letter.bytes }]);
+      if (arrival !== undefined && arrival.at <= (due?.at ?? Infinity)) {
+        this.#inFlight.shift();
+        this.step(arrival.message.to, [{ t: 'message', from: arrival.message.from, bytes: arrival.message.bytes }]);
       } else {
         this.step(due!.id, [{ t: 'time' }]);
       }
@@ -279,18 +279,18 @@ export class Cluster<G extends Guarantee> {
    * Replaces `passes` with a filter that holds back bulk messages from `from` to `to`, so that control messages
    * overtake them. Returns the list that collects the held messages.
    */
-  holdBulk(from: NodeId, to: NodeId): Letter[] {
-    const held: Letter[] = [];
-    this.passes = (letter) => {
-      const isHeld = letter.from === from && letter.to === to && letter.lane === 'bulk';
-      if (isHeld) held.push(letter);
+  holdBulk(from: NodeId, to: NodeId): ClusterMessage[] {
+    const held: ClusterMessage[] = [];
+    this.passes = (message) => {
+      const isHeld = message.from === from && message.to === to && message.lane === 'bulk';
+      if (isHeld) held.push(message);
       return !isHeld;
     };
     return held;
   }
 
-  deliver(letter: Pick<Letter, 'from' | 'to' | 'bytes'>): void {
-    this.step(letter.to, [{ t: 'message', from: letter.from, bytes: letter.bytes }]);
+  deliver(message: Pick<ClusterMessage, 'from' | 'to' | 'bytes'>): void {
+    this.step(message.to, [{ t: 'message', from: message.from, bytes: message.bytes }]);
   }
 
   propose(id: NodeId, op: Extract<Input<G>, { t: 'propose' }>['op']): Ticket {
@@ -361,9 +361,15 @@ export function writeBeside(cluster: Cluster<'total-order'>, leader: NodeId, slo
   const held = cluster.holdBulk(leader, slow);
   for (let tenth = 0; tenth < 450; tenth++) {
     const large = held.findIndex(({ bytes }) => bytes.length > 800); // Small messages are not rate-limited.
-    for (const letter of held.splice(0, large < 0 ? held.length : large + 1)) cluster.deliver(letter);
+    for (const message of held.splice(0, large < 0 ? held.length : large + 1)) cluster.deliver(message);
     if (tenth % 10 < 7) cluster.propose(leader, op);
     cluster.run(100_000);
     if (tenth % 20 === 19) compact(1000);
   }
 }
+
+/** @deprecated Use {@link ClusterMessage}. */
+export type Letter = ClusterMessage;
+
+/** @deprecated Use {@link SimulatedNode}. */
+export type Site<G extends Guarantee> = SimulatedNode<G>;

@@ -65,7 +65,7 @@ export function verifyAs(signer: NodeId, message: Uint8Array, signature: Uint8Ar
  * Base class of scripted clusters for mechanisms that sign their messages. By default, links deliver immediately and in
  * order, and disks flush immediately.
  * A subclass supplies the message codec and calls `begin` once it is initialized. Members passed to `begin` as
- * `puppets` are not run. The test sends messages in their name to play Byzantine members.
+ * The `byzantine` members are not run. The test sends messages in their name.
  */
 export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = ConsensusMechanism<G>> {
   readonly hosts = new Map<NodeId, Host<R>>();
@@ -102,9 +102,9 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
     return null;
   }
 
-  protected begin(puppets: readonly NodeId[] = []): void {
+  protected begin(byzantine: readonly NodeId[] = []): void {
     for (const { id } of this.members) {
-      if (puppets.includes(id)) continue;
+      if (byzantine.includes(id)) continue;
       this.hosts.set(id, {
         id,
         mechanism: this.create(this.init(id, 0), new Map()),

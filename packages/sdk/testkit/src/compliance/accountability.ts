@@ -6,11 +6,11 @@ import { sizeWithFaulty } from './campaign.ts';
 import { simulationOf, type ComplianceOptions } from './options.ts';
 
 /** The interval in which the halves of the honest nodes are partitioned. They use the rest of the run to find proof. */
-const CUT: readonly [Micros, Micros] = [50_000, 1_500_000];
+const PARTITION_WINDOW: readonly [Micros, Micros] = [50_000, 1_500_000];
 const DURATION: Micros = 3_000_000;
-const AFTERWARDS: Micros = 3_000_000;
+const RECOVERY_TIME: Micros = 3_000_000;
 
-/** The result of `accountsOf`. */
+/** The result of `checkAccountability`. */
 export interface Accounts {
   /** Number of runs in which the halves of the honest nodes decided differently. */
   readonly forks: number;
@@ -22,7 +22,10 @@ export interface Accounts {
  * Tests accountability with f + 1 colluding nodes, one more than the mechanism tolerates. They may cause a fork, but
  * the honest nodes' evidence must then identify as many of them as `namesAfterFork` requires, and never an honest node.
  */
-export function accountsOf<G extends Guarantee>(options: ComplianceOptions<G>, seeds: readonly number[]): Accounts {
+export function checkAccountability<G extends Guarantee>(
+  options: ComplianceOptions<G>,
+  seeds: readonly number[],
+): Accounts {
   const wanted = options.namesAfterFork ?? 'third';
   let forks = 0;
   for (const seed of seeds) {
@@ -32,8 +35,8 @@ export function accountsOf<G extends Guarantee>(options: ComplianceOptions<G>, s
       ...simulationOf(options, nodes, seed),
       faults: 'none',
       duration: DURATION,
-      recoverWithin: AFTERWARDS,
-      cutHonest: CUT,
+      recoverWithin: RECOVERY_TIME,
+      cutHonest: PARTITION_WINDOW,
       attackers: colluders(f + 1),
       // Beyond the fault bound, only accountability is still guaranteed.
       ignore: VIOLATION_KINDS.filter((kind) => kind !== 'accountability'),

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Guarantee } from '@hypersync/interface';
 import type { SimulationReport } from '../simulator/options.ts';
 import { simulate } from '../simulator/simulate.ts';
-import { accountsOf } from './accountability.ts';
+import { checkAccountability } from './accountability.ts';
 import { BAD_NETWORK, possibleFaults, RESTARTS, sizesOf, sizeWithFaulty, smallestSize } from './campaign.ts';
 import { capture, type Captured } from './captured.ts';
 import { costProblem } from './cost.ts';
@@ -168,7 +168,7 @@ function attackTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
 
 function evidenceTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('proves only faulty nodes faulty when f + 1 nodes collude', () => {
-    const { forks, problem } = accountsOf(options, [4, 5, 6]);
+    const { forks, problem } = checkAccountability(options, [4, 5, 6]);
     expect(problem).toBeNull();
     expect(forks, 'The colluding nodes never caused a fork.').toBeGreaterThan(0);
   });

@@ -102,7 +102,7 @@ class Victim<G extends Guarantee> {
   feed(): string | null {
     const random = this.#random;
     const bytes = this.#badMessage();
-    const from = random.chance(1, 40) ? 'stranger' : random.pick(this.#captured.peers);
+    const from = random.chance(1, 40) ? 'outsider' : random.pick(this.#captured.peers);
     const inputs: Input<G>[] = [...this.#answers, { t: 'message', from, bytes }];
     if (random.chance(1, 200)) inputs.push({ t: 'time' });
     this.#answers = [];

@@ -120,9 +120,10 @@ export function garbageProblem<G extends Guarantee>(
   for (let i = 0; i < 1500; i++) {
     const noise = i % 3 === 0 || wire.length === 0;
     const bytes = noise ? randomBytes(random) : mutateBytes(random.pick(wire), random);
-    const from = i % 50 === 0 ? 'stranger' : random.pick(peers);
-    const said = attempt(() => plugin.describeMessage(bytes));
-    if (typeof said !== 'string') return `describeMessage threw on message 0x${toHex(bytes)}: ${String(said.error)}`;
+    const from = i % 50 === 0 ? 'outsider' : random.pick(peers);
+    const description = attempt(() => plugin.describeMessage(bytes));
+    if (typeof description !== 'string')
+      return `describeMessage threw on message 0x${toHex(bytes)}: ${String(description.error)}`;
     const effects = attempt(() => victim.step(now + i, [{ t: 'message', from, bytes }]));
     if ('error' in effects) return `step threw on message 0x${toHex(bytes)}: ${String(effects.error)}`;
     if (noise && effects.resolve.length + effects.deliver.length > 0)
@@ -139,7 +140,7 @@ export function strayCompletionProblem<G extends Guarantee>({ mechanism, now }: 
     { t: 'durable', token: 0 },
     { t: 'signed', token, signature: new Uint8Array(32) },
     { t: 'verified', token, valid: true },
-    { t: 'suspicion', node: 'stranger', phi: 99 },
+    { t: 'suspicion', node: 'outsider', phi: 99 },
   ];
   for (const input of inputs) {
     const effects = attempt(() => victim.step(now, [input]));

@@ -148,7 +148,7 @@ export class WorldState {
   }
 
   /** Returns a node for modification, copying it first if it is shared. */
-  #node(index: number): ExploredNode {
+  #cloneNode(index: number): ExploredNode {
     if (!this.#own.has(index)) this.#nodes[index] = this.#nodes[index]!.clone();
     this.#own.add(index);
     return this.#nodes[index]!;
@@ -238,16 +238,16 @@ export class WorldState {
     this.#spend('timeouts');
     const deadlineOf = (node: ExploredNode): Micros => node.mechanism.nextDeadline() ?? Number.POSITIVE_INFINITY;
     if (!this.#world.oneClock) {
-      const node = this.#node(index);
+      const node = this.#cloneNode(index);
       node.now = Math.max(node.now, deadlineOf(node));
       this.#step(index, [{ t: 'time' }]);
       if (index !== this.faultyLeader || this.#twin === null) return;
-      this.#node(this.#twin).now = node.now;
+      this.#cloneNode(this.#twin).now = node.now;
       this.#step(this.#twin, [{ t: 'time' }]);
       return;
     }
     const now = Math.max(this.#nodes[0]!.now, Math.min(...this.#nodes.map(deadlineOf)));
-    for (const each of this.#nodes.keys()) this.#node(each).now = now;
+    for (const each of this.#nodes.keys()) this.#cloneNode(each).now = now;
     for (const [each, node] of this.#nodes.entries()) if (deadlineOf(node) <= now) this.#step(each, [{ t: 'time' }]);
   }
 
@@ -259,7 +259,7 @@ export class WorldState {
 
   /** Makes all of a node's writes durable. */
   flush(index: number): void {
-    const node = this.#node(index);
+    const node = this.#cloneNode(index);
     if (node.disk.beginFlush() === 0) return;
     const tokens = node.disk.endFlush();
     const { durable } = node.disk;
@@ -275,14 +275,14 @@ export class WorldState {
   /** Crashes a node and restarts it immediately. It loses its memory and its unflushed writes. */
   crash(index: number): void {
     this.#spend('crashes');
-    const { disk, incarnation, now, applied } = this.#node(index);
+    const { disk, incarnation, now, applied } = this.#cloneNode(index);
     disk.crash(0);
     this.#oracle.crashed?.(this.members[index]!.id);
     this.#start(index, incarnation + 1, disk, now, applied);
   }
 
   #step(index: number, inputs: readonly Input[]): void {
-    const node = this.#node(index);
+    const node = this.#cloneNode(index);
     const clock: Input[] = this.#world.oneClock ? [{ t: 'clock', earliest: node.now, latest: node.now }] : [];
     const effects = node.mechanism.step(node.now, [...clock, ...inputs]);
     for (const batch of effects.persist) node.disk.write(batch);
@@ -313,7 +313,7 @@ export class WorldState {
   }
 
   #gate(index: number, send: Send, after: number): void {
-    const node = this.#node(index);
+    const node = this.#cloneNode(index);
     if (after <= node.disk.durable) this.#send(index, send);
     else node.gated = [...node.gated, { after, send }];
   }

@@ -57,7 +57,7 @@ export class FakeRepository {
   rotateRoot(edit: RepositoryEdit = {}): number {
     const root = new Root({
       specVersion: SPEC,
-      version: this.#next('root'),
+      version: this.#raiseVersion('root'),
       expires: this.#expires('root'),
       consistentSnapshot: true,
     });
@@ -80,12 +80,17 @@ export class FakeRepository {
     for (const [slug, targets] of content.tiers) {
       const role = `tier-${slug}`;
       this.keys[role] ??= [fakeTufKey()];
-      meta[`${role}.json`] = this.#targets(role, targets, undefined, edit);
+      meta[`${role}.json`] = this.#writeTargets(role, targets, undefined, edit);
     }
-    meta['targets.json'] = this.#targets('targets', content.top, this.#delegations([...content.tiers.keys()]), edit);
+    meta['targets.json'] = this.#writeTargets(
+      'targets',
+      content.top,
+      this.#delegations([...content.tiers.keys()]),
+      edit,
+    );
     const snapshot = new Snapshot({
       specVersion: SPEC,
-      version: this.#next('snapshot'),
+      version: this.#raiseVersion('snapshot'),
       expires: this.#expires('snapshot'),
       meta,
     });
@@ -96,7 +101,7 @@ export class FakeRepository {
   publishTimestamp(snapshotMeta: MetaFile, edit: RepositoryEdit = {}): void {
     const timestamp = new Timestamp({
       specVersion: SPEC,
-      version: this.#next('timestamp'),
+      version: this.#raiseVersion('timestamp'),
       expires: this.#expires('timestamp'),
       snapshotMeta,
       unrecognizedFields: { issued: isoSeconds(this.now) },
@@ -105,7 +110,7 @@ export class FakeRepository {
     this.#serve('timestamp', 'metadata/timestamp.json', bytes, edit);
   }
 
-  #targets(
+  #writeTargets(
     role: string,
     files: ReadonlyMap<string, Uint8Array>,
     delegations: Delegations | undefined,
@@ -118,7 +123,12 @@ export class FakeRepository {
       const cut = path.lastIndexOf('/') + 1;
       this.files.set(`targets/${path.slice(0, cut)}${sha512}.${path.slice(cut)}`, bytes);
     }
-    const common = { specVersion: SPEC, version: this.#next(role), expires: this.#expires('targets'), targets: listed };
+    const common = {
+      specVersion: SPEC,
+      version: this.#raiseVersion(role),
+      expires: this.#expires('targets'),
+      targets: listed,
+    };
     const targets = new Targets(delegations === undefined ? common : { ...common, delegations });
     return this.#write(role, targets.toJSON(), edit);
   }
@@ -159,7 +169,7 @@ export class FakeRepository {
     else this.files.set(path, served);
   }
 
-  #next(role: string): number {
+  #raiseVersion(role: string): number {
     return (this.versions[role] = (this.versions[role] ?? 0) + 1);
   }
 

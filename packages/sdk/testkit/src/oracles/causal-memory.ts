@@ -60,7 +60,7 @@ export class CausalMemory {
 
   /** Records that a client has started writing the value `name`. */
   asked(client: number, key: string, name: string, context: VersionVector | null): void {
-    const session = this.#sessionOf(client);
+    const session = this.#ensureSession(client);
     if (session.isOpen) [session.lane, session.index] = [this.#lanes++, 0];
     session.index++;
     session.isOpen = true;
@@ -77,14 +77,14 @@ export class CausalMemory {
   acknowledged(client: number, name: string): void {
     const write = this.#writes.get(name);
     if (write === undefined) return;
-    const session = this.#sessionOf(client);
+    const session = this.#ensureSession(client);
     if (write.lane === session.lane && write.index === session.index) session.isOpen = false;
     extend(session.past, write.past);
   }
 
   /** Records a read that returned the values `names`. Returns a description of the bad pattern, or null. */
   read(client: number, key: string, names: readonly string[]): string | null {
-    const session = this.#sessionOf(client);
+    const session = this.#ensureSession(client);
     const found = names.map((name) => this.#writes.get(name)).filter((write) => write !== undefined);
     const known = (this.#byKey.get(key) ?? []).filter((write) => isIn(session.past, write));
     for (const write of known) {
@@ -109,7 +109,7 @@ export class CausalMemory {
     return dot !== null && (later.context[dot.node] ?? 0) >= dot.counter;
   }
 
-  #sessionOf(client: number): Session {
+  #ensureSession(client: number): Session {
     const known = this.#sessions.get(client) ?? { past: new Map(), lane: this.#lanes++, index: 0, isOpen: false };
     this.#sessions.set(client, known);
     return known;

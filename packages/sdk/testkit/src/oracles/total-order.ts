@@ -76,7 +76,7 @@ export class TotalOrderOracle implements Oracle<G> {
       );
     node.applied = index;
     this.#answerReads(node);
-    if (this.#compacts && index <= this.#log.length && this.#isCompactionPoint(index)) this.#compact(node);
+    if (this.#compacts && index <= this.#log.length && this.#passCompactionPoint(index)) this.#compact(node);
   }
 
   #append(node: SimNode<G>, decision: Decision<G>): void {
@@ -189,7 +189,7 @@ export class TotalOrderOracle implements Oracle<G> {
     this.#answerReads(node);
   }
 
-  #isCompactionPoint(index: number): boolean {
+  #passCompactionPoint(index: number): boolean {
     for (; this.#nextCompaction <= index; this.#nextCompaction += COMPACT_AFTER + (this.#nextCompaction >> 3))
       this.#compactionPoints.add(this.#nextCompaction);
     return this.#compactionPoints.has(index);

@@ -67,7 +67,7 @@ export class MessageFaults {
     }
   }
 
-  injects(kind: MessageFaultKind, now: Micros): boolean {
+  tryInject(kind: MessageFaultKind, now: Micros): boolean {
     const stream = this.#streams[kind];
     if (stream === undefined) return false;
     const drawn = stream.random.nextU32() < stream.threshold;

@@ -69,14 +69,14 @@ export class Network {
     if (this.#cuts[link]! > 0) return 'cut';
     const faults = this.#faults;
     if (faults.active) {
-      if (faults.injects('loss', now)) return 'lost';
-      if (faults.injects('duplicate', now)) arrive(now + latency + faults.extra('duplicate', 20 * most));
-      if (faults.injects('reorder', now)) {
+      if (faults.tryInject('loss', now)) return 'lost';
+      if (faults.tryInject('duplicate', now)) arrive(now + latency + faults.extra('duplicate', 20 * most));
+      if (faults.tryInject('reorder', now)) {
         arrive(now + latency + faults.extra('reorder', 10 * most));
         return 'sent';
       }
     }
-    const held = faults.active && faults.injects('delay', now) ? faults.extra('delay', 50 * most) : 0;
+    const held = faults.active && faults.tryInject('delay', now) ? faults.extra('delay', 50 * most) : 0;
     const slot = 2 * link + (lane === 'bulk' ? 1 : 0);
     const left = Math.max(now, this.#busyUntil[slot]!) + Math.ceil(bytes * this.#perByte);
     this.#busyUntil[slot] = left;

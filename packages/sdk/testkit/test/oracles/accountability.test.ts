@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Effects, MechanismPlugin } from '@hypersync/interface';
-import { accountsOf, colluders, runSimulation, VIOLATION_KINDS } from '../../src/consensus.ts';
+import { checkAccountability, colluders, runSimulation, VIOLATION_KINDS } from '../../src/consensus.ts';
 import { honestHalves } from '../../src/attackers/twin-routing.ts';
 import { toySynod } from '../fixtures/toy-synod.ts';
 
@@ -48,19 +48,23 @@ const attacked = (() => {
 describe('accountability beyond the fault bound', () => {
   it('make honest nodes decide differently by working together', () => {
     expect(attacked.guilty).toHaveLength(2);
-    const { forks, problem } = accountsOf({ plugin: accusing(attacked.guilty) }, [1]);
+    const { forks, problem } = checkAccountability({ plugin: accusing(attacked.guilty) }, [1]);
     expect({ forks, problem }).toEqual({ forks: 1, problem: null });
   });
 
   it('are wrong when nobody is convicted, or too few, or somebody honest', () => {
-    expect(accountsOf({ plugin: accusing([]) }, [1]).problem).toMatch(/of the 4 nodes were proven faulty: none/);
+    expect(checkAccountability({ plugin: accusing([]) }, [1]).problem).toMatch(
+      /of the 4 nodes were proven faulty: none/,
+    );
     const one = accusing(attacked.guilty.slice(0, 1));
-    expect(accountsOf({ plugin: one }, [1]).problem).toMatch(/of the 4 nodes were proven faulty: n\d\./);
-    expect(accountsOf({ plugin: one, namesAfterFork: 'some' }, [1]).problem).toBeNull();
-    expect(accountsOf({ plugin: accusing([]), namesAfterFork: 'some' }, [1]).problem).toMatch(/proven faulty: none/);
-    expect(accountsOf({ plugin: accusing([]), namesAfterFork: 'none' }, [1]).problem).toBeNull();
+    expect(checkAccountability({ plugin: one }, [1]).problem).toMatch(/of the 4 nodes were proven faulty: n\d\./);
+    expect(checkAccountability({ plugin: one, namesAfterFork: 'some' }, [1]).problem).toBeNull();
+    expect(checkAccountability({ plugin: accusing([]), namesAfterFork: 'some' }, [1]).problem).toMatch(
+      /proven faulty: none/,
+    );
+    expect(checkAccountability({ plugin: accusing([]), namesAfterFork: 'none' }, [1]).problem).toBeNull();
     const framed = accusing([...attacked.guilty, attacked.honest[0]!]);
-    expect(accountsOf({ plugin: framed, namesAfterFork: 'none' }, [1]).problem).toMatch(/against the honest/);
+    expect(checkAccountability({ plugin: framed, namesAfterFork: 'none' }, [1]).problem).toMatch(/against the honest/);
   });
 
   it('split the honest nodes as the cut does', () => {
