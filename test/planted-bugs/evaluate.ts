@@ -7,8 +7,8 @@ import type { Job } from './worker.ts';
 const WORKER = fileURLToPath(new URL('worker.ts', import.meta.url));
 
 const NO_TIME_LIMIT = Number.MAX_SAFE_INTEGER;
-/** To show that a state check is needed, its bug must go undetected in this many ordinary runs. */
-const SEEDS_WITHOUT_STATE_CHECK = 20;
+/** To show that a state check or directed test is needed, its bug must go undetected in this many ordinary runs. */
+const SEEDS_WITHOUT_CHECK = 20;
 
 type Caught = Finding['caught'];
 
@@ -49,7 +49,8 @@ export async function evaluateBugs(
   });
   const without = await inParallel(found, jobs, async ({ bug, finding: { caught, seeds } }) => {
     if (caught === null || options.switchingOff === false) return null;
-    const same = { seeds: bug.run.check === undefined ? seeds : SEEDS_WITHOUT_STATE_CHECK, cpuSeconds: NO_TIME_LIMIT };
+    const isSeeded = bug.run.check === undefined && bug.run.test === undefined;
+    const same = { seeds: isSeeded ? seeds : SEEDS_WITHOUT_CHECK, cpuSeconds: NO_TIME_LIMIT };
     const [again] = await work({ mechanism, bug, searches: [{ run: bug.run, limits: same, ignore: [caught.check] }] });
     return again!.caught;
   });

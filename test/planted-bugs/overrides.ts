@@ -9,6 +9,12 @@ import {
   type StateCheck,
 } from '@hypersync/testkit/consensus';
 
+/** One test of a mechanism. `file` is relative to its package, and `name` is a part of the test's title. */
+export interface DirectedTest {
+  readonly file: string;
+  readonly name: string;
+}
+
 /** The `run` key of a planted bug. It narrows the search by overriding the mechanism's simulation options. */
 export interface RunOverrides {
   readonly nodes?: number;
@@ -35,6 +41,8 @@ export interface RunOverrides {
   };
   /** Runs this state check instead of simulating seeds. */
   readonly check?: StateCheck;
+  /** Runs this test instead of simulating seeds. */
+  readonly test?: DirectedTest;
 }
 
 type Complain = (text: string) => void;
@@ -81,6 +89,11 @@ const faults: Rule = (value) =>
   value === 'swarm' || value === 'none'
     ? null
     : mapping(Object.fromEntries(FAULT_KINDS.map((kind) => [kind, number])))(value);
+const text: Rule = (value) => (typeof value === 'string' && value !== '' ? null : 'a non-empty string');
+const directedTest: Rule = (value) =>
+  isMapping(value) && 'file' in value && 'name' in value
+    ? mapping({ file: text, name: text })(value)
+    : 'a mapping with both file and name';
 
 const RULES: Readonly<Record<keyof RunOverrides, Rule>> = {
   nodes: whole(1),
@@ -122,6 +135,7 @@ const RULES: Readonly<Record<keyof RunOverrides, Rule>> = {
     maxStates: whole(1),
   }),
   check: oneOf(STATE_CHECKS),
+  test: directedTest,
 };
 
 /** Validates the `run` key, calling `complain` for each problem. The result is valid only if there was none. */

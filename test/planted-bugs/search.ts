@@ -29,7 +29,7 @@ export interface Search {
 /** The result of a search. `seeds` is the number of seeds run. If the bug was caught, the last seed caught it. */
 export interface Finding {
   readonly caught: {
-    /** `Violation.check`, or the name of the state check. */
+    /** `Violation.check`, the name of the state check, or `DIRECTED_TEST`. */
     readonly check: string;
     readonly message: string;
     readonly seed: number;
@@ -42,7 +42,7 @@ export interface Finding {
 
 /** Returns the options that `campaignRun` draws for a seed, with the bug's overrides applied. */
 export function runOf(simulation: ComplianceOptions, overrides: RunOverrides, seed: number): SimulationOptions {
-  const { nodes, members, config, attackers, workload, explorer: _e, check: _c, ...rest } = overrides;
+  const { nodes, members, config, attackers, workload, explorer: _e, check: _c, test: _t, ...rest } = overrides;
   const drawn = campaignRun(simulation, seed).options;
   const { nodes: _n, members: _m, attackers: drawnAttackers, ...base } = drawn;
   // If the bug sets the cluster size, drop the attackers that were drawn for a different size.

@@ -1,7 +1,7 @@
 // Usage: `node worker.ts JOB`, where JOB is JSON. Prints the findings as one line of JSON. Each bug needs its own
 // process, because a module cannot be unloaded. The bug is applied as the file is loaded and is never written to disk.
-import { registerHooks } from 'node:module';
-import { fileUrl, plant, type PlantedBug } from './plant.ts';
+import { plantOnLoad } from './load-hook.ts';
+import type { PlantedBug } from './plant.ts';
 import type { Finding, Search } from './search.ts';
 
 /** A worker's job: plant `bug` (null for the unmodified code) and run the searches in order. */
@@ -12,31 +12,18 @@ export interface Job {
 }
 
 const job = JSON.parse(process.argv[2] ?? 'null') as Job;
-let planted = job.bug === null;
-if (job.bug !== null) {
-  const { bug } = job;
-  const target = fileUrl(bug);
-  registerHooks({
-    load(url, context, nextLoad) {
-      const loaded = nextLoad(url, context);
-      if (url !== target || loaded.source == null) return loaded;
-      planted = true;
-      return { ...loaded, source: plant(bug, textOf(loaded.source)) };
-    },
-  });
-}
+const isPlanted = job.bug === null ? () => true : plantOnLoad(job.bug);
 
 // Import these after registering the hook, so that it applies to the mechanism and its libraries.
 const { search } = await import('./search.ts');
+const { DIRECTED_TEST, runDirectedTest } = await import('./directed-test.ts');
 const { simulationOfMechanism } = await import('../sim/simulations.ts');
 const simulation = await simulationOfMechanism(job.mechanism);
-if (!planted) throw new Error(`The simulation of mechanism "${job.mechanism}" does not load ${job.bug?.file ?? ''}.`);
-const findings: Finding[] = job.searches.map((one) => search(simulation, one));
+if (!isPlanted())
+  throw new Error(`The simulation of mechanism "${job.mechanism}" does not load ${job.bug?.file ?? ''}.`);
+const findings: Finding[] = job.searches.map((one) => {
+  const { test } = one.run;
+  if (test === undefined || one.ignore?.includes(DIRECTED_TEST) === true) return search(simulation, one);
+  return runDirectedTest(job.mechanism, test, job.bug);
+});
 process.stdout.write(`${JSON.stringify(findings)}\n`);
-
-function textOf(source: string | ArrayBuffer | NodeJS.TypedArray): string {
-  if (typeof source === 'string') return source;
-  return source instanceof ArrayBuffer
-    ? Buffer.from(source).toString()
-    : Buffer.from(source.buffer, source.byteOffset, source.byteLength).toString();
-}

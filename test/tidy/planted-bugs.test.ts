@@ -3,12 +3,21 @@ import { describe, expect, it } from 'vitest';
 import { mechanismsWithBugs, parseCatalogue, plantedBugs } from '../planted-bugs/catalogue.ts';
 import { ledgerTable, readLedger, TABLE } from '../planted-bugs/ledger.ts';
 import { anchorProblem, plant } from '../planted-bugs/plant.ts';
+import { mechanismPath } from '../sim/simulations.ts';
 
 describe.for(mechanismsWithBugs())('the planted bugs of %s', (mechanism) => {
   it('are at least ten, and each anchor occurs exactly once in its file', () => {
     const bugs = plantedBugs(mechanism);
     expect(bugs.map(anchorProblem).filter((problem) => problem !== null)).toEqual([]);
     expect(bugs.length).toBeGreaterThanOrEqual(10);
+  });
+
+  it('name only directed tests that exist', () => {
+    const tests = plantedBugs(mechanism).flatMap(({ run }) => run.test ?? []);
+    const missing = tests.filter(
+      ({ file, name }) => !readFileSync(mechanismPath(mechanism, file), 'utf8').includes(name),
+    );
+    expect(missing).toEqual([]);
   });
 
   const ledger = readLedger(mechanism);
@@ -81,6 +90,7 @@ describe('the list of planted bugs', () => {
       `- ${good}\n  run: { nodes: 3, members: [{ id: a, weight: 1 }] }`,
       'both nodes and members',
     ],
+    ['a directed test without a name', `- ${good}\n  run: { test: { file: a.ts } }`, 'both file and name'],
     ['an unknown state check', `- ${good}\n  run: { check: hard }`, 'one of clone'],
   ])('names what is wrong: %s', (_, text, message) => {
     expect(parse(text).join('\n')).toContain(message);

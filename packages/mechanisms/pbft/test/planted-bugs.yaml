@@ -235,6 +235,7 @@
   story: >-
     A peer that asks in the step in which the NEW-VIEW is built receives it before it is durable. After a power loss,
     the primary builds a different one.
+  run: { test: { file: test/restart.test.ts, name: never loses a NEW-VIEW } }
 
 - id: prepares-of-other-digests-count
   file: src/normal-case.ts

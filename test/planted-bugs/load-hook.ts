@@ -1,0 +1,27 @@
+import { registerHooks } from 'node:module';
+import { fileUrl, plant, type PlantedBug } from './plant.ts';
+
+/**
+ * Applies a bug to its file when this process loads it. The file on disk is not changed.
+ * @returns A function that tells whether the file has been loaded.
+ */
+export function plantOnLoad(bug: PlantedBug): () => boolean {
+  const target = fileUrl(bug);
+  let planted = false;
+  registerHooks({
+    load(url, context, nextLoad) {
+      const loaded = nextLoad(url, context);
+      if (url !== target || loaded.source == null) return loaded;
+      planted = true;
+      return { ...loaded, source: plant(bug, textOf(loaded.source)) };
+    },
+  });
+  return () => planted;
+}
+
+function textOf(source: string | ArrayBuffer | NodeJS.TypedArray): string {
+  if (typeof source === 'string') return source;
+  return source instanceof ArrayBuffer
+    ? Buffer.from(source).toString()
+    : Buffer.from(source.buffer, source.byteOffset, source.byteLength).toString();
+}
