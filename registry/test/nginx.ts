@@ -1,10 +1,8 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
+import { BackgroundProcess } from '../../test/harness/process.ts';
 
 export interface Nginx extends AsyncDisposable {
   readonly url: string;
@@ -39,12 +37,11 @@ export async function startNginx(servers: readonly string[], port?: number): Pro
       }
     }`,
   );
-  const nginx = spawn('nginx', ['-p', folder, '-c', 'nginx.conf', '-e', 'error.log'], { stdio: 'inherit' });
-  const exited = once(nginx, 'exit');
+  const nginx = new BackgroundProcess('nginx', ['-p', folder, '-c', 'nginx.conf', '-e', 'error.log'], {
+    stdio: 'inherit',
+  });
   const url = `http://${address}`;
-  const isUp = (): Promise<boolean> => fetch(`${url}/-/health`).then(Boolean, () => false);
-  while (!(await Promise.race([isUp(), exited.then(() => Promise.reject(new Error('nginx did not start.')))])))
-    await sleep(20);
+  await nginx.untilReady(() => fetch(`${url}/-/health`), { intervalMs: 20 });
   return {
     url,
     requests: () =>
@@ -52,8 +49,7 @@ export async function startNginx(servers: readonly string[], port?: number): Pro
         ([, path, status, cache]) => ({ path: path!, status: Number(status), cache: cache! }),
       ),
     async [Symbol.asyncDispose]() {
-      nginx.kill();
-      await exited;
+      await nginx.stop();
       rmSync(folder, { recursive: true });
     },
   };

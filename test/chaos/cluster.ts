@@ -1,12 +1,11 @@
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { JsonValue } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
 import { copyInstallation } from '../e2e/harness/installation.ts';
 import { run, type Run, type Vendor } from '../e2e/harness/vendor.ts';
+import { BackgroundProcess } from '../harness/process.ts';
 import type { Lan } from './lan.ts';
 
 /** Size of the disk that the disk-full fault fills, in MiB. Several times the size of the log. */
@@ -30,7 +29,7 @@ export class HostCluster {
   readonly lan: Lan;
   readonly #vendor: Vendor;
   readonly #hosts: string[] = [];
-  readonly #processes = new Map<string, ChildProcess>();
+  readonly #processes = new Map<string, BackgroundProcess>();
   readonly #outputs = new Map<string, () => string>();
   /** Installer flags that select the registry. */
   #registry: Promise<readonly string[]> | null = null;
@@ -116,22 +115,15 @@ export class HostCluster {
    */
   async serve(host: string, flags: readonly string[] = [], within: readonly string[] = []): Promise<void> {
     const [command, ...space] = [...this.lan.on(host), ...within, process.execPath, '--import', CLOCK_OFFSET];
-    const child = spawn(command, [...space, this.#programOf(host), 'serve', '--output', 'json', ...flags], {
-      env: { ...process.env, ...this.#settingsOf(host) },
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    this.#processes.set(host, child);
-    let recentOutput = '';
-    for (const output of [child.stdout, child.stderr])
-      output.setEncoding('utf8').on('data', (text: string) => (recentOutput = (recentOutput + text).slice(-16_000)));
-    this.#outputs.set(host, () => recentOutput);
-    const first = once(createInterface({ input: child.stdout }), 'line');
-    const ended = once(child, 'exit').then(([code]) =>
-      Promise.reject(new Error(`${host} ended with ${code}: ${recentOutput}`)),
-    );
-    const [line] = (await Promise.race([first, ended])) as [string];
-    if ((JSON.parse(line) as { readonly kind: string }).kind === 'error') await ended;
-    ended.catch(() => {});
+    const args = [...space, this.#programOf(host), 'serve', '--output', 'json', ...flags];
+    const env = { ...process.env, ...this.#settingsOf(host) };
+    const node = new BackgroundProcess(command, args, { env, maxOutputLength: 16_000 });
+    this.#processes.set(host, node);
+    this.#outputs.set(host, () => node.output());
+    const { kind } = JSON.parse(await node.firstLine()) as { readonly kind: string };
+    if (kind !== 'error') return;
+    const { code } = await node.exited;
+    throw new Error(`${host} ended with ${code}: ${node.output()}`);
   }
 
   /** The end of what the host's latest process has printed. */
@@ -140,13 +132,12 @@ export class HostCluster {
   }
 
   async end(host: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-    const child = this.#processes.get(host);
-    if (child === undefined) return;
+    const node = this.#processes.get(host);
+    if (node === undefined) return;
     this.#processes.delete(host);
-    if (child.exitCode !== null || child.signalCode !== null) return;
-    const ended = once(child, 'exit');
-    child.kill(signal);
-    await ended;
+    if (!node.isRunning) return;
+    node.child.kill(signal);
+    await node.exited;
   }
 
   /** Stops a node gracefully and starts it from the current installation. */
@@ -156,7 +147,7 @@ export class HostCluster {
   }
 
   signal(host: string, signal: 'SIGSTOP' | 'SIGCONT' | 'SIGHUP' | 'SIGUSR2'): void {
-    this.#processes.get(host)?.kill(signal);
+    this.#processes.get(host)?.child.kill(signal);
   }
 
   /** Returns the status that this host's node reports. */
@@ -179,7 +170,7 @@ export class HostCluster {
 
   /** The node's resident memory in MiB. Throws if it has exited. */
   memoryOf(host: string): number {
-    const status = readFileSync(`/proc/${this.#processes.get(host)?.pid}/status`, 'latin1');
+    const status = readFileSync(`/proc/${this.#processes.get(host)?.child.pid}/status`, 'latin1');
     return Math.round(Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]) / 1024);
   }
 

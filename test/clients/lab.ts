@@ -1,7 +1,6 @@
 // Sets up a vendor with everything published, its registry, Verdaccio and standard npm clients in a temporary
 // directory. `node test/clients/lab.ts` prints the locations and runs until its stdin closes; benchmarks start it that
 // way because they may not import test code.
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
@@ -10,6 +9,7 @@ import { dirname, join } from 'node:path';
 import { CHECKOUT, startServer, type Finished } from '../../deployment/quickstart/programs.ts';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { removeTree } from '../e2e/harness/shared.ts';
+import { runToCompletion } from '../harness/process.ts';
 import { stockTools, type Tools } from './tools.ts';
 import { startVerdaccio } from './verdaccio.ts';
 
@@ -76,21 +76,10 @@ type Publisher = (...args: readonly string[]) => Promise<void>;
 function publisherOf(folder: string): Publisher {
   const where = ['-w', join(folder, 'vendor'), '--passphrase-file', join(folder, 'passphrase')];
   return async (...args) => {
-    const child = spawn(
-      process.execPath,
-      [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...args, ...where],
-      {
-        stdio: ['ignore', 'pipe', 'pipe'],
-        timeout: PUBLISHER_MS,
-      },
-    );
-    let output = '';
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding('utf8').on('data', (text: string) => (output += text));
-    }
-    const [status] = (await once(child, 'close')) as [number | null];
-    const ending = status === null ? `did not end within ${PUBLISHER_MS / 1000} s` : `ended with ${status}`;
-    if (status !== 0) throw new Error(`hyper-publish ${args.join(' ')} ${ending}:\n${output}`);
+    const line = [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...args, ...where];
+    const { code, stdout, stderr } = await runToCompletion(process.execPath, line, { timeout: PUBLISHER_MS });
+    const ending = code === null ? `did not end within ${PUBLISHER_MS / 1000} s` : `ended with ${code}`;
+    if (code !== 0) throw new Error(`hyper-publish ${args.join(' ')} ${ending}:\n${stdout}${stderr}`);
   };
 }
 
@@ -217,13 +206,9 @@ export class Project {
   }
 
   async #run([program = '', ...args]: readonly string[]): Promise<Finished> {
-    const child = spawn(program, args, { cwd: this.folder, env: clientEnvironment(this.folder), stdio: 'pipe' });
-    let [stdout, stderr] = ['', ''];
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
-    child.stdin.end();
-    const [status] = (await once(child, 'close')) as [number | null];
-    return { status: status ?? 1, stdout, stderr };
+    const env = clientEnvironment(this.folder);
+    const { code, stdout, stderr } = await runToCompletion(program, args, { cwd: this.folder, env, stdio: 'pipe' });
+    return { status: code ?? 1, stdout, stderr };
   }
 }
 

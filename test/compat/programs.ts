@@ -1,9 +1,8 @@
 /** @file Runs the released and the current programs as processes. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
 import { freePort } from '../../packages/runtime/network/src/index.ts';
 import { run, type Run } from '../e2e/harness/vendor.ts';
+import { BackgroundProcess } from '../harness/process.ts';
 import type { Checkout } from './checkout.ts';
 
 export type Stop = (signal?: NodeJS.Signals) => Promise<void>;
@@ -32,16 +31,9 @@ export class Shell {
   /** Starts a server and resolves once it has printed its first line. */
   async startServer(script: string, ...args: readonly string[]): Promise<Stop> {
     const env = { ...process.env, ...this.env };
-    const child = spawn(process.execPath, [script, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
-    let log = '';
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (log += text));
-    const closed = once(child, 'close');
-    const [first] = await Promise.race([once(child.stdout, 'data'), closed]);
-    if (!Buffer.isBuffer(first)) throw new Error(`${script} ${args.join(' ')} exited with ${first}:\n${log}`);
-    return async (signal = 'SIGTERM') => {
-      child.kill(signal);
-      await closed;
-    };
+    const server = new BackgroundProcess(process.execPath, [script, ...args], { env });
+    await server.firstLine();
+    return (signal) => server.stop(signal);
   }
 
   /** Serves a registry tree with the `hyper-registry` of a checkout while `use` runs. */

@@ -1,11 +1,9 @@
 /** @file Runs the forge and NATS on a given data directory, and loads an installation's libraries. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
 import { freePort } from '../../packages/runtime/network/src/index.ts';
 import type * as Federation from '../../packages/services/federation/src/index.ts';
+import { BackgroundProcess } from '../harness/process.ts';
 import { FORGE_SEAL } from './content.ts';
 import { runtimeOf, Shell } from './programs.ts';
 
@@ -57,17 +55,7 @@ export async function withNats<T>(directory: string, use: (url: string) => Promi
   // Debian installs the server in /usr/sbin.
   const env = { PATH: `${process.env['PATH']}:/usr/sbin` };
   const args = ['-js', '-sd', directory, '-a', '127.0.0.1', '-p', port];
-  const child = spawn('nats-server', args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
-  await once(child, 'spawn');
-  const closed = once(child, 'close');
-  try {
-    for await (const line of createInterface(child.stderr)) {
-      if (line.includes('Server is ready')) return await use(`nats://127.0.0.1:${port}`);
-    }
-    throw new Error('nats-server exited before it was ready.');
-  } finally {
-    child.stderr.resume();
-    child.kill();
-    await closed;
-  }
+  await using server = new BackgroundProcess('nats-server', args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  await server.until('Server is ready');
+  return await use(`nats://127.0.0.1:${port}`);
 }

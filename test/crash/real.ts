@@ -1,11 +1,10 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { nodeFileSystem } from '@hypersync/store';
 import { rolldown } from 'rolldown';
+import { runToCompletion } from '../harness/process.ts';
 import { IS_LONG } from '../strict.ts';
 import { checkOutcome } from './check.ts';
 import type { Tally } from './model.ts';
@@ -97,14 +96,11 @@ export class KillRig {
   async #run(job: Job): Promise<{ code: number | null; signal: string | null; stderr: string }> {
     const file = join(this.box, `job-${this.#jobs++}.json`);
     writeFileSync(file, JSON.stringify(job));
-    const child = spawn(process.execPath, [join(this.#victim, 'victim.mjs'), file], {
+    const { code, signal, stderr } = await runToCompletion(process.execPath, [join(this.#victim, 'victim.mjs'), file], {
       stdio: ['ignore', 'ignore', 'pipe'],
       // The fault-free run fills the compile cache, because compilation takes most of each process's time.
       env: { ...process.env, NODE_COMPILE_CACHE: join(this.box, 'compiled') },
     });
-    let stderr = '';
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
-    const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
     rmSync(file);
     return { code, signal, stderr };
   }

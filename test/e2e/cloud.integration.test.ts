@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { CAN_ISOLATE, Sandbox, type Background } from './cloud/sandbox.ts';
+import type { BackgroundProcess } from '../harness/process.ts';
+import { CAN_ISOLATE, Sandbox } from './cloud/sandbox.ts';
 import { copyInstallation } from './harness/installation.ts';
 import { blocksOf } from './harness/manual.ts';
 import { Vendor } from './harness/vendor.ts';
@@ -36,7 +37,7 @@ function resources(type: string): any[] {
   return state.resources.flatMap((one) => (one.type === type ? one.instances.map(({ attributes }) => attributes) : []));
 }
 
-function boot(name: string, userData: string): Background {
+function boot(name: string, userData: string): BackgroundProcess {
   mkdirSync(sandbox.path(name));
   writeFileSync(sandbox.path(name, 'user-data'), userData);
   const namespaces = ['--mount', '--pid', '--fork', '--kill-child'];

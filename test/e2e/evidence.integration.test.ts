@@ -1,6 +1,4 @@
 /** @file QM Imperium with all of its evidence, from a vendor's HSM through an object store to a host. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,6 +12,7 @@ import {
   startSigstoreServices,
 } from '../../packages/delivery/publisher/test/sigstore/sigstore-services.ts';
 import { makeToken, PIN } from '../../packages/delivery/publisher/test/signing/softhsm.ts';
+import { BackgroundProcess } from '../harness/process.ts';
 import { removeTree } from './harness/shared.ts';
 import { run, type Run } from './harness/vendor.ts';
 
@@ -36,19 +35,12 @@ async function succeed(args: readonly string[], env: Record<string, string> = {}
 
 async function startRegistry(location: string, port: number, env: Record<string, string>): Promise<AsyncDisposable> {
   const args = ['serve', '--tree', location, '--port', String(port), '--log-level', 'silent'];
-  const server = spawn(process.execPath, [join(CHECKOUT, 'registry/src/main.ts'), ...args], {
+  const server = new BackgroundProcess(process.execPath, [join(CHECKOUT, 'registry/src/main.ts'), ...args], {
     stdio: ['ignore', 'pipe', 'inherit'],
     env,
   });
-  const closed = once(server, 'close');
-  const [first] = await Promise.race([once(server.stdout, 'data'), closed]);
-  if (!Buffer.isBuffer(first)) throw new Error(`hyper-registry ended with ${first}`);
-  return {
-    async [Symbol.asyncDispose]() {
-      server.kill();
-      await closed;
-    },
-  };
+  await server.firstLine();
+  return server;
 }
 
 /** Runs the vendor's services, publishes, and calls `use`. No service is running when it returns. */

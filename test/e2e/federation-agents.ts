@@ -1,7 +1,6 @@
 /** @file Agent processes for the federation test, and a record of what they did to their engines. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
 import { LABELS } from '../../packages/services/federation/src/containers/labels.ts';
@@ -30,20 +29,14 @@ export async function startServer(
   args: readonly string[],
   env: Variables,
 ): Promise<{ readonly process: ChildProcess; readonly url: string }> {
-  const child = host.start(['federation', ...args], env);
-  let log = '';
-  child.stderr!.on('data', (chunk: Buffer) => void (log += chunk.toString()));
-  const exited = once(child, 'exit');
+  const server = host.start(['federation', ...args], env);
   onTestFinished(async ({ task }) => {
-    child.kill('SIGKILL');
-    await exited;
-    if (task.result?.state === 'fail') process.stderr.write(log);
+    server.child.kill('SIGKILL');
+    await server.exited;
+    if (task.result?.state === 'fail') process.stderr.write(server.output('stderr'));
   });
-  const [line] = (await Promise.race([
-    once(createInterface({ input: child.stdout! }), 'line'),
-    exited.then(([code]) => Promise.reject(new Error(`The ${args[0]} ended with ${code}: ${log}`))),
-  ])) as [string];
-  return { process: child, url: (JSON.parse(line) as { url: string }).url };
+  const line = await server.firstLine();
+  return { process: server.child, url: (JSON.parse(line) as { url: string }).url };
 }
 
 /**

@@ -1,10 +1,11 @@
 /** @file A vendor's tree in SeaweedFS, served by two `hyper-registry` processes behind a caching nginx. */
-import { spawn, type ChildProcess } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { startSeaweed } from '../../packages/delivery/object-store/test/servers.ts';
 import { startNginx, type Nginx } from '../../registry/test/nginx.ts';
+import { BackgroundProcess } from '../harness/process.ts';
 import { run } from './harness/vendor.ts';
 
 const REGISTRY = fileURLToPath(new URL('../../registry/src/main.ts', import.meta.url));
@@ -24,14 +25,13 @@ export async function startFleet(tree: string): Promise<Fleet> {
     const flags = ['--port', '0', '--origin', `http://127.0.0.1:${port}`, '--log-level', 'error', '--output', 'json'];
     // Clients drop their credentials when a redirect leads to another host name.
     const env = { ...store.env, HYPERSYNC_STORE_PUBLIC_ENDPOINT: store.endpoint.replace('127.0.0.1', 'localhost') };
-    const server = spawn(process.execPath, [REGISTRY, 'serve', '--tree', location, ...flags], {
+    const server = new BackgroundProcess(process.execPath, [REGISTRY, 'serve', '--tree', location, ...flags], {
       env,
       stdio: ['ignore', 'pipe', 'inherit'],
     });
-    const exited = once(server, 'exit');
-    opened.defer(async () => void (server.kill(), await exited));
-    const [line] = await Promise.race([once(server.stdout, 'data'), exited]);
-    return { server, address: (JSON.parse(String(line)) as { address: string }).address };
+    opened.use(server);
+    const line = await server.firstLine();
+    return { server: server.child, address: (JSON.parse(line) as { address: string }).address };
   };
   const started = await Promise.all([serve(), serve()]);
   const proxy = opened.use(

@@ -1,9 +1,8 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { GovernanceReport } from '../../packages/runtime/host/src/index.ts';
+import { BackgroundProcess } from '../harness/process.ts';
 import { blocksOf, runScript } from './harness/manual.ts';
 import { NodeHost, type Served } from './harness/nodes.ts';
 
@@ -61,11 +60,11 @@ it('detects, slashes and expels an equivocating process, and keeps committing', 
 
   const { config } = JSON.parse(await ask('/v1/cluster/mechanism')) as { config: object };
   const program = fileURLToPath(new URL('equivocating-node.ts', import.meta.url));
-  const attacker = spawn(process.execPath, [program, faulty, JSON.stringify(config)], {
+  const attacker = new BackgroundProcess(process.execPath, [program, faulty, JSON.stringify(config)], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  onTestFinished(() => void attacker.kill('SIGKILL'));
-  await once(attacker.stdout, 'data');
+  onTestFinished(() => void attacker.child.kill('SIGKILL'));
+  await attacker.firstLine();
   const epochAfterWrite = async (): Promise<number> => {
     await host.hypersync('propose', 'key', 'before', '--config', paths[0]);
     return (JSON.parse(await ask('/v1/cluster/governance')) as GovernanceReport).epoch;

@@ -215,13 +215,10 @@ describe.concurrent('members that lost their data', () => {
     // The others remember also what they saw before they were started anew.
     const others = await Promise.all([first, second].map((path) => host.serve(path)));
     const forgetful = host.start(['serve', '--config', third, ...ANY_PORT]);
-    const gone = once(forgetful, 'exit');
     // It is told so at once, when it may not have started as a whole yet.
-    let logged = '';
-    for (const stream of [forgetful.stdout!, forgetful.stderr!]) stream.on('data', (text) => (logged += String(text)));
-    await vi.waitFor(() => expect(logged).toContain('HS-2024'), { timeout: 60_000 });
-    forgetful.kill('SIGKILL');
-    await gone;
+    await vi.waitFor(() => expect(forgetful.output()).toContain('HS-2024'), { timeout: 60_000 });
+    forgetful.child.kill('SIGKILL');
+    await forgetful.exited;
     expect(await write(others[0]!, 'color', 'red')).toMatchObject({ success: true });
     await Promise.all(others.map((node) => node.end('SIGKILL')));
   });
@@ -291,8 +288,8 @@ describe.concurrent('a cluster without a mechanism', () => {
     configurations = await host.configure('undecided');
     for (const path of configurations)
       writeFileSync(path, readFileSync(path, 'utf8').replace(/ {2}protocol:\n {4}type: raft\n/, ''));
-    const processes = configurations.map((path) =>
-      host.start(['serve', '--config', path, ...ANY_PORT], { CONSENSUS_RECORD: 'true' }),
+    const processes = configurations.map(
+      (path) => host.start(['serve', '--config', path, ...ANY_PORT], { CONSENSUS_RECORD: 'true' }).child,
     );
     const lines = processes.map((child) => once(createInterface({ input: child.stdout! }), 'line'));
     const apis = await Promise.all(
@@ -350,14 +347,14 @@ it.concurrent('reports what is wrong with a configuration, and where', async () 
 });
 
 it.concurrent('hypersync demo starts a working cluster, and leaves nothing behind', async () => {
-  const child = host.start(['demo', '--nodes', '3']);
-  const [line] = (await once(createInterface({ input: child.stdout! }), 'line')) as [string];
+  const demo = host.start(['demo', '--nodes', '3']);
+  const line = await demo.firstLine();
   const shown = JSON.parse(line) as { folder: string; value: string; nodes: readonly { pid: number }[] };
   expect(() => checkOutput(shown)).not.toThrow();
   expect(shown).toMatchObject({ kind: 'demo', mechanism: 'raft', value: 'world' });
   // As when its terminal is closed.
-  child.kill('SIGHUP');
-  expect(await once(child, 'exit')).toEqual([0, null]);
+  demo.child.kill('SIGHUP');
+  expect(await demo.exited).toEqual({ code: 0, signal: null });
   expect(existsSync(shown.folder)).toBe(false);
   for (const { pid } of shown.nodes) expect(() => process.kill(pid, 0)).toThrow('ESRCH');
 });

@@ -1,4 +1,4 @@
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { execFile, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,6 +9,7 @@ import { freePort } from '../../packages/runtime/network/src/primitives/free-por
 import { buildable } from '../../packages/delivery/publisher/src/builds.ts';
 import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
 import { writeSequencer } from '../../packages/delivery/publisher/test/mechanism-folder.ts';
+import { BackgroundProcess } from '../harness/process.ts';
 import { IS_LONG } from '../strict.ts';
 import { removeTree } from './harness/shared.ts';
 
@@ -51,14 +52,10 @@ async function makeClone(folder: string): Promise<void> {
 
 /** Starts a registry and waits for its first line. It stops at the end of the test. */
 async function serve([program = '', ...args]: readonly string[]): Promise<ChildProcess> {
-  const server = spawn(program, args, { cwd: box, env: SYSTEM, stdio: ['ignore', 'pipe', 'ignore'] });
-  const closed = once(server, 'close');
-  onTestFinished(async () => {
-    server.kill();
-    await closed;
-  });
-  expect(String(await Promise.race([once(server.stdout, 'data'), closed]))).toContain('Serving');
-  return server;
+  const server = new BackgroundProcess(program, args, { cwd: box, env: SYSTEM, stdio: ['ignore', 'pipe', 'ignore'] });
+  onTestFinished(() => server.stop());
+  expect(await server.firstLine()).toContain('Serving');
+  return server.child;
 }
 
 const serveInstalled = () => serve([installed('hyper-registry'), 'serve', '--tree', 'vendor/tree', '--port', port]);

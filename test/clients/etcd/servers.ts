@@ -1,13 +1,11 @@
 /** @file Starts the servers of the etcd API that the tests compare: Debian's etcd, and an installed HyperSync. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../../../deployment/test/kubernetes/control-plane.ts';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import type { NodeHost, Served } from '../../e2e/harness/nodes.ts';
 import { run } from '../../e2e/harness/vendor.ts';
+import { BackgroundProcess } from '../../harness/process.ts';
 
 /** The paths of a client's PEM files. */
 export interface TlsFiles {
@@ -37,12 +35,11 @@ export async function startEtcd(folder: string): Promise<{ address: string; stop
     `--initial-advertise-peer-urls=${peer}`,
     `--initial-cluster=default=${peer}`,
   ];
-  const child = spawn('etcd', flags, { stdio: 'ignore' });
-  const ended = once(child, 'exit');
-  await eventually(async () =>
-    assert.equal((await run('etcdctl', [`--endpoints=${address}`, 'endpoint', 'health'])).code, 0),
-  );
-  return { address, stop: () => (child.kill('SIGKILL'), ended) };
+  const etcd = new BackgroundProcess('etcd', flags, { stdio: 'ignore' });
+  const checkHealth = async (): Promise<void> =>
+    assert.equal((await run('etcdctl', [`--endpoints=${address}`, 'endpoint', 'health'])).code, 0);
+  await etcd.untilReady(checkHealth, { intervalMs: 300, timeoutMs: 180_000 });
+  return { address, stop: () => etcd.stop('SIGKILL') };
 }
 
 /** Starts a Raft cluster that serves the etcd API with mutual TLS. Its files are in the host's folder `cluster`. */

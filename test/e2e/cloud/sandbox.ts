@@ -1,18 +1,11 @@
 /** @file A network namespace with only loopback, in which OpenTofu, the emulators and the instances run. */
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
+import { BackgroundProcess } from '../../harness/process.ts';
 import { removeTree } from '../harness/shared.ts';
 import { run, type Run } from '../harness/vendor.ts';
-
-export interface Background {
-  /** Both output streams so far. */
-  output(): string;
-  /** Resolves when the output contains the text, and rejects if the process ends first. */
-  until(text: string): Promise<void>;
-}
 
 /** Whether this process may create the namespaces of a sandbox. */
 export const CAN_ISOLATE = spawnSync('unshare', ['--net', '--mount', 'true']).status === 0;
@@ -26,7 +19,7 @@ function providerMirror(): string {
 
 export class Sandbox {
   readonly folder = mkdtempSync(join(tmpdir(), 'hypersync-cloud-'));
-  readonly #children: ChildProcess[] = [];
+  readonly #children: BackgroundProcess[] = [];
   readonly #environment = {
     PATH: `${dirname(process.execPath)}:${process.env['PATH']}:/usr/sbin`,
     HOME: this.folder,
@@ -53,7 +46,7 @@ export class Sandbox {
     writeFileSync(sandbox.path('hosts'), '127.0.0.1 localhost 123456789012.localhost\n');
     const setup = 'ip link set lo up && mount --bind "$0" /etc/hosts && echo isolated && exec sleep infinity';
     await sandbox.#spawn('unshare', ['--net', '--mount', 'sh', '-c', setup, sandbox.path('hosts')]).until('isolated');
-    sandbox.#enter = ['--target', String(sandbox.#children[0]!.pid), '--net', '--mount'];
+    sandbox.#enter = ['--target', String(sandbox.#children[0]!.child.pid), '--net', '--mount'];
     return sandbox;
   }
 
@@ -68,28 +61,19 @@ export class Sandbox {
   }
 
   /** Starts a program that runs until the sandbox is closed. */
-  start(...command: string[]): Background {
+  start(...command: string[]): BackgroundProcess {
     return this.#spawn('nsenter', [...this.#enter, ...command]);
   }
 
   async close(): Promise<void> {
-    const running = this.#children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
-    await Promise.all(running.map((child) => (child.kill('SIGKILL'), once(child, 'close'))));
+    const running = this.#children.filter((child) => child.isRunning);
+    await Promise.all(running.map((child) => child.stop('SIGKILL')));
     removeTree(this.folder);
   }
 
-  #spawn(command: string, args: readonly string[]): Background {
-    const child = spawn(command, args, { env: this.#environment, stdio: ['ignore', 'pipe', 'pipe'] });
+  #spawn(command: string, args: readonly string[]): BackgroundProcess {
+    const child = new BackgroundProcess(command, args, { env: this.#environment });
     this.#children.push(child);
-    let output = '';
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += String(chunk)));
-    const until = (text: string): Promise<void> =>
-      new Promise((resolve, reject) => {
-        const check = (): void => void (output.includes(text) && resolve());
-        for (const stream of [child.stdout, child.stderr]) stream.on('data', check);
-        child.on('close', () => reject(new Error(`The process ended before it printed "${text}":\n${output}`)));
-        check();
-      });
-    return { output: () => output, until };
+    return child;
   }
 }

@@ -1,10 +1,11 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
+import { BackgroundProcess } from '../../harness/process.ts';
 import { copyInstallation } from './installation.ts';
 import { removeTree } from './shared.ts';
 import { run, type Run } from './vendor.ts';
@@ -53,10 +54,9 @@ export class NodeHost {
   }
 
   /** Starts a command without waiting for it to exit. */
-  start(args: readonly string[], env: Readonly<Record<string, string>> = {}): ChildProcess {
-    return spawn(process.execPath, [this.#program, ...args, '--output', 'json'], {
+  start(args: readonly string[], env: Readonly<Record<string, string>> = {}): BackgroundProcess {
+    return new BackgroundProcess(process.execPath, [this.#program, ...args, '--output', 'json'], {
       env: { ...process.env, ...env },
-      stdio: ['ignore', 'pipe', 'pipe'],
     });
   }
 
@@ -83,16 +83,13 @@ export class NodeHost {
   }
 
   async serve(configuration: string, env: Readonly<Record<string, string>> = {}): Promise<Served> {
-    const child = this.start(['serve', '--config', configuration, ...ANY_PORT], env);
+    const node = this.start(['serve', '--config', configuration, ...ANY_PORT], env);
+    const { child } = node;
     const log: LogLine[] = [];
     const lines = createInterface({ input: child.stderr! });
     // Errors are printed as plain text even with JSON output.
     lines.on('line', (line) => log.push(line.startsWith('{') ? (JSON.parse(line) as LogLine) : { event: line }));
-    const ended = once(child, 'exit') as Promise<[number | null]>;
-    const [first] = await Promise.race([
-      once(createInterface({ input: child.stdout! }), 'line') as Promise<[string]>,
-      ended.then(([code]) => Promise.reject(new Error(`it ended with ${code}: ${JSON.stringify(log)}`))),
-    ]);
+    const first = await node.firstLine();
     const served: Served = {
       process: child,
       first: JSON.parse(first) as Served['first'],
@@ -103,7 +100,7 @@ export class NodeHost {
       end: async (signal) => {
         this.#served.delete(served);
         child.kill(signal);
-        return (await ended)[0];
+        return (await node.exited).code;
       },
     };
     this.#served.add(served);

@@ -1,4 +1,4 @@
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -12,6 +12,7 @@ import { secretOf } from '@hypersync/registry-client';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { publish } from '../../../packages/delivery/publisher/src/publication/publish.ts';
 import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
+import { BackgroundProcess, runToCompletion } from '../../harness/process.ts';
 import { madeOnce, removeTree } from './shared.ts';
 
 const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
@@ -33,14 +34,7 @@ function bareEnvironment(): Record<string, string> {
 
 /** Runs a process and waits for it to exit. */
 export async function run(command: string, args: readonly string[], env: Record<string, string> = {}): Promise<Run> {
-  const child = spawn(command, args, {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...bareEnvironment(), ...env },
-  });
-  let [stdout, stderr] = ['', ''];
-  child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
-  const [code] = (await once(child, 'close')) as [number | null];
+  const { code, stdout, stderr } = await runToCompletion(command, args, { env: { ...bareEnvironment(), ...env } });
   let json: unknown = null;
   try {
     json = JSON.parse(stdout);
@@ -58,7 +52,7 @@ export function copyTree(from: string, to: string): void {
 /** A vendor with everything published and its installer bundle; all by the real programs. */
 export class Vendor {
   readonly folder: string;
-  #server: ChildProcess | null = null;
+  #server: BackgroundProcess | null = null;
 
   private constructor(folder: string) {
     this.folder = folder;
@@ -185,11 +179,10 @@ export class Vendor {
 
   async #serve(...where: readonly string[]): Promise<void> {
     const args = ['serve', '--tree', this.path('vendor', 'tree'), ...where, '--log-level', 'silent'];
-    const server = spawn(process.execPath, [join(CHECKOUT, 'registry/src/main.ts'), ...args], {
+    const server = new BackgroundProcess(process.execPath, [join(CHECKOUT, 'registry/src/main.ts'), ...args], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
-    const [first] = await Promise.race([once(server.stdout, 'data'), once(server, 'exit')]);
-    if (!Buffer.isBuffer(first)) throw new Error(`hyper-registry ended with ${first}`);
+    await server.firstLine();
     this.#server = server;
   }
 
@@ -197,7 +190,6 @@ export class Vendor {
     const server = this.#server;
     if (server === null) return;
     this.#server = null;
-    server.kill();
-    await once(server, 'close');
+    await server.stop();
   }
 }

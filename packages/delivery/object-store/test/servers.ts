@@ -1,12 +1,10 @@
 /** @file Starts SeaweedFS and Azurite on loopback, with throwaway credentials and without telemetry. */
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { toUtf8 } from '@hypersync/base';
+import { BackgroundProcess } from '../../../../test/harness/process.ts';
 import { installedOnDemand, TOOL_CACHE } from '../../../benchmark/src/on-demand.ts';
 import { freePort } from '../../../runtime/network/src/primitives/free-port.ts';
 import { openStore } from '../src/index.ts';
@@ -89,38 +87,34 @@ interface Launch {
 /** Runs a server and waits until it accepts a write. */
 async function run({ scheme, command, variables, directory, endpoint, ...launch }: Launch): Promise<StoreServer> {
   const [program = '', ...args] = command;
-  const child = spawn(program, args, {
+  const child = new BackgroundProcess(program, args, {
     cwd: directory,
     env: { PATH: process.env['PATH'], HOME: directory, TMPDIR: directory, ...variables },
     stdio: ['ignore', 'ignore', 'pipe'],
+    maxOutputLength: 4000,
   });
-  await once(child, 'spawn');
-  let log = '';
-  child.stderr.on('data', (chunk: Buffer) => (log = (log + chunk.toString()).slice(-4000)));
-  const closed = once(child, 'close');
   let locations = 0;
   const server: StoreServer = {
     endpoint,
     env: { ...launch.env, HYPERSYNC_STORE_ENDPOINT: endpoint },
     newLocation: () => `${scheme}://${BUCKET}/tree-${++locations}`,
     async [Symbol.asyncDispose]() {
-      child.kill('SIGKILL');
-      await closed;
+      await child.stop('SIGKILL');
       rmSync(directory, { recursive: true, force: true });
     },
   };
   const store = await openStore({ location: `${scheme}://${BUCKET}/ready`, env: server.env, attempts: 1 });
-  for (const deadline = performance.now() + START_MS; ; await delay(200)) {
-    try {
-      await launch.createBucket();
-      await store.put('ready', randomBytes(4096));
-      // A new SeaweedFS accepts a first write at once, but holds back others for about 15 seconds.
-      await store.put('nested/ready', randomBytes(4096));
-      return server;
-    } catch (cause) {
-      if (child.exitCode === null && performance.now() < deadline) continue;
-      await server[Symbol.asyncDispose]();
-      throw new Error(`${program} did not start:\n${log}`, { cause });
-    }
+  const write = async (): Promise<void> => {
+    await launch.createBucket();
+    await store.put('ready', randomBytes(4096));
+    // A new SeaweedFS accepts a first write at once, but holds back others for about 15 seconds.
+    await store.put('nested/ready', randomBytes(4096));
+  };
+  try {
+    await child.untilReady(write, { intervalMs: 200, timeoutMs: START_MS });
+    return server;
+  } catch (error) {
+    await server[Symbol.asyncDispose]();
+    throw error;
   }
 }

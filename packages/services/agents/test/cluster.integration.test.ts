@@ -1,9 +1,9 @@
-import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, fromUtf8, type HyperSyncError } from '@hypersync/base';
 import { jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { BackgroundProcess } from '../../../../test/harness/process.ts';
 import { freePort } from '../../../runtime/network/src/primitives/free-port.ts';
 import { openGateway, type AgentGateway } from '../src/index.ts';
 import { NatsServer } from './nats-server.ts';
@@ -21,12 +21,12 @@ async function open(first: NatsServer, ...others: NatsServer[]): Promise<AgentGa
 
 async function startProcess(...ids: string[]) {
   const program = `${import.meta.dirname}/gateway-process.ts`;
-  const child = spawn(process.execPath, [program, servers[0]!.url, ...ids], { stdio: ['ignore', 'pipe', 'inherit'] });
-  onTestFinished(() => void child.kill('SIGKILL'));
-  let output = '';
-  child.stdout.on('data', (text: Buffer) => (output += text.toString()));
-  await expect.poll(() => output, PATIENT).toContain('ready');
-  return { child, output: () => output };
+  const gateway = new BackgroundProcess(process.execPath, [program, servers[0]!.url, ...ids], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  onTestFinished(() => void gateway.child.kill('SIGKILL'));
+  await expect.poll(() => gateway.output(), PATIENT).toContain('ready');
+  return { child: gateway.child, output: () => gateway.output() };
 }
 
 const presenceOf = (gateway: AgentGateway, id: string) => async () => (await gateway.lookup(id))?.presence;

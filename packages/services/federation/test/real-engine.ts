@@ -1,5 +1,5 @@
 /** @file A private Docker engine in a temporary folder, and a registry on loopback for it to pull from. */
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   copyFileSync,
@@ -19,6 +19,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { sha256Hex } from '@hypersync/base';
+import { BackgroundProcess } from '../../../../test/harness/process.ts';
 import { engineAddressFrom } from '../src/containers/engine-address.ts';
 import { Engine } from '../src/containers/engine.ts';
 
@@ -52,15 +53,17 @@ export async function startRealEngine(cleanup: AsyncDisposableStack): Promise<Re
     ...`--bridge=none --iptables=false --ip-forward=false --ip-masq=false`.split(' '),
   ];
   const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' };
-  const daemon = spawn(DOCKERD, ['-H', host, ...flags], { env, stdio: ['ignore', 'ignore', 'pipe'] });
-  const output = text(daemon.stderr);
-  const exited = once(daemon, 'exit');
-  const stop = async (): Promise<unknown> => (daemon.kill(), exited);
-  cleanup.defer(async () => void (await stop()));
+  const daemon = new BackgroundProcess(DOCKERD, ['-H', host, ...flags], { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  cleanup.defer(async () => {
+    daemon.child.kill();
+    await daemon.exited;
+  });
 
   const engine = await connect(host, daemon);
-  if (engine === null)
-    return stop().then(async () => `dockerd did not start: ${(await output).trim().split('\n').at(-1)}`);
+  if (engine === null) {
+    await daemon.stop();
+    return `dockerd did not start: ${daemon.output().trim().split('\n').at(-1)}`;
+  }
   cleanup.defer(async () => {
     for (const { id } of await engine.containers({})) await engine.remove(id);
   });
@@ -72,9 +75,9 @@ export async function startRealEngine(cleanup: AsyncDisposableStack): Promise<Re
   return { host, registry };
 }
 
-async function connect(host: string, daemon: ChildProcess): Promise<Engine | null> {
+async function connect(host: string, daemon: BackgroundProcess): Promise<Engine | null> {
   const deadline = performance.now() + 60_000;
-  while (daemon.exitCode === null && performance.now() < deadline) {
+  while (daemon.isRunning && performance.now() < deadline) {
     try {
       return await Engine.connect(engineAddressFrom({ DOCKER_HOST: host }), 30_000);
     } catch (error) {
