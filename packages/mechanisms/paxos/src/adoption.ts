@@ -1,4 +1,4 @@
-/** The end of the prepare phase: the leader adopts a log and synchronizes the acceptors with it. */
+/** @file The end of the prepare phase: the leader adopts a log and synchronizes the acceptors with it. */
 import type { NodeId } from '@hypersync/interface';
 import { sameBallot } from './ballot.ts';
 import { sizeOfEntry } from './entry.ts';

@@ -1,4 +1,4 @@
-/** The leader's bookkeeping: its own log entries and the progress of each acceptor. */
+/** @file The leader's bookkeeping: its own log entries and the progress of each acceptor. */
 import type { NodeId } from '@hypersync/interface';
 import { sameBallot, type Ballot } from './ballot.ts';
 import { operationKey, sizeOfEntry, type Entry, type OperationId } from './entry.ts';

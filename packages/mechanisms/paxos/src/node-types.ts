@@ -1,4 +1,4 @@
-/** The records that a node keeps about its election, its leadership and the requests in progress. */
+/** @file The records that a node keeps about its election, its leadership and the requests in progress. */
 import type { Micros, NodeId, RejectReason, Ticket } from '@hypersync/interface';
 import type { Ballot } from './ballot.ts';
 import type { Entry, EntryKind } from './entry.ts';

@@ -1,4 +1,4 @@
-/** Log compaction: taking, sending and installing snapshots of the application state. */
+/** @file Log compaction: taking, sending and installing snapshots of the application state. */
 import {
   ByteWriter,
   coveredBy,

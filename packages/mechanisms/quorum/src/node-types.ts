@@ -1,4 +1,4 @@
-/** The records that a node keeps about operations, repairs and sealing in progress. */
+/** @file The records that a node keeps about operations, repairs and sealing in progress. */
 import type { Micros, NodeId, Ticket } from '@hypersync/interface';
 import type { Register } from './register.ts';
 

@@ -1,4 +1,4 @@
-/** The records that a node keeps about requests and transfers in progress. */
+/** @file The records that a node keeps about requests and transfers in progress. */
 import type { Micros, NodeId, RejectReason, Ticket } from '@hypersync/interface';
 import type { Configuration } from './configuration.ts';
 import type { EntryFields, EntryKind } from './entry.ts';

@@ -1,4 +1,4 @@
-/** The basic types that inputs, effects and mechanisms share. */
+/** @file The basic types that inputs, effects and mechanisms share. */
 
 /**
  * A node's name: 1 to 64 characters from `a-z 0-9 . _ -`, unique in its cluster. The transport authenticates it; a name
