@@ -73,6 +73,20 @@ describe('the normal case', () => {
     expect(cluster.values('n1')).toEqual(['x']);
   });
 
+  it('counts its own COMMIT towards a quorum only once it is durable', () => {
+    const cluster = new Cluster();
+    cluster.flushes = (id) => id !== 'n2';
+    // n2 receives the COMMITs of n1 and n3, so its own would complete the quorum.
+    cluster.passes = ({ from, message }) => from !== 'n4' || message.t !== 'COMMIT';
+    cluster.propose('n1', 'x');
+    cluster.settle();
+    expect(cluster.values('n4')).toEqual(['x']);
+    expect(cluster.values('n2')).toEqual([]);
+    cluster.flush('n2');
+    cluster.settle();
+    expect(cluster.values('n2')).toEqual(['x']);
+  });
+
   it('verifies as many votes as a quorum needs, not more', () => {
     const cluster = new Cluster(7);
     cluster.decide('n1', 'warm up');

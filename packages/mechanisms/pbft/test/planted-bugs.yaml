@@ -78,7 +78,7 @@
       countOwnCommit
   story: >-
     A replica counts its own COMMIT before its P entry is durable, and answers a client based on it.
-  run: { nodes: 4, attackers: [amnesiac], faults: { crash: 12, loss: 0.2 }, diskLatency: [100, 20000] }
+  run: { test: { file: test/normal-case.test.ts, name: counts its own COMMIT } }
 
 - id: prepared-claim-not-stored
   file: src/normal-case.ts
