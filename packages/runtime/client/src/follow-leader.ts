@@ -54,7 +54,7 @@ export class FollowLeader implements StoreConnection {
   }
 
   get address(): string | null {
-    return this.#current().address;
+    return this.#chooseConnection().address;
   }
 
   propose(request: ProposeRequest): Promise<CommittedAnswer> {
@@ -70,7 +70,7 @@ export class FollowLeader implements StoreConnection {
 
   watch(from?: ResumePosition): AsyncIterableIterator<ClientWatchEvent> {
     this.#watches = true;
-    return this.#current().watch(from);
+    return this.#chooseConnection().watch(from);
   }
 
   execute(request: StoreRequest, options: ExecuteOptions = {}): Promise<StoreResponse> {
@@ -79,7 +79,7 @@ export class FollowLeader implements StoreConnection {
   }
 
   watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
-    const connection = this.#current();
+    const connection = this.#chooseConnection();
     const watch = connection.watchKeys(request);
     return {
       [Symbol.asyncIterator]() {
@@ -91,7 +91,7 @@ export class FollowLeader implements StoreConnection {
   }
 
   status(): Promise<JsonValue> {
-    return this.#current().status();
+    return this.#chooseConnection().status();
   }
 
   /**
@@ -111,7 +111,7 @@ export class FollowLeader implements StoreConnection {
     for (const connection of [this.#first, ...this.#others.values()]) connection.close();
   }
 
-  #ask<T>(call: (connection: StoreConnection) => Promise<T>, connection = this.#current()): Promise<T> {
+  #ask<T>(call: (connection: StoreConnection) => Promise<T>, connection = this.#chooseConnection()): Promise<T> {
     return call(connection).catch((error: unknown) => {
       if (isNodeFailure(error)) {
         if (connection === this.#chosen) this.#chosen = this.#first;
@@ -121,7 +121,7 @@ export class FollowLeader implements StoreConnection {
     });
   }
 
-  #current(): StoreConnection {
+  #chooseConnection(): StoreConnection {
     if (this.#chosen.address === null) this.#chosen = this.#first;
     return this.#chosen;
   }
@@ -133,7 +133,7 @@ export class FollowLeader implements StoreConnection {
   }
 
   async #findLeader(): Promise<void> {
-    const { forwardsTo: leader } = await statusOf(this.#current());
+    const { forwardsTo: leader } = await statusOf(this.#chooseConnection());
     if (typeof leader !== 'string') return;
     for (const address of this.#addresses) {
       if (this.#closed || (await this.#tryAddress(address, leader))) return;

@@ -63,7 +63,7 @@ class WatchStream {
       const cancelReason = thrown instanceof RangeError ? thrown.message : reasonOf(thrown);
       return this.#send(exchange.backend.revision, { watchId: NO_WATCH, created: true, canceled: true, cancelReason });
     }
-    const watchId = request.watchId === 0n ? this.#freeId() : request.watchId;
+    const watchId = request.watchId === 0n ? this.#allocateId() : request.watchId;
     const send = (revision: number, response: WatchResponse): void => this.#send(revision, { ...response, watchId });
     const watch = new Watch(request, { exchange, range, progressMs: this.#progressMs, send });
     this.#watches.set(watchId, { watch, release: releaseQuota });
@@ -88,7 +88,7 @@ class WatchStream {
       throw new RangeError('mvcc: duplicate watch ID provided on the WatchStream');
   }
 
-  #freeId(): bigint {
+  #allocateId(): bigint {
     while (this.#watches.has(this.#nextId)) this.#nextId++;
     return this.#nextId++;
   }

@@ -6,7 +6,7 @@ function taken(members: readonly SnapshotSchedule[], decisions: number, value: U
   return members.map((member) => {
     const indices: number[] = [];
     for (let index = 1; index <= decisions; index++) {
-      if (!member.decided(index, value)) continue;
+      if (!member.countDecision(index, value)) continue;
       member.took(snapshot);
       indices.push(index);
     }
@@ -43,7 +43,7 @@ it('the log of a small state stays below 3 MiB, since the mechanism and the disk
 it('a snapshot counts as overdue after a long postponement', () => {
   const [member] = three();
   let index = 0;
-  const decide = (): boolean => member!.decided(++index, new Uint8Array(10));
+  const decide = (): boolean => member!.countDecision(++index, new Uint8Array(10));
   while (!decide());
   expect(member!.isLate).toBe(false);
   for (let i = 0; i < 10_000; i++) expect(decide()).toBe(true);

@@ -88,7 +88,7 @@ export class KeyTable {
   /** Durably stores the entries that are new or supersede known ones, and returns whether there were any. */
   merge(entries: readonly KeyEntry[]): Promise<boolean> {
     if (!entries.some((entry) => this.#isNews(entry))) return Promise.resolve(false);
-    return this.#inTurn(async () => {
+    return this.#enqueueWrite(async () => {
       const news = new Map<string, KeyEntry>();
       for (const entry of entries) if (this.#isNews(entry, news.get(entry.id))) news.set(entry.id, entry);
       const writes = new Map<number, Buffer>();
@@ -104,12 +104,12 @@ export class KeyTable {
   }
 
   async markComplete(): Promise<void> {
-    await this.#inTurn(() => this.#file.setComplete(true));
+    await this.#enqueueWrite(() => this.#file.setComplete(true));
     this.#isComplete = true;
   }
 
   async close(): Promise<void> {
-    await this.#inTurn(() => this.#file.close());
+    await this.#enqueueWrite(() => this.#file.close());
     this.#slots.fill(0);
   }
 
@@ -117,7 +117,7 @@ export class KeyTable {
     return known === undefined || supersedes(entry, known);
   }
 
-  #inTurn<T>(write: () => Promise<T>): Promise<T> {
+  #enqueueWrite<T>(write: () => Promise<T>): Promise<T> {
     const done = this.#lastWrite.then(write);
     this.#lastWrite = done.catch(() => {});
     return done;

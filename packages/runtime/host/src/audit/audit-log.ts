@@ -235,7 +235,7 @@ export class AuditLog {
     this.#isWriteDue = false;
     try {
       while (this.#buffer.length > 0) {
-        const file = await this.#fileFor(this.#buffer[0]!.number);
+        const file = await this.#openOrRotate(this.#buffer[0]!.number);
         const lines = this.#linesThatFit();
         const bytes = toUtf8(lines.join(''));
         await file.write(bytes, this.#tail.size);
@@ -261,7 +261,7 @@ export class AuditLog {
     return lines;
   }
 
-  async #fileFor(first: number): Promise<LogFile> {
+  async #openOrRotate(first: number): Promise<LogFile> {
     const { directory, files } = this.#deps;
     if (this.#tail.size >= LIMITS.auditFileBytes) {
       await this.#tail.file?.close();

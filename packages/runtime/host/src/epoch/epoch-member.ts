@@ -185,7 +185,7 @@ export class EpochMember {
       disk: this.#disk,
       keys,
       time,
-      port: this.#port(),
+      port: this.#openPort(),
     });
   }
 
@@ -285,7 +285,7 @@ export class EpochMember {
     this.#disk = await this.deps.openDisk(number);
   }
 
-  #port(): NodePort {
+  #openPort(): NodePort {
     const { events, send } = this.deps;
     const { signal } = (this.#incarnation = new AbortController());
     return {

@@ -52,7 +52,7 @@ export class InlineSnapshots implements Snapshots {
 
   applied(index: number, value: Uint8Array): void {
     const { descriptor, state } = this.#member;
-    const isDue = this.#schedule.decided(index, value);
+    const isDue = this.#schedule.countDecision(index, value);
     if (descriptor.capabilities.snapshot !== 'log' || !state.complete || !isDue || this.#deferForTransfer()) return;
     const snapshot = state.snapshot();
     this.#schedule.took(snapshot);

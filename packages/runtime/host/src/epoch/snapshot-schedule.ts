@@ -45,7 +45,7 @@ export class SnapshotSchedule {
   }
 
   /** Counts a decision and returns whether a snapshot is due. */
-  decided(index: number, value: Uint8Array): boolean {
+  countDecision(index: number, value: Uint8Array): boolean {
     this.#bytes += value.length + DECISION_BYTES;
     this.#decisions++;
     if (this.#overdue !== null) this.#overdue++;

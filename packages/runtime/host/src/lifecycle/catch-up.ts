@@ -258,7 +258,7 @@ export class CatchUp {
   }
 
   #startFetch(digest: string): void {
-    const source = this.#sourceOf(digest);
+    const source = this.#chooseSource(digest);
     if (source === null) return void (this.#fetch = null);
     const fetch: Fetch = { digest, source, parts: [], length: 0, silentMs: 0 };
     this.#fetch = fetch;
@@ -267,7 +267,7 @@ export class CatchUp {
   }
 
   /** Chooses a peer that has announced the digest, preferring one that has not timed out. */
-  #sourceOf(digest: string): NodeId | null {
+  #chooseSource(digest: string): NodeId | null {
     const announcing = [...this.#announcements].filter(
       ([id, announcement]) => announcement.digest === digest && !this.#badSources.has(id),
     );
@@ -286,7 +286,7 @@ export class CatchUp {
     fetch.silentMs += POLL_MS;
     if (fetch.silentMs >= GIVE_UP_MS) {
       this.#unresponsive.add(fetch.source);
-      if (this.#sourceOf(fetch.digest) !== fetch.source) return this.#startFetch(fetch.digest);
+      if (this.#chooseSource(fetch.digest) !== fetch.source) return this.#startFetch(fetch.digest);
       fetch.silentMs = 0;
     }
     if (fetch.silentMs % RESEND_MS === 0) this.#requestChunk(fetch);

@@ -324,7 +324,7 @@ export class Migration {
       this.#contacted.add(other);
       send(other, { t: 'prepare', id, epoch });
     }
-    if (all.includes(self)) answers.set(self, await this.#problemWith(to));
+    if (all.includes(self)) answers.set(self, await this.#runPreflight(to));
     // Do not wait for members that have disconnected: they did not get the request or cannot answer it.
     const silent = (): NodeId[] => others.filter((other) => !answers.has(other) && presence(other) === 'connected');
     await this.#waitFor(silent, PREPARE_MS, until).finally(() => this.#requests.delete(id));
@@ -390,7 +390,7 @@ export class Migration {
     if (waiting >= MAX_PENDING_PER_PEER) return this.#answer(from, id, 'has too many pending migration requests');
     this.#pendingByPeer.set(from, waiting + 1);
     this.#answering = this.#answering.then(async () => {
-      this.#answer(from, id, await this.#problemWithProposal(from, epoch));
+      this.#answer(from, id, await this.#preflightProposal(from, epoch));
       this.#pendingByPeer.set(from, this.#pendingByPeer.get(from)! - 1);
     });
   }
@@ -399,17 +399,17 @@ export class Migration {
     this.#deps.send(to, { t: 'ready', id, problem: problem.slice(0, 1000).toWellFormed() });
   }
 
-  async #problemWithProposal(from: NodeId, bytes: Uint8Array): Promise<string> {
+  async #preflightProposal(from: NodeId, bytes: Uint8Array): Promise<string> {
     try {
       const epoch = decodeEpoch(bytes, `The migration request from node "${from}"`);
       this.#peerPrepares.set(from, { at: performance.now(), epoch: epoch.number });
-      return await this.#problemWith(epoch);
+      return await this.#runPreflight(epoch);
     } catch (thrown) {
       return `cannot read the request: ${asClause(thrown as Error)}`;
     }
   }
 
-  async #problemWith(epoch: Epoch): Promise<string> {
+  async #runPreflight(epoch: Epoch): Promise<string> {
     try {
       await this.#deps.preflight(epoch);
       return '';

@@ -28,7 +28,11 @@ export class InvariantChecker {
 
   check(inputs: readonly Input[], { effects, status }: StepReply): string[] {
     for (const input of inputs) if ('ticket' in input) this.#open.add(input.ticket);
-    const violations = [...this.#tokens(effects), ...this.#decisions(effects), ...this.#answers(effects)];
+    const violations = [
+      ...this.#checkTokens(effects),
+      ...this.#checkDecisions(effects),
+      ...this.#checkAnswers(effects),
+    ];
     if (effects.sealed !== null) {
       if (this.#sealed) violations.push('ends the epoch twice');
       this.#sealed = true;
@@ -40,7 +44,7 @@ export class InvariantChecker {
     return violations;
   }
 
-  #tokens({ persist, crypto, send }: Effects): string[] {
+  #checkTokens({ persist, crypto, send }: Effects): string[] {
     const violations: string[] = [];
     for (const token of [...persist, ...crypto].map((effect) => effect.token).sort((a, b) => a - b)) {
       if (token <= this.#token) violations.push(`uses operation ID ${token} after ${this.#token}`);
@@ -53,7 +57,7 @@ export class InvariantChecker {
     return violations;
   }
 
-  #decisions({ deliver, install }: Effects): string[] {
+  #checkDecisions({ deliver, install }: Effects): string[] {
     const violations: string[] = [];
     if (install !== null) this.#applied = install.index;
     for (const decision of deliver) {
@@ -63,12 +67,12 @@ export class InvariantChecker {
       if (position.index !== this.#applied + 1)
         violations.push(`delivers decision ${position.index} after decision ${this.#applied}`);
       this.#applied = position.index;
-      violations.push(...this.#agreement(`${position.epoch}/${position.index}`, decision));
+      violations.push(...this.#checkAgreement(`${position.epoch}/${position.index}`, decision));
     }
     return violations;
   }
 
-  #agreement(logPosition: string, { session, sequence, key, value }: Decision): string[] {
+  #checkAgreement(logPosition: string, { session, sequence, key, value }: Decision): string[] {
     if (this.#decided === null) return [];
     const digest = sha256Hex(Buffer.concat([Buffer.from(JSON.stringify([session, sequence, key])), value]));
     const other = this.#decided.get(logPosition);
@@ -78,7 +82,7 @@ export class InvariantChecker {
       : [`disagrees with node "${other.node}" on decision ${logPosition}`];
   }
 
-  #answers({ resolve }: Effects): string[] {
+  #checkAnswers({ resolve }: Effects): string[] {
     const violations: string[] = [];
     for (const { ticket, outcome } of resolve) {
       if (!this.#open.delete(ticket)) violations.push(`answers request ${ticket} twice, or without having received it`);

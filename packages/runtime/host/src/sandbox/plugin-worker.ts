@@ -110,9 +110,9 @@ export class PluginWorker {
     const slot = this.#nextSlot++;
     // Copy the verified bytes, because transferring them to the worker would detach the caller's buffer.
     const bytes = new Uint8Array(plugin);
-    const id = this.#newId();
+    const id = this.#allocateId();
     this.#post({ t: 'open', id, slot, plugin: bytes }, bytes);
-    const reply = await this.#replyTo(id, `Loading plugin "${name}"`, this.#limits.loadTimeoutMs);
+    const reply = await this.#awaitReply(id, `Loading plugin "${name}"`, this.#limits.loadTimeoutMs);
     if (reply.t === 'refused') {
       const output = reply.output === '' ? '' : `: ${JSON.stringify(reply.output)}`;
       throw new HyperSyncError(
@@ -146,7 +146,7 @@ export class PluginWorker {
     bytes: Uint8Array,
     transfer: boolean,
   ): Promise<Uint8Array> {
-    const call = { id: this.#newId(), slot, operation: OPERATIONS[operation], bytes };
+    const call = { id: this.#allocateId(), slot, operation: OPERATIONS[operation], bytes };
     const isIdle = this.#ended === null && this.#waiting.size === 0;
     const fastReply = isIdle && operation === 'step' ? this.#channel.call(call) : 'closed';
     if (typeof fastReply !== 'string') return contentOf(fastReply, name, operation);
@@ -158,18 +158,18 @@ export class PluginWorker {
       const own = transfer ? bytes : new Uint8Array(bytes);
       this.#post({ t: 'call', ...call, bytes: own }, own);
     }
-    const reply = await this.#replyTo(call.id, `The ${operation} call to plugin "${name}"`, limitMs);
+    const reply = await this.#awaitReply(call.id, `The ${operation} call to plugin "${name}"`, limitMs);
     if (reply.t !== 'bytes') throw callFailed(name, operation, 'it produced no reply');
     return contentOf(reply.bytes, name, operation);
   }
 
   #close(slot: number): void {
-    const id = this.#newId();
+    const id = this.#allocateId();
     this.#post({ t: 'close', id, slot });
-    this.#replyTo(id, 'Closing a sandbox', this.#limits.stepTimeoutMs).catch(() => {});
+    this.#awaitReply(id, 'Closing a sandbox', this.#limits.stepTimeoutMs).catch(() => {});
   }
 
-  #newId(): number {
+  #allocateId(): number {
     this.#lastId = (this.#lastId + 1) & 0x7fff_ffff;
     return this.#lastId;
   }
@@ -180,7 +180,7 @@ export class PluginWorker {
     this.#worker.postMessage(request, transferred === undefined ? [] : [transferred.buffer as ArrayBuffer]);
   }
 
-  #replyTo(id: number, what: string, limitMs: number): Promise<WorkerReply> {
+  #awaitReply(id: number, what: string, limitMs: number): Promise<WorkerReply> {
     if (this.#ended !== null) return Promise.reject(this.#ended);
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { what, limitMs, resolve, reject });

@@ -86,7 +86,7 @@ export class IndexFile {
       this.#sql = Object.fromEntries(prepared) as Record<keyof typeof STATEMENTS, StatementSync>;
     } catch (thrown) {
       this.#database.close();
-      throw this.#failure(thrown);
+      throw this.#handleFailure(thrown);
     }
   }
 
@@ -163,7 +163,7 @@ export class IndexFile {
       worker.unref();
     } catch (thrown) {
       this.#checkpointer = null;
-      throw this.#failure(thrown);
+      throw this.#handleFailure(thrown);
     }
   }
 
@@ -198,12 +198,12 @@ export class IndexFile {
     try {
       return statement();
     } catch (thrown) {
-      throw this.#failure(thrown);
+      throw this.#handleFailure(thrown);
     }
   }
 
   /** Deletes a corrupt file at once. Otherwise every restart would open it and fail in the same way. */
-  #failure(thrown: unknown): HyperSyncError {
+  #handleFailure(thrown: unknown): HyperSyncError {
     const { errcode = 0 } = thrown as { errcode?: number };
     if (!DAMAGE_CODES.includes(errcode & 0xff)) return storageError(thrown, `Cannot use ${this.#path}`);
     IndexFile.remove(this.#path);

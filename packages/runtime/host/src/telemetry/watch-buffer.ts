@@ -66,7 +66,7 @@ export class WatchBuffer {
     else {
       if (event.type === 'sealed') this.#sealed(event.end);
       if (event.type === 'epoch') this.#expect({ epoch: event.epoch, index: 1 });
-      this.#segmentFor(ENTRY_BYTES).entries.push(event);
+      this.#reserveSpace(ENTRY_BYTES).entries.push(event);
     }
     this.#wake();
   }
@@ -182,7 +182,7 @@ export class WatchBuffer {
     const { position, value, certificate } = decision;
     const isOrdered = position.class === 'total-order';
     if (isOrdered) this.#expect(position);
-    const { entries, decisions } = this.#segmentFor(ENTRY_BYTES + value.length + certificate.length);
+    const { entries, decisions } = this.#reserveSpace(ENTRY_BYTES + value.length + certificate.length);
     entries.push(applied ? decisions.length : -1 - decisions.length);
     writeDecision(decisions, decision);
     if (isOrdered) this.#next = { epoch: position.epoch, index: position.index + 1 };
@@ -199,12 +199,12 @@ export class WatchBuffer {
   #expect({ epoch, index }: LogPosition): void {
     if (!isBefore(this.#next, { epoch, index })) return;
     this.#next = { epoch, index };
-    this.#segmentFor(ENTRY_BYTES).entries.push({ type: 'bearing', next: this.#next, missed: true });
+    this.#reserveSpace(ENTRY_BYTES).entries.push({ type: 'bearing', next: this.#next, missed: true });
     this.#contiguous = { number: this.end, next: this.#next };
   }
 
   /** Returns the segment for the next entry. When the newer segment is full, the older one is evicted as a whole. */
-  #segmentFor(bytes: number): Segment {
+  #reserveSpace(bytes: number): Segment {
     if (this.#newer.bytes + bytes > LIMITS.journalBytes / 2) {
       const decisions = this.#older?.decisions ?? newWriter();
       decisions.reset();

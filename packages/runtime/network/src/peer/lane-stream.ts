@@ -38,7 +38,7 @@ export class LaneStream implements FrameReader {
     limits: { readonly queueBytes: number; readonly messageBytes: number },
     listener: LaneListener,
   ) {
-    this.#writer = new FrameWriter(stream, () => this.#frame());
+    this.#writer = new FrameWriter(stream, () => this.#takeFrame());
     this.#time = time;
     this.#listener = listener;
     this.#outbox = new Outbox(limits.queueBytes);
@@ -98,7 +98,7 @@ export class LaneStream implements FrameReader {
     this.#listener.heartbeat();
   }
 
-  #frame(): Buffer | null {
+  #takeFrame(): Buffer | null {
     const beat = { ping: this.#ping, pong: this.#pong };
     const parts = this.#outbox.take();
     this.#ping = this.#pong = null;

@@ -12,7 +12,7 @@ export class BatchWriter {
   size = 0;
 
   constructor(stream: FrameStream) {
-    this.#writer = new FrameWriter(stream, () => this.#frame());
+    this.#writer = new FrameWriter(stream, () => this.#takeFrame());
   }
 
   /** Queues a copy of a message. A message larger than a frame is sent on its own. */
@@ -42,7 +42,7 @@ export class BatchWriter {
     for (const resolve of this.#waiters.splice(0)) resolve();
   }
 
-  #frame(): Buffer | null {
+  #takeFrame(): Buffer | null {
     if (this.size === 0) return null;
     const frame = this.#full.shift() ?? Buffer.from(this.#last.written());
     this.size -= frame.length;

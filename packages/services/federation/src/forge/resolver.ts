@@ -112,11 +112,11 @@ export class Resolver {
     const { leader, term } = environment;
     const answer = { ...summaryOf(environment), instanceId: leader?.heartbeat.instanceId ?? null };
     const asksItself = leader !== null && leader === environment.find(asker);
-    return { ...answer, lease: asksItself ? await this.#lease(leader, term) : null };
+    return { ...answer, lease: asksItself ? await this.#issueLease(leader, term) : null };
   }
 
   /** A lease lasts until its holder would become stale. */
-  async #lease(leader: Member, term: number): Promise<Lease> {
+  async #issueLease(leader: Member, term: number): Promise<Lease> {
     const { heartbeat } = leader;
     const expiresInMs = Math.floor(staleAt(leader) - this.#deps.monotonic.now());
     let issued = this.#tokens.get(heartbeat);

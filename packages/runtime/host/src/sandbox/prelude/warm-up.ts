@@ -88,7 +88,7 @@ class WarmUpCluster {
    * nothing to do.
    */
   step(): boolean {
-    const next = this.#waiting.shift() ?? this.#nextDeadline();
+    const next = this.#waiting.shift() ?? this.#advanceToDeadline();
     if (next === null) return false;
     const [id, input] = next;
     this.steps++;
@@ -103,7 +103,7 @@ class WarmUpCluster {
     return true;
   }
 
-  #nextDeadline(): readonly [NodeId, Input] | null {
+  #advanceToDeadline(): readonly [NodeId, Input] | null {
     let first: { readonly id: NodeId; readonly at: number } | null = null;
     for (const [id, at] of this.#deadlines) if (at !== null && (first === null || at < first.at)) first = { id, at };
     if (first === null) return null;

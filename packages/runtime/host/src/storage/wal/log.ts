@@ -96,7 +96,7 @@ export class Log {
     }
     // Fill a segment only once the next one exists. Recovery can then treat a full last segment as proof that a file is
     // missing.
-    if (end >= capacity) await this.#following();
+    if (end >= capacity) await this.#ensureSpare();
     const began = performance.now();
     if (file.writeSync !== undefined && this.#policy.isInline(record.length)) file.writeSync(record, this.#offset);
     else await file.write(record, this.#offset);
@@ -108,13 +108,13 @@ export class Log {
   /** Switches to the next segment. */
   async next(): Promise<void> {
     const full = this.#active;
-    this.#active = await this.#following();
+    this.#active = await this.#ensureSpare();
     this.#offset = SECTOR;
     this.#spare = null;
     await full.file.close();
   }
 
-  async #following(): Promise<Open> {
+  async #ensureSpare(): Promise<Open> {
     // If preallocation failed earlier, try again: disk space may have been freed.
     const spare = await this.#spare?.catch(() => null);
     return spare ?? (this.#spare = prepareSegment(this.#options, this.#active.number + 1));
