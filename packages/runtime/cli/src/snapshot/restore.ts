@@ -65,9 +65,10 @@ export async function restoreSnapshot(
   const { head, sha256, survey } = source;
   checkKeyLength(source, LIMITS.storeKeyBytes);
   const id = 1 + Number.parseInt(sha256.slice(0, 12), 16);
-  const offset = await begin(context, client, { type: 'restore-begin', id, exact, revision: head.revision ?? 0 });
-  if (typeof offset === 'string') await writeEachKey(context, client, source, offset);
+  const start = await begin(context, client, { type: 'restore-begin', id, exact, revision: head.revision ?? 0 });
+  if (start.kind === 'key-by-key') await writeEachKey(context, client, source, start.reason);
   else {
+    const { offset } = start;
     if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
     const length = await new Upload(client, id, offset).send(encoded(entriesIn(context, source.file, source)));
     await client.execute({ type: 'restore-commit', id, length });
@@ -75,23 +76,30 @@ export async function restoreSnapshot(
   }
   if (survey.withSiblings > 0)
     context.report.note(`Keys with several values: ${survey.withSiblings}. The last value of each was restored.`);
-  return { atomic: typeof offset === 'number' };
+  return { atomic: start.kind === 'atomic' };
 }
 
-/** Returns the offset from which to send, or for a merge that cannot be atomic, the reason. */
+/** How a restore proceeds: as one upload from `offset`, or key by key if a merge cannot be atomic. */
+type RestoreStart =
+  | { readonly kind: 'atomic'; readonly offset: number }
+  | { readonly kind: 'key-by-key'; readonly reason: string };
+
+/** Asks the cluster to begin an atomic restore, and waits if another one is in the way. */
 async function begin(
   { environment, report }: Context,
   client: Client,
   request: RestoreBeginRequest,
-): Promise<number | string> {
+): Promise<RestoreStart> {
   for (let waitedMs = 0; ; waitedMs += MERGE_POLL_MS) {
     try {
-      return (await client.execute(request)).offset;
+      const { offset } = await client.execute(request);
+      return { kind: 'atomic', offset };
     } catch (thrown) {
       const { code, message, hint } = errorFrom(thrown);
-      if (code === codes.clientForbidden && !request.exact) return 'without the admin role';
+      if (code === codes.clientForbidden && !request.exact)
+        return { kind: 'key-by-key', reason: 'without the admin role' };
       if (code === codes.unsupportedOperation) {
-        if (!request.exact) return 'on this cluster';
+        if (!request.exact) return { kind: 'key-by-key', reason: 'on this cluster' };
         throw new HyperSyncError(code, `This cluster cannot restore with --exact. ${message}`, {
           hint: `${hint} Or merge the file, without --exact.`,
         });

@@ -89,9 +89,9 @@ export class Policy {
     const spans = new Map<string, readonly Span[]>();
     for (const rule of rules) {
       if (!rule.actions.has(action) || closed.has(rule) || !rule.subjects.some(isSubject)) continue;
-      const covered = spansOf(rule, listed?.tenant, address);
-      if (typeof covered === 'string') return new Table([], () => failure(rule, covered));
-      spans.set(rule.name, covered);
+      const coverage = coverageOf(rule, listed?.tenant, address);
+      if (coverage.kind === 'unknown') return new Table([], () => failure(rule, coverage.reason));
+      spans.set(rule.name, coverage.spans);
     }
     return new Table([...spans.values()].flat(), (key) =>
       this.#enforce(subjects, (rule) => spans.get(rule)?.some(({ start, end }) => start <= key && key < end) === true),
@@ -109,20 +109,28 @@ function failure(rule: Rule | null, error: string): Verdict {
   return { allowed: false, reason: 'error', rule, error };
 }
 
-/** Returns the keys that a rule covers for a client, or the reason why that cannot be determined. */
-function spansOf(rule: Rule, tenant: string | undefined, address = ''): readonly Span[] | string {
+/** The keys that a rule covers for a client, or the reason why that cannot be determined. */
+type Coverage =
+  | { readonly kind: 'known'; readonly spans: readonly Span[] }
+  | { readonly kind: 'unknown'; readonly reason: string };
+
+const NO_KEYS: Coverage = { kind: 'known', spans: [] };
+
+function coverageOf(rule: Rule, tenant: string | undefined, address = ''): Coverage {
   const { tenants, networks, exceptNetworks, prefixes } = rule;
   if (tenants !== undefined && (tenant === undefined || !(tenants.includes(tenant) || tenants.includes('*'))))
-    return [];
+    return NO_KEYS;
   if (networks !== undefined || exceptNetworks !== undefined) {
     const ip = address.replace(/%.*/, '');
-    if (isIP(ip) === 0) return 'the source address is unknown';
+    if (isIP(ip) === 0) return { kind: 'unknown', reason: 'the source address is unknown' };
     const family = isIP(ip) === 4 ? 'ipv4' : 'ipv6';
-    if (networks?.check(ip, family) === false || exceptNetworks?.check(ip, family) === true) return [];
+    if (networks?.check(ip, family) === false || exceptNetworks?.check(ip, family) === true) return NO_KEYS;
   }
-  if (prefixes === undefined) return [EVERY_KEY];
-  if (tenant === undefined && prefixes.some((prefix) => prefix.includes(TENANT))) return 'the client has no tenant';
-  return prefixes.map((prefix) => spanOfPrefix(prefix.replaceAll(TENANT, tenant ?? '')));
+  if (prefixes === undefined) return { kind: 'known', spans: [EVERY_KEY] };
+  if (tenant === undefined && prefixes.some((prefix) => prefix.includes(TENANT)))
+    return { kind: 'unknown', reason: 'the client has no tenant' };
+  const spans = prefixes.map((prefix) => spanOfPrefix(prefix.replaceAll(TENANT, tenant ?? '')));
+  return { kind: 'known', spans };
 }
 
 /**
