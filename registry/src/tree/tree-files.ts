@@ -131,5 +131,6 @@ async function identityOf(path: string): Promise<string> {
 }
 
 async function namesIn(folder: string): Promise<readonly string[]> {
+  // A folder may be absent, or vanish while a publication replaces it.
   return (await readdir(folder).catch((): string[] => [])).sort();
 }

@@ -1,9 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { abortable } from './abort.ts';
 import type { KeyValueStore, ListOptions } from './key-value-store.ts';
 import { keyBytes, type Entry, type Keys } from './keys.ts';
 import { isTransient } from './retry.ts';
+
+const onWatchFailed = bestEffortErrorHandler('Watching the queue of a lock');
 
 /** How long a watch is trusted. A Byzantine node could withhold an event, so the keys are then read again. */
 const RECHECK_MS = 10_000;
@@ -73,7 +76,8 @@ export class LockQueue {
     const timer = setTimeout(() => void watch.return?.(), RECHECK_MS);
     try {
       for await (const { changes } of watch) if (changes.length > 0) return;
-    } catch {
+    } catch (thrown) {
+      if (signal?.aborted !== true) onWatchFailed(thrown);
       await sleep(PAUSE_MS);
     } finally {
       clearTimeout(timer);

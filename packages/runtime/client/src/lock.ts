@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Comparison } from '@hypersync/kv-model';
 import { abortable } from './abort.ts';
 import type { KeyValueStore } from './key-value-store.ts';
@@ -9,6 +10,8 @@ import type { LockQueue } from './lock-queue.ts';
 import type { CommandOptions } from './store-access.ts';
 import { compare, op } from './transaction.ts';
 import type { Writable } from './value.ts';
+
+const onLeaveFailed = bestEffortErrorHandler('Leaving the queue of a lock');
 
 export interface LockOptions {
   /** How long the lock outlives a holder that has died, in seconds. @default 60 */
@@ -63,7 +66,11 @@ export class Lock implements AsyncDisposable {
       void lock.#monitor(heldAt);
       return lock;
     } catch (error) {
-      const left = granted.then((late) => late.revoke({ timeoutMs: LEAVE_TIMEOUT_MS })).catch(() => {});
+      // A failed grant leaves nothing to revoke, and a lease that cannot be revoked expires.
+      const left = granted.then(
+        (late) => late.revoke({ timeoutMs: LEAVE_TIMEOUT_MS }).catch(onLeaveFailed),
+        () => {},
+      );
       if (lease !== undefined) await left;
       throw error;
     }

@@ -47,6 +47,7 @@ export const selectMechanism: Handler = async ({ body, caller }, context) => {
     await select({ mechanism, config });
   } catch (thrown) {
     const { code } = errorFrom(thrown);
+    // Ignore an audit failure here, because the caller needs the selection's own error.
     await audit?.record({ by, event: 'mechanism.refused', facts: { mechanism, code } }).catch(() => undefined);
     throw thrown;
   }

@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
 import { EpochCertifier } from '../epoch/certifier.ts';
@@ -21,6 +22,8 @@ import { Preloader } from './preload.ts';
 import { nextEpochEntry, proposeInitialState } from './state-transfer.ts';
 import { exportState } from './state-export.ts';
 import { Supervisor } from './supervisor.ts';
+
+const onLastFlushFailed = bestEffortErrorHandler('Storing the log marks of peers');
 
 /**
  * Takes a node from epoch to epoch. One epoch is current at a time; the previous one keeps running while a slower peer
@@ -216,7 +219,7 @@ export class EpochManager {
     await this.#transport?.close({ drainMs });
     await this.state.close();
     // The peers' log marks are only a safeguard, so a disk that cannot store them must not prevent the stop.
-    await this.#deps.storage.storageIds.flush().catch(() => {});
+    await this.#deps.storage.storageIds.flush().catch(onLastFlushFailed);
   }
 
   async #load(genesis: Genesis): Promise<EpochMember> {

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { AbiWriter, encodeInit, type Inheritance, type KeyedValues, type MechanismInit } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
 import { importError, importState } from '../epoch/state-import.ts';
@@ -6,6 +7,8 @@ import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { checkConfig } from '../plugins/config.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { Disk } from '../storage/disk.ts';
+
+const onReleaseFailed = bestEffortErrorHandler('Releasing a preloaded sandbox or disk');
 
 /** How long preloaded resources are kept for an epoch that does not start. */
 const EXPIRY_MS = 60_000;
@@ -172,10 +175,17 @@ function initOf({ number, members, config }: Epoch): MechanismInit {
 }
 
 async function releaseRealm(preloaded: PreloadedRealm | null, reason: HyperSyncError): Promise<void> {
-  await preloaded?.opening.then((realm) => realm.release(reason)).catch(() => {});
+  // If opening failed, there is nothing to release.
+  const realm = await preloaded?.opening.catch(() => null);
+  try {
+    await realm?.release(reason);
+  } catch (thrown) {
+    onReleaseFailed(thrown);
+  }
 }
 
-/** Closes an unused disk and ignores errors. */
+/** Closes an unused disk, if it could be opened. */
 async function closeDisk(disk: Promise<Disk> | undefined): Promise<void> {
-  await disk?.then((one) => one.close()).catch(() => {});
+  const opened = await disk?.catch(() => null);
+  await opened?.close().catch(onReleaseFailed);
 }

@@ -11,6 +11,7 @@ export interface StateUsage {
 /** A mechanism that holds its own state reports `stateBytes` and `quotaBytes` in its status. */
 export async function stateUsageOf({ descriptor, state, genesis, driver }: EpochMember): Promise<StateUsage | null> {
   if (descriptor.guarantee !== 'total-order') {
+    // A mechanism that cannot answer has failed or stopped, which the node reports by itself.
     const { stateBytes: bytes, quotaBytes } = (await driver.status().catch(() => null))?.detail ?? {};
     return typeof bytes === 'number' && typeof quotaBytes === 'number' ? { bytes, quotaBytes } : null;
   }

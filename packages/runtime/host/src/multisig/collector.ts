@@ -75,6 +75,7 @@ export class Collector {
   async #requestFrom(signer: string): Promise<void> {
     const { ask, stats, now } = this.#deps;
     this.#asked.add(signer);
+    // A signer that is unreachable or refuses can be asked again.
     const signature = await ask(signer, toUtf8(statementText(this.#certified))).catch(() => null);
     if (signature === null) return void this.#asked.delete(signer);
     const check = this.#manager.addPartialSignature(this.#digest, { signer, signature });

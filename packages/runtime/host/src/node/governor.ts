@@ -1,3 +1,4 @@
+import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { WHOLE } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
@@ -9,7 +10,6 @@ import { Alarm, type Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
 import { Store } from '../store/store.ts';
 import type { StoreHost } from './store-host.ts';
-import { backgroundErrorHandler } from '../primitives/background-errors.ts';
 
 const TICK_MS = 1000;
 const REPORTS_PER_EPOCH = 10;

@@ -52,6 +52,7 @@ export interface NodeReport {
 
 /** Builds a node's status report. It also works for a node whose mechanism has failed. */
 export async function reportOf(node: Node): Promise<Required<NodeReport>> {
+  // If the mechanism fails during this call, the report shows that as `fault`.
   const status = (node.ended ?? node.fault) === null ? await node.status().catch(() => null) : null;
   const state = (node.ended ?? node.fault) === null ? await stateUsageOf(node.member) : null;
   const { descriptor, epoch, member, leader, health } = node;

@@ -1,3 +1,4 @@
+import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { Alarm, type Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
 import type { InternalCommand } from '../store/command.ts';
@@ -5,7 +6,6 @@ import type { Lease } from '../store/leases.ts';
 import { Store } from '../store/store.ts';
 import type { StoreState } from '../store/store-state.ts';
 import type { StoreHost } from './store-host.ts';
-import { backgroundErrorHandler } from '../primitives/background-errors.ts';
 
 const TICK_MS = 100;
 /** How long the other members leave a task to the leader, where one proposal is enough. */

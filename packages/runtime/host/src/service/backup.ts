@@ -1,11 +1,14 @@
 /** @file Streams the built-in store as a snapshot file, at one revision and without holding up writes. */
 import { randomInt } from 'node:crypto';
 import { codes, isHyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { keyAfter, type KeyEntry } from '@hypersync/kv-model';
 import type { Node } from '../node/node.ts';
 import { endOfTurn } from '../primitives/time.ts';
 import { SnapshotWriter, type SnapshotHead } from '../state/saved-state.ts';
 import { localPage, localState } from './local-store.ts';
+
+const onHoldFailed = bestEffortErrorHandler('Updating the lease of a backup');
 
 /** How long the history is held for a backup that has stalled or was interrupted. */
 const HOLD_SECONDS = 600;
@@ -82,7 +85,7 @@ async function* textOf(node: Node, head: SnapshotHead | null, cursor: BackupCurs
   const { revision, hold, skip } = cursor;
   // A failure is harmless: every page checks its revision, and the lease expires by itself.
   const updateHold = async (type: 'keep-alive' | 'revoke'): Promise<void> => {
-    if (hold !== undefined) await node.store.execute({ type, lease: hold }).catch(() => undefined);
+    if (hold !== undefined) await node.store.execute({ type, lease: hold }).catch(onHoldFailed);
   };
   const writer = new SnapshotWriter();
   if (head !== null) yield writer.header(head);

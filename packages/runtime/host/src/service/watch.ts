@@ -1,6 +1,9 @@
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { ResumePosition } from '@hypersync/network';
 import type { Node } from '../node/node.ts';
 import { isBefore, type WatchItem, type WatchReader } from '../telemetry/watch-buffer.ts';
+
+const onCatchUpFailed = bestEffortErrorHandler('Catching up for a watch');
 
 /** The iterator of one watch. It ends when the node stops or `return` is called, even during a pending `next`. */
 export type NodeWatch = AsyncIterableIterator<WatchItem> & Pick<WatchReader, 'return'>;
@@ -79,7 +82,8 @@ async function catchUp(node: Node): Promise<boolean> {
   try {
     await node.read('');
     return true;
-  } catch {
+  } catch (thrown) {
+    onCatchUpFailed(thrown);
     return false;
   }
 }

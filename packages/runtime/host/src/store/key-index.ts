@@ -1,10 +1,10 @@
+import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { endOfTurn } from '../primitives/time.ts';
 import { IndexFile } from './index-file.ts';
 import { Memtable, merged, type Bounds, type IndexEntry } from './memtable.ts';
 import { versionOf, type Key, type Version } from './record.ts';
 import type { Segment, SegmentLog } from './segment-log.ts';
 import type { Geometry } from './settings.ts';
-import { backgroundErrorHandler } from '../primitives/background-errors.ts';
 
 /** Rows written per turn of the event loop, which takes about 10 ms. */
 const SLICE_ROWS = 2048;

@@ -109,6 +109,7 @@ export class ClientLink {
       try {
         this.#owner.received(plainView(frame));
       } catch {
+        // The frame is malformed. Closing the stream fails the pending requests.
         close();
       }
     });

@@ -96,6 +96,7 @@ class EngineHandover implements Handover {
   async start(): Promise<void> {
     const { engine: address, log } = this.#options;
     if (address === null) return log('info', 'Container handover is off.', { reason: this.#offReason });
+    // `#connect` logs its failure, and `#watch` tries again.
     await this.#connect(address).catch(() => {});
     this.#watching = this.#watch(address);
   }

@@ -1,10 +1,13 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { compare, op, type Client, type Entry, type Lease, type Lock } from '@hypersync/client';
 import { abortable } from '@hypersync/client/abort';
 import { isTransient } from '@hypersync/client/retry';
 import type { Peer } from './election.ts';
 import type { Settings } from './settings.ts';
 import { pause } from './waiting.ts';
+
+const onWatchFailed = bestEffortErrorHandler('Watching the election');
 
 /** What an agent publishes about itself, both as a candidate and in the queue of the lock. */
 export interface Registration extends Peer {
@@ -112,7 +115,8 @@ export class CandidateRegister {
     const timer = setTimeout(() => void watch.return?.(), Math.min(waitMs, RECHECK_MS));
     try {
       for await (const { changes } of watch) if (changes.length > 0) return;
-    } catch {
+    } catch (thrown) {
+      if (!signal.aborted) onWatchFailed(thrown);
       await pause(RETRY_MS, signal);
     } finally {
       clearTimeout(timer);

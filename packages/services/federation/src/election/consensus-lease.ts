@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Client } from '@hypersync/client';
 import { abortable } from '@hypersync/client/abort';
 import { isTransient } from '@hypersync/client/retry';
@@ -9,6 +10,8 @@ import type { ConsensusLeaseOptions, Election, Peer } from './election.ts';
 import { ForgeSession } from './forge-session.ts';
 import { settingsOf, type Settings } from './settings.ts';
 import { pause } from './waiting.ts';
+
+const onRevokeFailed = bestEffortErrorHandler('Revoking the lease of a candidate');
 
 const DEFAULT_TTL_SECONDS = 10;
 /** The pause before joining again after an outage. After a refusal, the agent waits for one TTL. */
@@ -109,8 +112,12 @@ export class ConsensusLeaseElection implements Election {
   async #runCandidacy(onJoined: () => void): Promise<never> {
     const { ttlSeconds } = this.#register.self;
     const granted = this.#client.leases.grant(ttlSeconds, { timeoutMs: ttlSeconds * 1000 });
+    // A failed grant is thrown below, and a lease that cannot be revoked expires.
     const revoke = (): Promise<void> =>
-      granted.then((lease) => lease.revoke({ timeoutMs: RELEASE_TIMEOUT_MS })).catch(() => {});
+      granted.then(
+        (lease) => lease.revoke({ timeoutMs: RELEASE_TIMEOUT_MS }).catch(onRevokeFailed),
+        () => {},
+      );
     const lease = await abortable(granted, this.#stopping.signal).catch((error: unknown) => {
       void revoke();
       throw error;
