@@ -3,12 +3,12 @@ import type { MechanismPlugin } from '@hypersync/interface';
 import { loadCatalog } from '@hypersync/manifest';
 import { campaignRun, runSimulation } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../strict.ts';
+import { IS_LONG } from '../strict.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
 type Config = Readonly<Record<string, unknown>>;
 
-const SEEDS = IS_STRICT ? 3 : 1;
+const SEEDS = IS_LONG ? 3 : 1;
 const CHANGES = 4;
 const FACTORS = [0.01, 0.1, 0.25, 0.5, 2, 4, 10, 100];
 const SMALL = [0, 1, 2];

@@ -1,5 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { explore, FAULT_KINDS, runCampaign, worldOf } from '@hypersync/testkit/consensus';
+import { IS_LONG } from '../strict.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 import { worldsOf } from './worlds.ts';
 
@@ -9,7 +10,8 @@ const FROM = 1_000_000;
  * Seeds per mechanism. Byzantine runs are slower because of signatures and larger clusters, and geometric runs are
  * slowest.
  */
-const SEEDS = { crash: 6, byzantine: 2, approximate: 1 } as const;
+const SEEDS = IS_LONG ? { crash: 6, byzantine: 2, approximate: 1 } : { crash: 3, byzantine: 1, approximate: 1 };
+const MAX_STATES = IS_LONG ? 1000 : 200;
 
 const rows: string[] = [];
 const struck = new Set<string>();
@@ -32,7 +34,7 @@ describe('a sample of the long searches', () => {
 
   it.each(simulatedMechanisms())('%s has no violations in its first explorer scenario', async (mechanism) => {
     const simulation = await simulationOfMechanism(mechanism);
-    const { states, violation } = explore({ ...worldOf(simulation, worldsOf(simulation)[0]!), maxStates: 1000 });
+    const { states, violation } = explore({ ...worldOf(simulation, worldsOf(simulation)[0]!), maxStates: MAX_STATES });
     expect(violation, violation?.path.join('; ')).toBeNull();
     expect(states).toBeGreaterThan(100);
   });
@@ -42,6 +44,7 @@ describe('a sample of the long searches', () => {
   });
 
   afterAll(() => {
+    if (!IS_LONG) return;
     const head = ['seeds', 'events', 'decisions', 'faults'].map((one) => one.padStart(11)).join('');
     process.stdout.write(`\n${'mechanism'.padEnd(24)}${head}\n${rows.join('\n')}\n`);
   });

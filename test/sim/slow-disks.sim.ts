@@ -1,9 +1,9 @@
 import { campaignRun, runSimulation } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../strict.ts';
+import { IS_LONG } from '../strict.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
-const SEEDS = IS_STRICT ? 20 : 4;
+const SEEDS = IS_LONG ? 20 : 2;
 
 /**
  * Disks much slower than the timeouts, so that many messages are sent and retried before a write is durable, combined

@@ -1,7 +1,9 @@
 import { Prng } from '@hypersync/consensus-kit';
 import { expect, it } from 'vitest';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { Lab, SECOND } from './lab.ts';
 
+const SEEDS = IS_LONG ? [1, 2, 3, 4, 5] : [1];
 const HOP = 10_000;
 const MEMBERS = 24;
 const STALLED = 4;
@@ -31,8 +33,8 @@ function falsePositives(seed: number, config: Readonly<Record<string, number>>):
 
 it('slow members falsely suspect ten times fewer healthy ones than with plain SWIM', () => {
   const sum = (config: Readonly<Record<string, number>>): number =>
-    [1, 2, 3, 4, 5].reduce((total, seed) => total + falsePositives(seed, config), 0);
+    SEEDS.reduce((total, seed) => total + falsePositives(seed, config), 0);
   const [guarded, plain] = [sum(LIFEGUARD), sum(PLAIN_SWIM)];
-  expect(plain, 'the stalls confuse nobody: they measure nothing').toBeGreaterThanOrEqual(10);
+  expect(plain, 'The stalls must cause false positives with plain SWIM.').toBeGreaterThanOrEqual(10);
   expect(guarded).toBeLessThanOrEqual(plain / 10);
 });

@@ -1,5 +1,6 @@
 import { mechanismCompliance } from '@hypersync/testkit/consensus';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { simulation, threeChain } from './simulation.ts';
 
-mechanismCompliance(simulation);
+mechanismCompliance({ ...simulation, short: !IS_LONG });
 mechanismCompliance(threeChain);

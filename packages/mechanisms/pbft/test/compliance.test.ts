@@ -1,4 +1,5 @@
 import { mechanismCompliance } from '@hypersync/testkit/consensus';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { simulation } from './simulation.ts';
 
-mechanismCompliance(simulation);
+mechanismCompliance({ ...simulation, short: !IS_LONG });

@@ -1,6 +1,7 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { ByteWriter, sha256, WeightTable } from '@hypersync/consensus-kit';
 import { drawLeader } from '@hypersync/governance';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { makeCheckpoint } from '../src/chain/attestation.ts';
 import type { Attestation } from '../src/chain/attestation.ts';
 import type { Block } from '../src/chain/block.ts';
@@ -18,6 +19,7 @@ import { Cluster, EPOCH, type Flight } from './cluster.ts';
 const rows: string[][] = [['attack', 'tried', 'without the defence', 'with it']];
 
 afterAll(() => {
+  if (!IS_LONG) return;
   const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
   const lines = rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column]!)).join(' | '));
   process.stdout.write(`\nattacks on proof-of-stake\n${lines.map((line) => `  ${line}`).join('\n')}\n`);

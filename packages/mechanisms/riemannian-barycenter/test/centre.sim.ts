@@ -1,11 +1,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cos, multiply, sin, transpose } from '@hypersync/consensus-kit';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { centreOf, costAt, type CentreKind, type CentreOptions } from '../src/centre.ts';
 import { MANIFOLDS, type ManifoldId } from '../src/manifolds/index.ts';
 import { scaledBy, type Manifold, type Point } from '../src/manifolds/manifold.ts';
 import { referenceOf } from './spaces.ts';
 
+const RUNS = IS_LONG ? 25 : 6;
 const KINDS: readonly CentreKind[] = ['mean', 'median', 'huber'];
 const options = (kind: CentreKind): CentreOptions => ({ kind, huberWidth: 0.2, tolerance: 1e-13, maxSteps: 2000 });
 
@@ -53,7 +55,7 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
               expect(cost(points, other)).toBeGreaterThan(least - 1e-7);
             }
       }),
-      { numRuns: 25 },
+      { numRuns: RUNS },
     );
   });
 
@@ -68,7 +70,7 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
           last = cost;
         }
       }),
-      { numRuns: 25 },
+      { numRuns: RUNS },
     );
   });
 
@@ -196,7 +198,7 @@ describe('isometries move the centre with the points', () => {
           expect(manifold.distance(moved, move(centre, tenths / 10))).toBeLessThan(1e-6);
         }
       }),
-      { numRuns: 25 },
+      { numRuns: RUNS },
     );
   };
 

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import { mechanismCompliance, runSimulation } from '@hypersync/testkit/consensus';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { paper, simulation } from './simulation.ts';
 
-mechanismCompliance(simulation);
+mechanismCompliance({ ...simulation, short: !IS_LONG });
 
-test.each([1, 2])('keeps what the paper proves, against an equivocating member, seed %i', (seed) => {
+test.each(IS_LONG ? [1, 2] : [1])('keeps what the paper proves, against an equivocating member, seed %i', (seed) => {
   const report = runSimulation({ ...paper, seed });
   expect(report.violation?.message).toBeUndefined();
   expect(report.decisions).toBeGreaterThan(0);

@@ -8,6 +8,7 @@ import {
   simulate,
   VIOLATION_KINDS,
 } from '@hypersync/testkit/consensus';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { statementOf, type CausalEvent } from '../src/event.ts';
 import plugin from '../src/index.ts';
 import { VectorClock } from '../src/vector-clock.ts';
@@ -47,7 +48,7 @@ function bound(events: VectorClock['events']) {
 
 describe('where authors sign', () => {
   it('all guarantees hold through crashes and losses until the epoch ends', () => {
-    for (const seed of [1, 2, 3, 4, 5, 6]) {
+    for (const seed of IS_LONG ? [1, 2, 3, 4, 5, 6] : [1, 2]) {
       const faults = seed % 2 === 0 ? 'swarm' : { 'power-cut': 6, 'slow-disk': 4, loss: 0.1 };
       const report = simulate({ plugin, nodes: 4, seed, config, seal: true, faults, duration: 2_000_000 });
       expect(report.acknowledged).toBeGreaterThan(10);
@@ -55,7 +56,7 @@ describe('where authors sign', () => {
   });
 
   it.each(Object.keys(ATTACKERS) as AttackerName[])('a member that is %s cannot forge events of others', (name) => {
-    for (const seed of [1, 2]) {
+    for (const seed of IS_LONG ? [1, 2] : [1]) {
       const run = { plugin, nodes: 5, seed, config, attackers: [ATTACKERS[name]], duration: 1_000_000 };
       const ignore = WRITERS.includes(name) ? VIOLATION_KINDS.filter((kind) => kind !== 'invariant') : [];
       const report = runSimulation({ ...run, invariants: [authorsMadeTheirEvents], ignore });

@@ -69,17 +69,21 @@ describe('certificates of single operations', () => {
 
   it('cost a large batch about as much as hashing it, not that for each operation', () => {
     const operations = Array.from({ length: 1024 }, (_, i) => append(`value ${i}`));
-    const least = (work: () => unknown): number => {
-      const times = Array.from({ length: 5 }, () => {
-        const start = performance.now();
-        work();
-        return performance.now() - start;
-      });
-      return Math.min(...times);
-    };
-    const large = batch('a', 1, operations);
-    const certifying = least(() => [...operations.keys()].map(certifierOf(bytes('proof'), large)));
-    expect(certifying / least(() => batch('a', 1, operations))).toBeLessThan(50);
+    let reads = 0;
+    const counted = operations.map((operation) => ({
+      ...operation,
+      get value(): Uint8Array {
+        reads++;
+        return operation.value;
+      },
+    }));
+    const large = batch('a', 1, counted);
+    const readsToHash = reads;
+    reads = 0;
+    const certify = certifierOf(bytes('proof'), large);
+    for (const place of operations.keys()) certify(place);
+    expect(reads).toBeGreaterThan(0);
+    expect(reads).toBeLessThanOrEqual(readsToHash);
   });
 
   it('are empty where there is no proof, and prove nothing', async () => {

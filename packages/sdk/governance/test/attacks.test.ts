@@ -1,5 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { ByteWriter, Prng, sha256, WeightTable } from '@hypersync/consensus-kit';
+import { IS_LONG } from '../../../../test/strict.ts';
 import {
   AdaptiveQuorumManager,
   ByzantineGuard,
@@ -24,6 +25,7 @@ function record(attack: string, attempt: string, undefended: string, defended: s
 }
 
 afterAll(() => {
+  if (!IS_LONG) return;
   const head = { attack: 'attack', try: 'what is tried', undefended: 'without the defence', defended: 'with it' };
   const columns = ['attack', 'try', 'undefended', 'defended'] as const;
   const width = (column: (typeof columns)[number]): number =>

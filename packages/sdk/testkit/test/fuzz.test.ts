@@ -1,9 +1,11 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ConsensusMechanism, MechanismPlugin } from '@hypersync/interface';
 import { fuzz } from '../src/consensus.ts';
 import { toySynod } from './fixtures/toy-synod.ts';
 
 type Step = ConsensusMechanism<'total-order'>['step'];
+
+const NO_TIME_LIMIT = { step: Number.POSITIVE_INFINITY };
 
 function withStep(change: (step: Step) => Step): MechanismPlugin<'total-order'> {
   const toy = toySynod();
@@ -20,18 +22,18 @@ function withStep(change: (step: Step) => Step): MechanismPlugin<'total-order'> 
 
 describe('a long feed of bad messages', () => {
   it('leaves the toy as it should', () => {
-    expect(fuzz({ plugin: toySynod() }, 1000, 1)).toMatchObject({ inputs: 1000, problem: null });
+    expect(fuzz({ plugin: toySynod() }, 1000, 1, NO_TIME_LIMIT)).toMatchObject({ inputs: 1000, problem: null });
   });
 
   it('finds what throws', () => {
-    expect(fuzz({ plugin: toySynod('throws-on-garbage') }, 3000, 1).problem).toMatch(
+    expect(fuzz({ plugin: toySynod('throws-on-garbage') }, 3000, 1, NO_TIME_LIMIT).problem).toMatch(
       /^Message 0x[0-9a-f]* from node "\w+" caused an exception: /,
     );
   });
 
   it('finds what keeps messages without a bound', () => {
     const kept: Uint8Array[] = [];
-    const limits = { growth: 8 << 20 };
+    const limits = { ...NO_TIME_LIMIT, growth: 8 << 20 };
     const hoard = withStep((step) => (now, inputs) => {
       for (const input of inputs) if (input.t === 'message') kept.push(new Uint8Array(20_000).fill(input.bytes.length));
       return step(now, inputs);
@@ -43,13 +45,15 @@ describe('a long feed of bad messages', () => {
 
   it('finds what takes long', () => {
     let calls = 0;
+    let user = 0;
+    const cpuClock = vi
+      .spyOn(process, 'threadCpuUsage')
+      .mockImplementation((start) => ({ user: user - (start?.user ?? 0), system: 0 }));
+    onTestFinished(() => cpuClock.mockRestore());
     const slow = withStep((step) => (now, inputs) => {
-      if (inputs.some((input) => input.t === 'message' && input.from === 'stranger') && ++calls === 3) {
-        const start = process.threadCpuUsage();
-        while (process.threadCpuUsage(start).user < 400_000);
-      }
+      if (inputs.some((input) => input.t === 'message' && input.from === 'stranger') && ++calls === 3) user += 400_000;
       return step(now, inputs);
     });
-    expect(fuzz({ plugin: slow }, 3000, 1, { step: 350_000 }).problem).toMatch(/bytes\) took \d+ ms\.$/);
+    expect(fuzz({ plugin: slow }, 3000, 1, { step: 350_000 }).problem).toMatch(/bytes\) took 400 ms\.$/);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
+import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/epoch/peer-messages.ts';
 import { crashAt } from './crash-points.ts';
 import { assertOneHistory } from './guarantees.ts';
@@ -12,7 +12,15 @@ import { storm } from './storms.ts';
 import { inWorld, type World } from './harness/world.ts';
 
 const KINDS = ['store', 'streamed'] as const;
-const CASES = ORDERED.flatMap((mechanism) => KINDS.map((state) => [mechanism, state] as const));
+const ALL_CASES = ORDERED.flatMap((mechanism) => KINDS.map((state) => [mechanism, state] as const));
+/** Every mechanism once, with alternating kinds of state. */
+const STRICT_CASES = ORDERED.map((mechanism, i) => [mechanism, KINDS[i % KINDS.length]!] as const);
+const PLAIN_CASES = [
+  ['raft', 'store'],
+  ['pbft', 'streamed'],
+] as const;
+const SHORT_CASES = IS_STRICT ? STRICT_CASES : PLAIN_CASES;
+const CASES: readonly (readonly [string, (typeof KINDS)[number]])[] = IS_LONG ? ALL_CASES : SHORT_CASES;
 /** An action on a file of a checkpoint. */
 const FILE_STEP = /blob|root/;
 const MISSED = 120;
@@ -87,14 +95,7 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
     }));
 });
 
-describe.each(
-  IS_STRICT
-    ? CASES
-    : ([
-        ['raft', 'store'],
-        ['pbft', 'streamed'],
-      ] as const),
-)('%s with the %s state', (mechanism, state) => {
+describe.each(CASES)('%s with the %s state', (mechanism, state) => {
   const options = { ...storeCluster(mechanism), ...STATES[state] };
 
   it('a new member joins after the checkpoint with which its epoch began has been deleted', () =>
@@ -156,6 +157,9 @@ describe.each(
 /** A sample. `npm run migrations -- --state KIND` runs every crash point, and more rounds and storms. */
 describe('migrations with checkpoints', () => {
   const pairs = ORDERED.map((from, i) => [from, ORDERED[(i + 1) % ORDERED.length]!] as const);
+  // Repeated migrations go in both directions, so every second pair covers every mechanism as source and as target.
+  const shortPairs = IS_STRICT ? pairs.filter((_, i) => i % 2 === 0) : pairs.slice(1, 2);
+  const roundTrips = IS_LONG ? pairs : shortPairs;
 
   it.each(IS_STRICT ? pairs : pairs.slice(0, 1))(
     '%s to %s: a crash at a step of the conversion loses nothing',
@@ -167,17 +171,17 @@ describe('migrations with checkpoints', () => {
       const { points } = await crashAt(scenario, null, conditions);
       const steps = points.filter((point) => FILE_STEP.test(point) && point.endsWith('#1'));
       expect(steps.length).toBeGreaterThanOrEqual(4);
-      for (const step of steps) expect((await crashAt(scenario, step, conditions)).points.at(-1)).toBe(step);
+      // In the short form, the pairs divide the steps among themselves.
+      const share = ORDERED.indexOf(from) % 4;
+      const chosen = IS_LONG || !IS_STRICT ? steps : steps.filter((_, i) => i % 4 === share);
+      for (const step of chosen) expect((await crashAt(scenario, step, conditions)).points.at(-1)).toBe(step);
     },
   );
 
-  it.each(IS_STRICT ? pairs : pairs.slice(1, 2))(
-    'repeated migrations between %s and %s keep every guarantee',
-    async (...between) => {
-      const state = pairs.findIndex(([from]) => from === between[0]) % 2 === 0 ? 'raised-streamed' : 'store';
-      expect((await runRounds(between, 3, { seed: SEED, state })).value.acknowledged).toBeGreaterThan(0);
-    },
-  );
+  it.each(roundTrips)('repeated migrations between %s and %s keep every guarantee', async (...between) => {
+    const state = roundTrips.findIndex(([from]) => from === between[0]) % 2 === 0 ? 'raised-streamed' : 'store';
+    expect((await runRounds(between, 3, { seed: SEED, state })).value.acknowledged).toBeGreaterThan(0);
+  });
 
   it.each(IS_STRICT ? KINDS : KINDS.slice(0, 1))(
     'migrations under random crashes and partitions keep every guarantee with the %s state',

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
+import { IS_LONG } from '../../../../../test/strict.ts';
 import { SEED } from '../migration/simulation.ts';
 import { Trial } from './trial.ts';
 
@@ -11,7 +11,7 @@ const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) 
 
 it('the store answers like the model, and its replicas write identical checkpoints', async () => {
   const seen = new Set<string>();
-  for (const seed of seeds(IS_STRICT ? 40 : 8)) {
+  for (const seed of seeds(IS_LONG ? 40 : 8)) {
     const trial = new Trial(seed);
     await trial.run(COMMANDS);
     for (const what of trial.counts.keys()) seen.add(what);
@@ -20,7 +20,7 @@ it('the store answers like the model, and its replicas write identical checkpoin
   expect([...seen]).toEqual(expect.arrayContaining(wanted));
 });
 
-it.each(seeds(IS_STRICT ? 6 : 1))(
+it.each(seeds(IS_LONG ? 6 : 1))(
   'replicas that keep or lose their index files answer like the model (seed %i)',
   async (seed) => {
     const directory = mkdtempSync(join(tmpdir(), 'hypersync-store-'));

@@ -120,16 +120,17 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   });
 
   it('survives restarts of one node and of all nodes from durable state', () => {
-    const reports = seedsOf(options.restarts ?? runsOf(options, 10)).map((seed) =>
+    const reports = seedsOf(options.short ? 2 : (options.restarts ?? runsOf(options, 10))).map((seed) =>
       simulate({ ...simulationOf(options, size!, seed), faults: RESTARTS[seed % 2]!, replay: replayOf('restarts') }),
     );
     const lost = reports.reduce((sum, report) => sum + report.faults['lost-writes'], 0);
-    expect(lost, 'No crash lost an unflushed write.').toBeGreaterThan(reports.length < 5 ? -1 : 0);
+    const isFullSample = reports.length >= (options.short ? 2 : 5);
+    if (isFullSample) expect(lost, 'No crash lost an unflushed write.').toBeGreaterThan(0);
   });
 
   it('keeps its guarantee under faults and recovers when they end', () => {
     const reports: SimulationReport[] = [];
-    for (const seed of seedsOf(options.seeds ?? runsOf(options, 16))) {
+    for (const seed of seedsOf(options.short ? 3 : (options.seeds ?? runsOf(options, 16)))) {
       const base = simulationOf(options, sizesOf(options)[seed % sizesOf(options).length]!, seed);
       const faults = seed % 3 === 0 ? BAD_NETWORK : 'swarm';
       reports.push(simulate({ ...base, faults, core: seed % 2 === 0, replay: replayOf('faults') }));
@@ -154,10 +155,11 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
 }
 
 function attackTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
+  const runs = options.short ? 1 : Math.max(2, Math.floor((options.seeds ?? 16) / 8));
   for (const attacker of attackersOf(options)) {
     const { name } = attacker;
     it(`stays safe and live with f ${name} attackers`, () => {
-      for (const seed of seedsOf(Math.max(2, Math.floor((options.seeds ?? 16) / 8)))) {
+      for (const seed of seedsOf(runs)) {
         const f = seed % 4 === 0 ? 2 : 1;
         const attackers = Array.from({ length: f }, () => attacker);
         simulate({ ...simulationOf(options, sizeWithFaulty(options, f), seed), attackers, replay: replayOf(name) });
@@ -168,7 +170,7 @@ function attackTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
 
 function evidenceTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('proves only faulty nodes faulty when f + 1 nodes collude', () => {
-    const { forks, problem } = checkAccountability(options, [4, 5, 6]);
+    const { forks, problem } = checkAccountability(options, options.short ? [4, 5] : [4, 5, 6]);
     expect(problem).toBeNull();
     expect(forks, 'The colluding nodes never caused a fork.').toBeGreaterThan(0);
   });
@@ -176,7 +178,7 @@ function evidenceTest<G extends Guarantee>(options: ComplianceOptions<G>): void 
 
 function snapshotTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('brings a node up to date with a snapshot after a long absence', () => {
-    const seeds = seedsOf(4);
+    const seeds = seedsOf(options.short ? 2 : 4);
     const reports = seeds.map((seed) => {
       const base = simulationOf(options, sizesOf(options)[0]!, seed);
       const workload = { readPercent: 10, ...base.workload };
@@ -189,7 +191,7 @@ function snapshotTest<G extends Guarantee>(options: ComplianceOptions<G>): void 
 
 function sealTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('seals its epoch exactly once on every node, also after faults', () => {
-    for (const seed of seedsOf(4)) {
+    for (const seed of seedsOf(options.short ? 2 : 4)) {
       const base = simulationOf(options, sizesOf(options)[0]!, seed);
       simulate({ ...base, seal: true, faults: seed === 1 ? 'none' : 'swarm', replay: replayOf('seals') });
     }
@@ -199,7 +201,7 @@ function sealTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
 function heritageTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('keeps transferred state through faults until the end of the epoch', () => {
     const inheritance = Array.from({ length: 40 }, (_, i) => ({ key: `old ${i}`, values: [Uint8Array.of(i)] }));
-    for (const seed of seedsOf(4)) {
+    for (const seed of seedsOf(options.short ? 2 : 4)) {
       const base = simulationOf(options, sizesOf(options)[0]!, seed);
       const faults = seed === 1 ? 'none' : RESTARTS[seed % 2]!;
       simulate({ ...base, inheritance, seal: true, faults, replay: replayOf('keeps transferred state') });

@@ -53,6 +53,12 @@ export interface ComplianceOptions<G extends Guarantee = Guarantee> extends Shar
    */
   readonly restarts?: number;
   /**
+   * Runs every test with the fewest seeds that cover its scenarios: one per attacker, and two or three otherwise. It
+   * overrides `seeds` and `restarts`. Use it for a slow mechanism whose full suite runs on a schedule.
+   * @default false
+   */
+  readonly short?: boolean;
+  /**
    * The attackers to test a Byzantine mechanism against. Each gets `seeds` / 8 runs, and at least two.
    * @default all of `ATTACKERS`
    */
