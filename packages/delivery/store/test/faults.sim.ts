@@ -135,7 +135,7 @@ describe('a crash at any operation', () => {
     }
   });
 
-  it('a command that fails frees what it wrote, and says that nothing was changed', async () => {
+  it('a failed command removes its files and reports that nothing changed', async () => {
     const start = await installed(before);
     const trees = start.readDirectory(`${ROOT}/store`);
     const dry = faultyDisk(start.clone(), { kind: 'ENOSPC', at: Infinity });
@@ -151,7 +151,7 @@ describe('a crash at any operation', () => {
     expect(leftovers(ROOT, disk)).toEqual([]);
   });
 
-  it('a command that fails after its switch says that the new generation is active', async () => {
+  it('a command that fails after its switch reports that the new generation is active', async () => {
     const start = await installed(before);
     const dry = faultyDisk(start.clone(), { kind: 'EROFS', at: Infinity });
     await commit(dry, after);

@@ -47,7 +47,7 @@ describe('after a partition, replicas converge', () => {
 
   it.each([
     ['restarts', true, 20],
-    ['stays away, once it has been silent for twenty rounds', false, 30],
+    ['stays unreachable, after twenty rounds of silence', false, 30],
   ])('although the sender of the state %s', (_what, comesBack, rounds) => {
     const cluster = healed(3, 60, 10_000);
     const isPart = ({ text }: { readonly text: string }): boolean => text.startsWith('part');

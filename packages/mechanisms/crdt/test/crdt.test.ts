@@ -91,7 +91,7 @@ describe('replicas', () => {
     expect(values(c.read('b', 'n'))).toEqual([{ type: 'pn-counter', total: 7 }]);
   });
 
-  it('answer a retry without counting it again', () => {
+  it('answer a retry without applying it again', () => {
     const c = cluster(2);
     const first = c.propose('a', mutate('n', add(5)), 7, 1);
     c.crash('a');
@@ -100,7 +100,7 @@ describe('replicas', () => {
     expect(values(c.read('a', 'n'))).toEqual([{ type: 'pn-counter', total: 5 }]);
   });
 
-  it('seal one state everywhere', () => {
+  it('seal the same state on every member', () => {
     const c = cluster(3);
     c.propose('a', mutate('n', add(5)));
     c.drop();
@@ -113,7 +113,7 @@ describe('replicas', () => {
     expect(first!.position.frontier).toEqual({ a: 1 });
   });
 
-  it('show several values where members gave one name several types at once, and accept no third', () => {
+  it('expose all values of a name that was concurrently given several types, and reject another type', () => {
     const c = cluster(2);
     c.propose('a', mutate('o', add(1)));
     c.propose('b', mutate('o', setAdd('x')));
@@ -184,7 +184,7 @@ describe('replicas', () => {
     expect([last.key, last.value.length]).toEqual(['s', 0]); // too large to include in a decision
   });
 
-  it('take as a member’s own mutations only what has that member’s dots', () => {
+  it('accept mutations from a member only if they carry its own dots', () => {
     const c = cluster(3);
     c.propose('a', mutate('n', add(1)));
     const [flight] = c.drop((each) => each.to === 'c' && plugin.describeMessage(each.bytes).startsWith('deltas'));
@@ -216,7 +216,7 @@ function digestOf(c: Cluster<'convergent'>): Uint8Array {
 }
 
 describe('the durable image', () => {
-  it('is refused when it belongs elsewhere or is damaged', () => {
+  it('is rejected if it is foreign or corrupt', () => {
     const c = cluster(2);
     c.propose('a', mutate('n', add(1)), 3, 1);
     c.stop('a');

@@ -43,9 +43,9 @@ describe('the causal delta-merging condition', () => {
 
 it.each([
   ['a grow-only counter that shrank', 6, [1, 2]],
-  ['a counter that says half of its share', 1, [1]],
-  ['a counter with bytes to spare', 1, [1, 2, 3]],
-  ['a last-writer-wins register without a stamp', 2, []],
+  ['a counter with a truncated share', 1, [1]],
+  ['a counter with trailing bytes', 1, [1, 2, 3]],
+  ['a last-writer-wins register without a timestamp', 2, []],
   ['an element of a set with a value', 4, [1]],
 ] as const)('no replica takes %s', (_, type, payload) => {
   const entry = { author: 0, counter: 1, type, name: 'x', path: [], field: '', payload: Uint8Array.from(payload) };
@@ -93,7 +93,7 @@ describe('the delta log', () => {
 });
 
 describe('a received delta', () => {
-  it('is refused when its parts contradict each other', () => {
+  it('is rejected if it is internally inconsistent', () => {
     const state = new ReplicaState(2);
     state.join(add(state, 0, 'x'));
     const good = add(state, 1, 'y');
@@ -118,7 +118,7 @@ describe('a received delta', () => {
 });
 
 describe('the canonical form', () => {
-  it('is the same after a restart, whose image lists entries in another order', () => {
+  it('is unchanged by a restart that loads the entries in another order', () => {
     const state = new ReplicaState(2);
     for (let i = 0; i < 12; i++) state.join(add(state, i % 2, `e${i}`));
     const restored = new ReplicaState(2);
@@ -136,7 +136,7 @@ describe('a chunked transfer', () => {
   const transfers = (maxBytes: number, firstId = 1) =>
     new Transfers({ partBytes: 10, maxBytes, retryInterval: 100, firstId });
 
-  it('arrives whole, asked for piece by piece, also when a piece gets lost', () => {
+  it('completes chunk by chunk, even if a chunk is lost', () => {
     const [from, to] = [transfers(100), transfers(100)];
     const first = from.begin(0, 1, whole)!;
     expect(to.receive(0, 0, first)).toBe(1);
@@ -170,7 +170,7 @@ describe('a chunked transfer', () => {
     expect(to.isReceiving(2_000)).toBe(false);
   });
 
-  it('ends at once where the other side has forgotten it, and is never finished with pieces of another', () => {
+  it('aborts if the sender has discarded it, and never mixes chunks of different transfers', () => {
     const [from, to, reborn] = [transfers(100), transfers(100), transfers(100, 7)];
     to.receive(0, 0, from.begin(0, 1, whole)!);
     reborn.begin(0, 1, whole.toReversed()); // which is lost
@@ -182,7 +182,7 @@ describe('a chunked transfer', () => {
     expect(to.isReceiving(100)).toBe(false);
   });
 
-  it('leaves a member free for others when it is refused', () => {
+  it('does not block other transfers after it is refused', () => {
     const [from, other, to] = [transfers(100), transfers(100), transfers(100)];
     to.receive(0, 0, from.begin(0, 1, whole)!);
     const refused = other.begin(0, 1, whole)!;

@@ -31,7 +31,7 @@ describe('a text', () => {
     expect(textOf(a)).toBe('(abcxyz)');
   });
 
-  it('inserts beside what is deleted, and does not bring it back', () => {
+  it('inserts next to deleted characters without restoring them', () => {
     const [a, b] = pair();
     b.apply(a.mutate('t', insert(0, 'hello world')));
     a.mutate('t', cut(0, 6));
@@ -40,13 +40,13 @@ describe('a text', () => {
     expect(textOf(a)).toBe(' newworld');
   });
 
-  it('that is typed sequentially takes few runs, whichever member typed it', () => {
+  it('stores sequential typing in few runs, whichever member typed it', () => {
     const [a, b] = pair();
     for (let i = 0; i < 1_000; i++) b.apply(a.mutate('t', insert(i, 'x')));
     for (const document of [a, b]) expect(document.save().length).toBeLessThan(1_100);
   });
 
-  it('saves and loads, and goes on where it was', () => {
+  it('can be edited after it is saved and loaded', () => {
     const [a, b] = pair();
     b.apply(a.mutate('t', insert(0, 'one two three')));
     b.mutate('t', cut(3, 4));
@@ -57,7 +57,7 @@ describe('a text', () => {
     expect(textOf(a)).toBe('one! three');
   });
 
-  it('keeps the places of its elements when it is loaded, so that all read what is inserted later alike', () => {
+  it('preserves element positions when loaded, so that replicas order later insertions identically', () => {
     const which = fc.constantFrom(0 as const, 1 as const);
     const step = fc.record({ at: which, position: fc.nat(99), after: fc.constantFrom('', 'cut', 'reload', 'meet') });
     fc.assert(
@@ -130,7 +130,7 @@ describe('nested maps', () => {
     expect(a.read('m')).toEqual([{ type: 'or-map', fields: [['shop', [shop]]] }]);
   });
 
-  it('hold one type per field where that can be seen, and are 16 deep at most', () => {
+  it('reject a type conflict that is visible locally, and nesting deeper than 16', () => {
     const [a] = pair();
     a.mutate('m', at('x', at('y', add('e'))));
     expect(() => a.mutate('m', at('x', add('e')))).toThrow(RangeError);

@@ -112,7 +112,7 @@ describe('untrusted bytes', () => {
     );
   });
 
-  it('are a saved document or none', () => {
+  it('load as a document or are rejected', () => {
     fc.assert(
       fc.property(aWorld, damage, (world, wound) => {
         const bytes = encodeDelta(world.replicas[0]!.state.whole());

@@ -108,7 +108,7 @@ describe('add wins', () => {
     expect(a.size).toBe(1);
   });
 
-  it('leaves nothing behind of what was removed', () => {
+  it('keeps no state for removed elements', () => {
     const a = new ReplicaState(1);
     for (let i = 0; i < 100; i++) {
       change(a, 0, { type: 'or-set', action: 'add', element: `${i}` });

@@ -50,14 +50,14 @@ describe('among concurrent writes', () => {
   it.each([
     ['a', 'c'],
     ['c', 'a'],
-  ])('the last one wins, by %s or by %s, however often the other member wrote before', (busy, last) => {
+  ])('the last one wins, by %s or by %s, regardless of how often the other member wrote before', (busy, last) => {
     const members = new Members();
     for (const text of ['1', '2', '3']) members.write(busy, text);
     members.write(last, 'last');
     expect(members.meet()).toBe('last');
   });
 
-  it('the last one wins again once a clock that stood a year ahead is right, though its member never stopped', () => {
+  it('the last one wins again after a clock that was a year ahead is corrected without a restart', () => {
     const members = new Members();
     members.ahead.set('b', YEAR);
     members.write('b', 'from next year');

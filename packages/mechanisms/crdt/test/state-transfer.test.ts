@@ -26,7 +26,7 @@ function inherited(state: Uint8Array): ReplicaState {
 }
 
 describe('the next epoch', () => {
-  it.each(TYPES)('goes on with a %s as if nothing had happened', (type) => {
+  it.each(TYPES)('preserves a %s and accepts further mutations', (type) => {
     fc.assert(
       fc.property(history(type, 40), fc.array(DRAFTS[type], { maxLength: 12 }), (events, drafts) => {
         const world = new World(100);
@@ -51,7 +51,7 @@ describe('the next epoch', () => {
     );
   });
 
-  it('takes over a text and a register longer than a proposal may be', () => {
+  it('imports a text and a register that exceed the proposal size limit', () => {
     const document = new CrdtDocument(0, 1);
     const half = 'long text '.repeat(70_000);
     document.mutate('text', { type: 'text', action: 'insert', index: 0, text: half });
@@ -63,7 +63,7 @@ describe('the next epoch', () => {
     expect(plugin.create(initOf(), image).status().detail['entries']).toBe(1);
   });
 
-  it('begins with no more than the configuration allows', () => {
+  it('rejects imported state that exceeds the configured limits', () => {
     const entries = ['j', 'k'].map((key) => ({ key, values: [new Uint8Array(600_000)] }));
     const image = (maxStateBytes: number) =>
       plugin.heritage!.image({ kind: 'keyed', entries }, initOf({ maxStateBytes }));

@@ -57,7 +57,7 @@ describe('the counter', () => {
 describe('the last-writer-wins register', () => {
   const set = (text: string): Mutation => ({ type: 'lww-register', action: 'set', value: bytes(text) });
 
-  it('lets the causally later write win, whatever the clocks say', () => {
+  it('lets the causally later write win, regardless of clocks', () => {
     const pair = new Pair();
     pair.do(0, set('early by a fast clock'), 1_000_000);
     pair.meet();
@@ -65,7 +65,7 @@ describe('the last-writer-wins register', () => {
     expect(pair.meet()).toEqual({ type: 'lww-register', value: bytes('later by a slow clock') });
   });
 
-  it('does not let a write lose to one that the write it replaced had beaten', () => {
+  it('orders writes transitively, so a replacement beats whatever its predecessor beat', () => {
     const pair = new Pair();
     pair.do(0, set('first'), 1_000_000);
     pair.do(1, set('concurrent'), 500);
@@ -73,7 +73,7 @@ describe('the last-writer-wins register', () => {
     expect(pair.meet()).toEqual({ type: 'lww-register', value: bytes('second, by a clock that was set back') });
   });
 
-  it('decides concurrent writes by the clock where there is one, else by the dot', () => {
+  it('orders concurrent writes by timestamp, or by dot without a clock', () => {
     const pair = new Pair();
     pair.do(0, set('later'), 200);
     pair.do(1, set('earlier'), 100);
@@ -83,7 +83,7 @@ describe('the last-writer-wins register', () => {
     expect(pair.meet()).toEqual({ type: 'lww-register', value: bytes('tie too') });
   });
 
-  it('can be written whatever a clock once said, also without one', () => {
+  it('stays writable after any earlier timestamp, and without a clock', () => {
     const pair = new Pair();
     pair.do(0, set('the last day there is'), Number.MAX_SAFE_INTEGER);
     pair.do(0, set('today'));
@@ -101,7 +101,7 @@ describe('the last-writer-wins register', () => {
 });
 
 describe('the multi-value register', () => {
-  it('shows all concurrent writes, until one has seen them', () => {
+  it('keeps concurrent writes until a later write has observed them', () => {
     const pair = new Pair();
     pair.do(0, { type: 'mv-register', action: 'set', value: bytes('a') });
     pair.do(1, { type: 'mv-register', action: 'set', value: bytes('b') });
@@ -127,7 +127,7 @@ describe('the set and the map', () => {
     expect(pair.meet()).toEqual({ type: 'or-set', elements: ['z'] });
   });
 
-  it('lets an element be added again after it was removed everywhere', () => {
+  it('allow an element to be added again after its removal', () => {
     const pair = new Pair();
     for (let i = 0; i < 3; i++) {
       pair.do(0, add('x'));
@@ -139,7 +139,7 @@ describe('the set and the map', () => {
     expect(pair.meet()).toEqual({ type: 'or-set', elements: ['x'] });
   });
 
-  it('keep a field that was written while it was removed, with the written value only', () => {
+  it('keep only the new value of a field that is concurrently written and removed', () => {
     const pair = new Pair();
     const put = (text: string): Mutation => ({ type: 'or-map', action: 'put', field: 'f', value: bytes(text) });
     pair.do(0, put('old'));
@@ -184,7 +184,7 @@ describe('the encodings', () => {
     );
   });
 
-  it('are those that are documented (known answers)', () => {
+  it('match the documented test vectors', () => {
     const hex = (encoded: Uint8Array): string => Buffer.from(encoded).toString('hex');
     const value = bytes('hi');
     // The first is common to all mechanisms with `mutate`; see ConvergentOp in the interface.

@@ -28,14 +28,12 @@ const LIARS = {
   'at all extremes in turn': lying('jumping', (n, d) =>
     Array.from({ length: d }, (_, i) => ((n >> i) & 1 ? EXTREME : -EXTREME)),
   ),
-  'drifting away little by little': lying('drifting', (n, d) =>
-    Array.from({ length: d }, () => Math.min(EXTREME, 12 + n / 8)),
-  ),
-  'without a number': lying('not a number', (n, d) =>
+  'drifting gradually': lying('drifting', (n, d) => Array.from({ length: d }, () => Math.min(EXTREME, 12 + n / 8))),
+  'sending non-numeric values': lying('not a number', (n, d) =>
     Array.from({ length: d }, () => [Number.NaN, Infinity, -Infinity, 2 * EXTREME][n % 4]!),
   ),
-  'telling two stories': ATTACKERS.equivocating,
-  'changing bits of what it says': ATTACKERS.mutating,
+  equivocating: ATTACKERS.equivocating,
+  'flipping bits in its messages': ATTACKERS.mutating,
 } as const;
 
 const CLUSTERS = [

@@ -5,7 +5,7 @@ import plugin from '../src/index.ts';
 const keysOf = (config: Record<string, unknown>, nodes = 5) => checkConfig(config, nodes).map(({ key }) => key);
 
 describe('the configuration', () => {
-  it('withstands what the papers prove: n > (d + 2) f for the hull, n > 3f for the box', () => {
+  it('tolerates the proven fault bounds: n > (d + 2) f for the hull, n > 3f for the box', () => {
     for (let f = 1; f <= 3; f++)
       for (let d = 1; d <= 5; d++) {
         expect([faultsOf('hull', d, (d + 2) * f), faultsOf('hull', d, (d + 2) * f + 1)]).toEqual([f - 1, f]);
@@ -20,9 +20,12 @@ describe('the configuration', () => {
     [7, 2, 'box', 2],
     [6, 3, 'hull', 1],
     [13, 2, 'box', 4],
-  ])('by itself, %d members in %d dimensions agree within the %s and withstand %d', (nodes, dimension, validity, f) => {
-    expect(mergeConfig({ dimension }, nodes)).toMatchObject({ validity, f });
-  });
+  ])(
+    'by default, %d members in %d dimensions use %s validity and tolerate %d faults',
+    (nodes, dimension, validity, f) => {
+      expect(mergeConfig({ dimension }, nodes)).toMatchObject({ validity, f });
+    },
+  );
 
   it('rejects invalid settings and names the key', () => {
     expect(keysOf({})).toEqual([]);
@@ -43,7 +46,7 @@ describe('the configuration', () => {
     expect(keysOf({ epsilons: 1 })).toEqual(['epsilons']);
   });
 
-  it('says how many rounds the bound needs, and that many are enough', () => {
+  it('computes a number of rounds that is sufficient for the bound', () => {
     const needed = checkConfig({ dimension: 3, validity: 'hull', maxRounds: 5 }, 6)[0]!.allowed;
     const rounds = Number(/\d+/.exec(needed)![0]);
     expect(keysOf({ dimension: 3, validity: 'hull', maxRounds: rounds }, 6)).toEqual([]);
@@ -54,7 +57,7 @@ describe('the configuration', () => {
 describe('the grid', () => {
   const { grid, epsilon } = mergeConfig({ dimension: 3, epsilon: 0.01, diameterBound: 10 }, 5);
 
-  it('takes finite readings within the bound, rounded by less than a ten-thousandth of epsilon', () => {
+  it('accepts finite readings within the bound, with a rounding error below epsilon / 10,000', () => {
     expect(grid.spacing).toBeLessThan(epsilon / 10_000);
     expect(Number.isInteger(Math.log2(grid.spacing))).toBe(true);
     const point = grid.quantise([1, -5, 0.1])!;
@@ -75,14 +78,14 @@ describe('the grid', () => {
     expect(grid.quantise(coordinates)).toBeNull();
   });
 
-  it('promises no more than epsilon', () => {
+  it('guarantees a tolerance of at most epsilon', () => {
     expect(Math.sqrt(3) * grid.closeness * grid.spacing).toBeLessThanOrEqual(epsilon);
   });
 });
 
-describe('a reading that is refused', () => {
+describe('an invalid reading', () => {
   it.each([[[Number.NaN, 1]], [[1e9, 1]], [[1]], [[Number.NEGATIVE_INFINITY, 1]]])(
-    '%j is answered "invalid"',
+    '%j is rejected as "invalid"',
     (value) => {
       const members = ['a', 'b', 'c', 'd', 'e'].map((id) => ({ id, weight: 1 }));
       const init = { self: 'a', members, epoch: 1, seed: 1, now: 0, config: {}, applied: 0 };

@@ -69,8 +69,8 @@ describe.each(CASES)('%s validity in %d dimensions, %d members', (validity, dime
   });
 });
 
-describe('the count of rounds', () => {
-  it('is enough when every sweep halves and rounds', () => {
+describe('the number of rounds', () => {
+  it('suffices if every sweep halves the spread and rounds to the grid', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 2 ** 45 }), fc.integer({ min: 8, max: 2 ** 20 }), (extent, closeness) => {
         let left = extent;

@@ -22,7 +22,7 @@ const clusters = fc
   );
 
 describe('the safe area', () => {
-  it('is in the hull of every m - f points', () => {
+  it('lies in the convex hull of every m - f points', () => {
     fc.assert(
       fc.property(clusters, ([points, f, axis]) => {
         const middle = safeMidpoint(points, f, axis)!;
@@ -33,7 +33,7 @@ describe('the safe area', () => {
     );
   });
 
-  it('is halved along the axis: the middle is between its true extremes in the plane', () => {
+  it('has its midpoint halfway between its exact extremes along an axis in the plane', () => {
     fc.assert(
       fc.property(cloud(2, 7, 60), fc.constantFrom(1, 2), fc.constantFrom(0, 1), (points, f, axis) => {
         const corners = crossings(points).filter((corner) =>
@@ -81,7 +81,7 @@ describe('the safe area', () => {
     ).toBeNull();
   });
 
-  it('lies on the line or in the point that all values share', () => {
+  it('lies on the common line or point of degenerate inputs', () => {
     expect(
       safeMidpoint(
         [
@@ -113,7 +113,7 @@ describe('the safe area', () => {
       expect(hullDistance(honest, safeMidpoint([...honest, liar], 1, 0)!)).toBeLessThan(1);
   });
 
-  it('is the same whatever the order of the points', () => {
+  it('does not depend on the order of the points', () => {
     fc.assert(
       fc.property(clusters, fc.infiniteStream(fc.nat()), ([points, f, axis], keys) => {
         const shuffled = points.map((point) => ({ point, key: keys.next().value ?? 0 })).sort((a, b) => a.key - b.key);
@@ -125,7 +125,7 @@ describe('the safe area', () => {
     );
   });
 
-  it('needs no half-space twice', () => {
+  it('contains no duplicate half-spaces', () => {
     const same = safeHalfSpaces(
       [
         [0n, 0n],
@@ -142,7 +142,7 @@ describe('the safe area', () => {
 });
 
 describe('exact algebra', () => {
-  it('solves what has one solution, and says when there is none', () => {
+  it('solves a linear system with a unique solution, and reports one without', () => {
     expect(
       solve(
         [
@@ -184,12 +184,12 @@ describe('exact algebra', () => {
     );
   });
 
-  it('rounds to the nearest whole number, halves up', () => {
+  it('rounds to the nearest integer, with ties rounded up', () => {
     expect([-7n, -5n, -3n, 3n, 5n, 6n].map((value) => roundedQuotient(value, 2n))).toEqual([-3n, -2n, -1n, 2n, 3n, 3n]);
     expect(roundedQuotient(-8n, 3n)).toBe(-3n);
   });
 
-  it('finds the best corner of a box cut by half-spaces, and that there is none', () => {
+  it('finds the optimal vertex of a box cut by half-spaces, or reports infeasibility', () => {
     const box = [
       { low: 0n, high: 10n },
       { low: 0n, high: 10n },

@@ -54,7 +54,7 @@ describe('statements', () => {
 describe('the values of a round', () => {
   const at = (x: number, final = false) => ({ point: [x], final });
 
-  it('count only after all earlier ones of their member, and a final one stands for all later ones', () => {
+  it('count in round order per member, and a final value applies to all later rounds', () => {
     const values = new RoundValues(4, 9);
     values.add(1, 1, at(11));
     expect(values.membersWith(1)).toBe(0);
@@ -67,7 +67,7 @@ describe('the values of a round', () => {
     expect([values.live(2), values.live(3), values.rounds]).toEqual([true, false, 2]);
   });
 
-  it('have witnesses among those whose reported values are all there', () => {
+  it('accept a member as a witness once all values that it reported have arrived', () => {
     const values = new RoundValues(4, 9);
     for (const member of [0, 1, 2]) values.add(member, 0, at(member));
     expect(values.report(3, 0, 0b1110, 3)).toBe(true);

@@ -6,7 +6,7 @@ import { simulation } from './simulation.ts';
 const config = { ...simulation.config, authentication: 'signatures' };
 const { plugin, invariants = [] } = simulation;
 
-describe('where members sign', () => {
+describe('with signature authentication', () => {
   it('all guarantees hold through crashes and losses until the epoch ends', () => {
     for (const seed of IS_LONG ? [1, 2, 3, 4, 5, 6] : [1, 2]) {
       const faults = seed % 2 === 0 ? 'swarm' : { 'power-cut': 6, 'slow-disk': 4, loss: 0.1 };

@@ -32,7 +32,7 @@ function spread(lab: Lab, origin: string): readonly number[] {
 }
 
 describe('a rumour', () => {
-  it.each([8, 32, 128, 256])('reaches %i members no slower than an epidemic: hops grow like the logarithm', (size) => {
+  it.each([8, 32, 128, 256])('reaches %i members in a logarithmic number of hops', (size) => {
     const lab = new Lab(size, HOP, MESH_ALONE);
     lab.pass(SECOND / 2);
     // log7(n) + ln(n)/6 + O(1) rounds (Pittel 1987, for six others per round)
@@ -50,7 +50,7 @@ describe('a rumour', () => {
 });
 
 describe('a crash', () => {
-  it.each([8, 16, 32, 64])('is known to %i members once it could have been refuted, and soon after', (size) => {
+  it.each([8, 16, 32, 64])('is detected by %i members soon after the refutation period ends', (size) => {
     const lab = new Lab(size, HOP, { suspicionMultiplier: 1 });
     lab.pass(5 * SECOND);
     const [crashed, crash] = [lab.ids[0]!, lab.now];

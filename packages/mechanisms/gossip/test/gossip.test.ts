@@ -13,14 +13,14 @@ const order = (c: Cluster<'convergent'>, id: string): string[] =>
 const detail = (c: Cluster<'convergent'>, id: string) => c.node(id).status().detail;
 
 describe('rumours', () => {
-  it('reach everybody, once, in a few rounds', () => {
+  it('reach every member exactly once, in a few rounds', () => {
     const c = cluster(8);
     for (let i = 0; i < 5; i++) c.propose(IDS[i]!, publish(`r${i}`));
     c.elapse(600_000);
     for (const id of c.ids) expect(order(c, id).toSorted()).toEqual(['r0', 'r1', 'r2', 'r3', 'r4']);
   });
 
-  it('reach by push-pull the members that every push missed', () => {
+  it('reach members that missed every push through push-pull anti-entropy', () => {
     const c = cluster(5);
     c.elapse(100_000);
     c.propose('a', publish('lost'));
@@ -31,7 +31,7 @@ describe('rumours', () => {
     expect(order(c, 'e')).toEqual(['lost']);
   });
 
-  it('are delivered once, however often and in whatever order they come', () => {
+  it('are delivered once despite duplication and reordering', () => {
     const c = cluster(2);
     for (let i = 1; i <= 3; i++) {
       c.propose('a', publish(`${i}`));
@@ -84,7 +84,7 @@ describe('rumours', () => {
     expect(outcome(publish('late'))).toMatchObject({ reason: 'sealed' });
   });
 
-  it('are published once, however often the session asks', () => {
+  it('are published once if a session retries', () => {
     const c = cluster(2);
     const first = c.propose('a', publish('x'), 3, 1);
     const again = c.propose('a', publish('x'), 3, 1);
@@ -109,7 +109,7 @@ describe('rumours', () => {
     expect(count('digest')).toBeLessThan(20);
   });
 
-  it('of this member come from this member alone', () => {
+  it('are ignored if a peer sends them in the name of the receiver', () => {
     // Member a has published only in the other cluster, whose b answers this a's digest with that rumour.
     const [here, elsewhere] = [cluster(2), cluster(2)];
     elsewhere.propose('a', publish('numbered by another life'));
@@ -137,7 +137,7 @@ describe('rumours', () => {
     expect(order(c, 'b').length).toBe(100);
   });
 
-  it('keep their numbers over a crash', () => {
+  it('keep their sequence numbers across a crash', () => {
     const c = cluster(2);
     c.propose('a', publish('one'));
     c.crash('a');
@@ -172,13 +172,13 @@ describe('rumours', () => {
 describe('members', () => {
   const away = (id: string) => (flight: { from: string; to: string }) => flight.from !== id && flight.to !== id;
 
-  it('that crash are suspected, then dead, everywhere', () => {
+  it('that crash are suspected and then declared dead by all members', () => {
     const c = cluster(5);
     c.elapse(120_000_000, away('e'));
     for (const id of ['a', 'b', 'c', 'd']) expect(detail(c, id)['members']).toContain('e=dead');
   });
 
-  it('that come back are alive again, by a higher incarnation of their own', () => {
+  it('that restart become alive again with a higher incarnation', () => {
     const c = cluster(5);
     c.elapse(120_000_000, away('e'));
     c.drop();
@@ -213,7 +213,7 @@ describe('members', () => {
   });
 });
 
-describe('a member that stops in order', () => {
+describe('a member that stops gracefully', () => {
   const leave = (c: Cluster<'convergent'>, id: string, to: string | null = null): string | undefined => {
     c.step(id, { t: 'transfer', ticket: 900, to });
     c.run(); // its announcement is in flight
@@ -247,7 +247,7 @@ describe('a member that stops in order', () => {
 });
 
 describe('the end of the epoch', () => {
-  it('is one cut and one state at every member', () => {
+  it('gives every member the same cut and state', () => {
     const c = cluster(4);
     c.propose('a', publish('x'));
     c.drop();
@@ -265,7 +265,7 @@ describe('the end of the epoch', () => {
 });
 
 describe('the durable image', () => {
-  it('is refused when it belongs elsewhere or is damaged', () => {
+  it('is rejected if it is foreign or corrupt', () => {
     const c = cluster(2);
     c.propose('a', publish('x'), 3, 1);
     c.stop('a');

@@ -45,7 +45,7 @@ describe('the mesh', () => {
     expect(mesh.maintain(60_000, good, new Prng(1)).grafted).toEqual([2]);
   });
 
-  it('comes down to the degree when it has too many, and keeps the best four', () => {
+  it('prunes an oversized mesh to the target degree, and keeps the four best peers', () => {
     const limits = { ...LIMITS };
     const mesh = new Mesh(PEERS, limits);
     for (let peer = 1; peer <= 12; peer++) mesh.grafted(0, peer, good);
@@ -66,7 +66,7 @@ describe('the mesh', () => {
 });
 
 describe('scores', () => {
-  it('fall with the square of the faults, rise with first deliveries to a limit, and fade', () => {
+  it('fall quadratically with faults, rise with first deliveries up to a cap, and decay', () => {
     const scores = new Scores(3);
     for (let i = 0; i < 500; i++) scores.delivered(1);
     expect(scores.of(1)).toBe(100);
@@ -82,7 +82,7 @@ describe('lazy push', () => {
     Array.from({ length: to - from + 1 }, (_, i) => from + i);
   const span = (from: number, to: number) => ({ origin: 0, from, to });
 
-  it('advertises what has come, as spans, for three heartbeats', () => {
+  it('advertises received rumours as ranges for three heartbeats', () => {
     const lazy = new LazyPush(1_000);
     for (const counter of [2, 1, 5]) lazy.arrived({ origin: 0, counter });
     for (let beat = 0; beat < 3; beat++) {
@@ -103,7 +103,7 @@ describe('lazy push', () => {
     expect(lazy.advertised(1_001, 5, [span(1, 1)], lacking)).toEqual([span(1, 1)]);
   });
 
-  it('looks at ten advertisements of a peer per heartbeat, and waits for so many rumours only', () => {
+  it('processes ten advertisements per peer and heartbeat, and bounds outstanding requests', () => {
     const lazy = new LazyPush(1_000);
     for (let i = 1; i <= 10; i++) expect(lazy.advertised(0, 4, [span(i, i)], lacking)).toEqual([span(i, i)]);
     expect(lazy.advertised(0, 4, [span(11, 11)], lacking)).toEqual([]);
@@ -124,7 +124,7 @@ describe('the overlay', () => {
   };
   const kinds = (outgoing: readonly { body: { type: string } }[]): string[] => outgoing.map(({ body }) => body.type);
 
-  it('pushes along its links, never back, and says with whom it shares', () => {
+  it('pushes to mesh peers other than the sender, and reports its mesh', () => {
     const { overlay, store, tick } = start();
     expect(kinds(tick(0))).toEqual(Array.from({ length: 6 }, () => 'graft'));
     const [sender, told, ...others] = overlay.links;
@@ -138,7 +138,7 @@ describe('the overlay', () => {
     expect([overlay.push(store), overlay.queued]).toEqual([[], 0]);
   });
 
-  it('advertises to six others outside the mesh that are not known to have it, and gives what is asked for', () => {
+  it('advertises to six non-mesh peers that may lack a rumour, and serves their requests', () => {
     const { overlay, store, tick } = start();
     tick(0);
     const fresh = rumour(0, 1);

@@ -25,7 +25,7 @@ const pinged = (actions: readonly ProbeAction[]): { target: number; sequence: nu
 };
 
 describe('probing', () => {
-  it('reaches every other member once per round, and never this one', () => {
+  it('probes every other member once per round, and never itself', () => {
     const { prober, tick } = start();
     const targets: number[] = [];
     for (let i = 1; i <= 10; i++) {
@@ -106,7 +106,7 @@ describe('probing', () => {
     expect(tick(200_000, { isAlive: () => true, hasLeft: () => true })).toEqual([]);
   });
 
-  it('does not go on waiting for the answer of one that leaves', () => {
+  it('cancels the probe of a member that leaves', () => {
     const { prober, tick } = start();
     pinged(tick(1_000));
     expect(prober.deadline).toBe(1_300);
@@ -134,7 +134,7 @@ describe('probing', () => {
     expect(prober.answered(2, first)).toBeNull(); // forgotten: relays are bounded
   });
 
-  it('probes next whom the failure detector worries about', () => {
+  it('probes a member next when the failure detector reports it', () => {
     const { prober, tick } = start(20);
     prober.prioritize(13);
     prober.prioritize(99);
@@ -154,7 +154,7 @@ describe('a message to a member', () => {
     expect(membership.claimsFor(2, 1_000)).toEqual([]);
   });
 
-  it('confirms by a failed probe of its own what others suspect', () => {
+  it('confirms the suspicion of others when its own probe fails', () => {
     const membership = new Membership(0, 0, 4, readConfig({ indirectProbes: 0 }));
     for (const member of [1, 2, 3]) membership.merge(0, [{ member, health: 'suspect', incarnation: 0, accuser: 3 }]);
     for (const now of [1_000_000, 2_000_000]) membership.tick(now, new Prng(1));
@@ -170,7 +170,7 @@ describe('a message to a member', () => {
     expect(membership.detail([])).toMatchObject({ alive: 50, suspect: 0 });
   });
 
-  it('answers a ping, passes a request on, and brings the answer back', () => {
+  it('answers a ping, forwards an indirect probe and relays its ack', () => {
     const membership = new Membership(0, 0, 4, readConfig({}));
     // on the lane where it was asked
     const ack = { to: 1, lane: 'bulk', body: { type: 'ack', sequence: 5, about: 0 } };
@@ -193,7 +193,7 @@ describe('a membership update', () => {
     accuser: member,
   });
 
-  it('travels the least sent first, within the budget, and so often only', () => {
+  it('is sent least-transmitted first, within the byte budget and the retransmission limit', () => {
     const queue = new ClaimQueue(3);
     for (const member of [3, 1, 2]) queue.push(claim(member));
     const members = (budget: number): number[] => queue.take(budget).map(({ member }) => member);

@@ -14,7 +14,7 @@ const rumour = (origin: number, counter: number, size = 1): Rumour => ({
 const counters = (rumours: readonly Rumour[]): string[] => rumours.map((each) => `${each.origin}.${each.counter}`);
 
 describe('the rumours of a member', () => {
-  it('are taken in once, in any order, and the frontier waits for what is missing', () => {
+  it('are accepted once in any order, and the frontier stops at a gap', () => {
     const store = new RumourStore(0, 2, 10);
     for (const counter of [3, 1]) {
       expect(store.accepts(rumour(1, counter))).toBe(true);
@@ -27,7 +27,7 @@ describe('the rumours of a member', () => {
     expect(store.accepts(rumour(1, 2))).toBe(false);
   });
 
-  it('are bounded behind a hole, by number and by bytes', () => {
+  it('are bounded in number and bytes after a gap', () => {
     const store = new RumourStore(0, 2, 10);
     expect(store.accepts(rumour(1, 4_096))).toBe(true);
     expect(store.accepts(rumour(1, 4_097))).toBe(false);
@@ -38,7 +38,7 @@ describe('the rumours of a member', () => {
     expect(store.accepts(rumour(1, 18, 1_048_576))).toBe(true);
   });
 
-  it('are kept until all have them and the application has, then the latest few', () => {
+  it('are retained until all members and the application have them, and then only the latest few', () => {
     const store = new RumourStore(0, 2, 2);
     for (let counter = 1; counter <= 5; counter++) store.add(rumour(0, counter));
     expect(store.ownUnstable.rumours).toBe(5);
@@ -82,7 +82,7 @@ describe('the rumours of a member', () => {
 });
 
 describe('a queue of pushes', () => {
-  it('gives each rumour once, oldest first, as many as fit and at least one, and none that is known there', () => {
+  it('returns rumours once, oldest first, within the budget but at least one, and skips known ones', () => {
     const queues = new PushQueues();
     for (const counter of [1, 2, 3, 4]) queues.push(7, rumour(0, counter, 60));
     const take = (budget: number, known = 0) => counters(queues.take(7, ({ counter }) => counter === known, budget));
@@ -111,8 +111,8 @@ describe('a queue of pushes', () => {
   });
 });
 
-describe('what the application has been given', () => {
-  it('is known without holes and beyond them', () => {
+describe('the record of delivered rumours', () => {
+  it('tracks the contiguous prefix and deliveries after a gap', () => {
     const delivered = DeliveryTracker.empty(2);
     for (const counter of [2, 4, 1]) delivered.add(0, counter);
     expect(delivered.vector).toEqual([2, 0]);

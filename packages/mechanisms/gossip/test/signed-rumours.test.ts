@@ -30,7 +30,7 @@ describe('signed rumours', () => {
     expect(cluster.site('c').mechanism.status().detail['forged']).toBe(0);
   });
 
-  it('cannot be made up or changed by a relay', () => {
+  it('cannot be forged or altered by a relay', () => {
     const cluster = new Cluster(plugin, THREE, { config });
     cluster.passes = ({ to }) => to !== 'c';
     cluster.propose('a', publish('good'));
@@ -54,7 +54,7 @@ describe('signed rumours', () => {
     expect(heard(cluster, 'c')).toEqual(['good']);
   });
 
-  it('are signed after a restart where a crash came before the signature, and leave only then', () => {
+  it('are signed before being sent after a crash that preceded the signature', () => {
     const members = THREE.map((id) => ({ id, weight: 1 }));
     const init = { self: 'a', members, epoch: 1, seed: 1, now: 0, config, applied: 0 };
     const propose = { t: 'propose', ticket: 1, op: publish('v'), session: 0, sequence: 0 } as const;

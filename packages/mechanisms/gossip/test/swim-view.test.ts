@@ -36,7 +36,7 @@ describe('the SWIM view', () => {
     expect(v.merge(1, claim(1, 'alive', 4))).toBe(true);
   });
 
-  it('refutes what is said of this member by a higher incarnation, and only when needed', () => {
+  it('refutes a suspicion of itself with a higher incarnation, only when needed', () => {
     const v = view();
     expect(v.merge(0, claim(0, 'suspect', 0, 2))).toBe(false);
     expect(v.ownIncarnation).toBe(1);
@@ -48,7 +48,7 @@ describe('the SWIM view', () => {
     expect(v.healthOf(0)).toBe('alive');
   });
 
-  it('gives a suspect less time the more members accuse it independently', () => {
+  it('shortens the suspicion timeout with each independent confirmation', () => {
     const deadline = (accusers: readonly number[]): number => {
       const v = view();
       for (const accuser of accusers) v.merge(0, claim(1, 'suspect', 0, accuser));

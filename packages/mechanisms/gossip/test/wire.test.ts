@@ -125,7 +125,7 @@ describe('messages', () => {
 });
 
 describe('a durable image', () => {
-  it('of whatever bytes is read or refused with a RangeError', () => {
+  it('with arbitrary bytes loads or throws a RangeError', () => {
     const keys = fc.constantFrom('meta', 'clock', 'life', 'cut', 'r/0/1', 's/3');
     const records = fc.array(fc.tuple(keys, fc.uint8Array({ maxLength: 30 })), { minLength: 1 });
     fc.assert(

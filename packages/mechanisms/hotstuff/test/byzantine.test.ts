@@ -46,7 +46,7 @@ describe('an equivocating leader', () => {
     return { cluster, liar, honest, blocks: blocks as [Block, Block] };
   };
 
-  it('is caught with proof that a third party can check, and nobody votes twice', () => {
+  it('is detected with third-party verifiable evidence, and no member votes twice', () => {
     const { cluster, liar, honest, blocks } = setting();
     for (const id of honest) for (const block of blocks) cluster.inject(liar, id, proposalOf(cluster, block));
     cluster.settle();
@@ -61,7 +61,7 @@ describe('an equivocating leader', () => {
     }
   });
 
-  it('splits nobody, and once the proof is committed it leads no more, on every node alike', () => {
+  it('causes no fork, and every node excludes it as leader once the evidence is committed', () => {
     const { cluster, liar, honest, blocks } = setting();
     cluster.inject(liar, honest[0]!, proposalOf(cluster, blocks[0]));
     cluster.inject(liar, honest[1]!, proposalOf(cluster, blocks[1]));
@@ -86,7 +86,7 @@ describe('an equivocating leader', () => {
 });
 
 describe('evidence', () => {
-  it('two votes in one round, also where a QC brings the second', () => {
+  it('two votes in one round are evidence, even if the second arrives in a QC', () => {
     const { cluster, liar, honest } = withLiar(3);
     const [left, right] = ['left', 'right'].map((_, i) => blockOn(cluster, 1, null, { height: 1 + i }));
     const [id] = honest;
@@ -96,7 +96,7 @@ describe('evidence', () => {
     expect(offences(cluster, id!)).toEqual([[liar, 'double-vote', true]]);
   });
 
-  it('a timeout that hides the QC of a voted block, in either order', () => {
+  it('a timeout that hides the QC of a voted block is evidence, in either order', () => {
     for (const order of ['vote first', 'time-out first']) {
       const { cluster, liar, honest } = withLiar(4);
       const first = blockOn(cluster, 1, null);
@@ -111,7 +111,7 @@ describe('evidence', () => {
     }
   });
 
-  it('honest statements never contradict each other: a vote, then giving up on its round or a later one', () => {
+  it('a vote followed by a timeout in the same or a later round is not evidence', () => {
     const { cluster, liar, honest } = withLiar(4);
     const first = blockOn(cluster, 1, null);
     const second = blockOn(cluster, 2, qcFor(cluster, first, honest));
@@ -165,11 +165,11 @@ describe('evidence', () => {
   });
 });
 
-describe('nobody votes for a block', () => {
+describe('no member votes for a block', () => {
   const vote = (cluster: Cluster, honest: readonly NodeId[]): number[] =>
     honest.flatMap((id) => votesOf(cluster.sent, id).map(({ round }) => round));
 
-  it('that comes after a TC and extends a lower QC than a signer of the TC knew (two-chain)', () => {
+  it('that follows a TC and extends a QC lower than the highest QC in the TC (two-chain)', () => {
     const { cluster, liar, honest } = withLiar(3);
     const first = blockOn(cluster, 1, null);
     const tc = tcFor(cluster, 2, { [honest[0]!]: 1, [honest[1]!]: 0, [liar]: 0 });
@@ -186,7 +186,7 @@ describe('nobody votes for a block', () => {
     expect(vote(cluster, honest)).toEqual([]); // the same block is known already, with its TC
   });
 
-  it('below the lock, even after a TC that knows of nothing (three-chain)', () => {
+  it('below the lock, even after a TC with no higher QC (three-chain)', () => {
     const { cluster, liar, honest } = withLiar(4, { chainLength: 3 });
     const chain = [blockOn(cluster, 1, null)];
     for (const round of [2, 3]) chain.push(blockOn(cluster, round, qcFor(cluster, chain.at(-1)!, honest)));
@@ -205,11 +205,11 @@ describe('nobody votes for a block', () => {
   });
 
   it.each([
-    ['that shows neither QC nor TC of the round before', 'unjustified'],
-    ['of somebody who does not lead', 'stranger'],
+    ['that carries neither a QC nor a TC of the previous round', 'unjustified'],
+    ['from a member that is not the leader', 'stranger'],
     ['that its author did not sign', 'forged'],
     ['whose QC has a forged vote', 'bad QC'],
-    ['in the wrong height', 'height'],
+    ['with the wrong height', 'height'],
     ['with a bundle that its origin did not sign', 'bundle'],
   ])('%s', (_what, kind) => {
     const { cluster, liar, honest } = withLiar(2);
@@ -292,8 +292,8 @@ describe('certificates', () => {
 
   it.each([
     ['', false],
-    [', also where the QC itself is known', true],
-  ])('blocks whose QCs carry forged votes are not taken, though their ids are right%s', (_name, isKnown) => {
+    [', even if the QC is already known', true],
+  ])('blocks whose QCs carry forged votes are rejected despite valid IDs%s', (_name, isKnown) => {
     const { cluster, liar, honest } = withLiar(4);
     const first = blockOn(cluster, 1, null);
     const good = qcFor(cluster, first, honest);
@@ -315,7 +315,7 @@ describe('certificates', () => {
     expect(cluster.detail(honest[0]!, 'committedRound')).toBe(1);
   });
 
-  it('one Byzantine member can neither end a round nor keep the others in it', () => {
+  it('one Byzantine member can neither end a round nor prevent its end', () => {
     const { cluster, liar, honest } = withLiar(4);
     for (const id of honest)
       cluster.inject(liar, id, timeoutMessage(cluster, liar, 1, genesisQc(cluster.shape.genesis)));
@@ -336,7 +336,7 @@ describe('certificates', () => {
   });
 });
 
-describe('a bad peer', () => {
+describe('a Byzantine peer', () => {
   it('is quarantined for messages that no honest member sends, and the others continue', () => {
     const { cluster, liar, honest } = withLiar(4);
     for (let i = 0; i < 40; i++) {

@@ -37,7 +37,7 @@ function decideSome(cluster: Cluster, by: NodeId, count: number): void {
 }
 
 describe('convictions', () => {
-  it('follow from proof in a block, at the end of the epoch, on every member: also where nobody saw the offence', () => {
+  it('follow from committed evidence at the end of the epoch, even on members that did not see the offence', () => {
     const cluster = new Cluster(5);
     cluster.crash('n5');
     voteTwice(cluster, 'n5', 'n3');
@@ -68,7 +68,7 @@ describe('convictions', () => {
     expect(next.values('n1').length).toBe(1); // three of four suffice
   });
 
-  it('do not follow from false accusations: nobody votes for a block that holds one', () => {
+  it('do not follow from false accusations, because no member votes for a block that contains one', () => {
     const cluster = new Cluster(4);
     const liar = leaderOf(cluster, 1);
     cluster.crash(liar);
@@ -88,7 +88,7 @@ describe('convictions', () => {
     }
   });
 
-  it('nor if others appear to have voted for it: each member verifies the evidence and suspects its author', () => {
+  it('do not follow from a false accusation in a certified block, whose author becomes suspect', () => {
     const cluster = new Cluster(4);
     const bundle = foreignBundle(cluster, 'n4', 1, 'x');
     const first = makeBlock({
@@ -108,7 +108,7 @@ describe('convictions', () => {
     for (const id of cluster.ids) expect(convictedBy(cluster, id)).toEqual([]);
   });
 
-  it('are checked by each member itself: it does not end the epoch before it knows', () => {
+  it('are verified by each member before it ends the epoch', () => {
     const cluster = new Cluster(5);
     cluster.crash('n4');
     cluster.crash('n5');

@@ -73,7 +73,7 @@ describe.each([
   ['two-chain', 2, [1, 2]],
   ['three-chain', 3, [1, 2, 3]],
 ] as const)('a fork across rounds, %s', (_name, chainLength, left) => {
-  it('names more than a third of the weight, to both halves, and nobody honest', () => {
+  it('gives both sides of a fork evidence against more than a third of the weight, and against no honest member', () => {
     const cluster = split(chainLength);
     fork(cluster, left);
     expect([accused(cluster, 'n1'), accused(cluster, 'n2')]).toEqual([[], []]);
@@ -84,7 +84,7 @@ describe.each([
     }
   });
 
-  it('also after both have been restarted: what convicts is on disk', () => {
+  it('finds the culprits after both sides restart, because the evidence is durable', () => {
     const cluster = split(chainLength);
     fork(cluster, left);
     for (const id of ['n1', 'n2']) {
@@ -95,7 +95,7 @@ describe.each([
     for (const id of ['n1', 'n2']) expect(accused(cluster, id), id).toEqual(NAMED);
   });
 
-  it('also after a restart before any testimony got through', () => {
+  it('finds the culprits after a restart that precedes any testimony', () => {
     const cluster = split(chainLength);
     fork(cluster, left);
     cluster.passes = ({ message }) => message.t !== 'testimony';
@@ -109,7 +109,7 @@ describe.each([
     for (const id of ['n1', 'n2']) expect(accused(cluster, id), id).toEqual(NAMED);
   });
 
-  it('and neither of them signs anything any more, also after a restart', () => {
+  it('stops both sides of a fork from signing, even after a restart', () => {
     const cluster = split(chainLength);
     fork(cluster, left);
     heal(cluster);
@@ -125,7 +125,7 @@ describe.each([
     expect([cluster.values('n1'), cluster.values('n2')]).toEqual([['left'], ['right']]);
   });
 
-  it('also where testimonies are lost on the way; and they end', () => {
+  it('finds the culprits although testimonies are lost, and then stops sending them', () => {
     const cluster = split(chainLength);
     fork(cluster, left);
     let lost = 0;
@@ -139,7 +139,7 @@ describe.each([
 });
 
 describe('a testimony', () => {
-  it('with one bad signature is dropped, and charged to who sent it', () => {
+  it('with one bad signature is dropped, and its sender is penalized', () => {
     const cluster = split(2);
     fork(cluster, [1, 2]);
     const rival = chain(cluster, 'n2', 'right', [5]).at(0)!.block;
@@ -152,7 +152,7 @@ describe('a testimony', () => {
     expect(cluster.detail('n1', 'quarantined')).toBe(1);
   });
 
-  it('that is consistent with one history halts nobody and accuses nobody', () => {
+  it('that is consistent with the local history causes no halt and no accusation', () => {
     const cluster = new Cluster(4);
     cluster.propose('n1', 'x');
     cluster.settle();
@@ -168,7 +168,7 @@ describe('a testimony', () => {
     expect(cluster.values('n1')).toEqual(['x', 'y']);
   });
 
-  it('is compared with what comes later, and its certificates are checked once', () => {
+  it('is compared with later commits, and its certificates are verified once', () => {
     const cluster = split(2);
     const rival: Block = blockOn(cluster, 5, null, { height: 1 });
     const shown = { t: 'testimony' as const, qcs: [], tcs: [tcFor(cluster, 4, { n2: 0, n3: 0, n4: 0 })] };

@@ -36,7 +36,7 @@ function scripted(chainLength: 2 | 3): Cluster {
 }
 
 describe.each([2, 3] as const)('the forking schedule of Fast-HotStuff, %i-chain', (chainLength) => {
-  it('reaches the trap, and leaves all members with one history', () => {
+  it('the forking attack reaches its critical state, and all members still agree on one history', () => {
     const cluster = scripted(chainLength);
     const seen = new Set<string>();
     for (let i = 0; i < 40; i++) {

@@ -71,7 +71,7 @@ describe('persistence', () => {
     expect(cluster.host('n1').evidence.concat(cluster.host('n2').evidence)).toEqual([]);
   });
 
-  it('the lock survives: a timeout after a restart reports the QC of the last vote', () => {
+  it('a timeout after a restart reports the QC of the last vote, so the lock is durable', () => {
     const cluster = new Cluster(4);
     decideOne(cluster);
     const highest = cluster.detail('n1', 'highQcRound');
@@ -86,7 +86,7 @@ describe('persistence', () => {
     for (const id of cluster.ids) expect(cluster.values(id).length).toBe(5);
   });
 
-  it('refuses a damaged image', () => {
+  it('rejects a corrupt durable image', () => {
     const cluster = new Cluster(4);
     decideOne(cluster);
     for (const key of [
@@ -110,7 +110,7 @@ describe('persistence', () => {
 });
 
 describe('a member that was unreachable', () => {
-  it('fetches the blocks it missed, and answers with the same history', () => {
+  it('fetches the blocks it missed and delivers the same history', () => {
     const cluster = new Cluster(4);
     cluster.crash('n4');
     for (let i = 0; i < 12; i++) {
@@ -133,7 +133,7 @@ describe('a member that was unreachable', () => {
     expect(cluster.flood('n4', 'n1', { t: 'fetch', height: 0, id })).toEqual({ made: 4, sent: 3 });
   });
 
-  it('installs a snapshot where the blocks are forgotten, and takes part again', () => {
+  it('installs a snapshot if the blocks are truncated, and rejoins', () => {
     const cluster = new Cluster(4);
     cluster.crash('n4');
     for (let i = 0; i < 6; i++) {
@@ -194,7 +194,7 @@ describe('a member that was unreachable', () => {
     for (const id of cluster.ids) expect(cluster.detail(id, 'checkpointIndex')).toBe(1);
   });
 
-  it('learns what the others committed by a QC that the chain above does not carry', () => {
+  it('learns of a commit whose QC is not embedded in later blocks', () => {
     const cluster = new Cluster(4);
     const author = leaderOf(cluster, 1);
     const away = leaderOf(cluster, 2);
@@ -211,7 +211,7 @@ describe('a member that was unreachable', () => {
 });
 
 describe('the end of an epoch', () => {
-  it('is decided once, everywhere; what comes later is refused', () => {
+  it('is decided once on every member, and later requests are rejected', () => {
     const cluster = new Cluster(4);
     decideOne(cluster);
     const stop = cluster.stop('n2');

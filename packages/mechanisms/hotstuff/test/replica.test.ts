@@ -9,7 +9,7 @@ import { decideOne, leaderOf, LONG, sentOf, votesOf } from './forging.ts';
 const chainLengths = [2, 3] as const;
 
 describe.each(chainLengths)('a healthy cluster, %i-chain', (chainLength) => {
-  it.each([1, 2, 3, 4, 7])('of %i decides in one order, and answers the tickets', (n) => {
+  it.each([1, 2, 3, 4, 7])('of %i members decides in one order and resolves the tickets', (n) => {
     const cluster = new Cluster(n, { chainLength });
     const tickets = ['a', 'b', 'c'].map((text, i) => {
       const id = cluster.ids[i % n]!;
@@ -23,7 +23,7 @@ describe.each(chainLengths)('a healthy cluster, %i-chain', (chainLength) => {
     for (const [id, ticket] of tickets) expect(cluster.host(id).outcomes.get(ticket)?.kind).toBe('committed');
   });
 
-  it('decides without any timer, in as many blocks as the commit rule takes', () => {
+  it('decides without a timeout, in as many blocks as the commit rule requires', () => {
     const cluster = new Cluster(4, { chainLength });
     decideOne(cluster);
     for (const id of cluster.ids) expect(cluster.values(id)).toEqual(['x']);
@@ -61,7 +61,7 @@ describe.each(chainLengths)('a healthy cluster, %i-chain', (chainLength) => {
 });
 
 describe('weights', () => {
-  it('two heavy members decide without the light ones, and nobody without them', () => {
+  it('two members with a quorum of the weight decide alone, and the others cannot', () => {
     const cluster = new Cluster({ a: 4, b: 4, c: 1, d: 1 });
     cluster.passes = ({ from, to }) => !['c', 'd'].includes(from) && !['c', 'd'].includes(to);
     cluster.propose('a', 'x');
@@ -84,7 +84,7 @@ describe('weights', () => {
 });
 
 describe('an idle cluster', () => {
-  it('makes no blocks and sends only a few heartbeats per member while there is nothing to agree on', () => {
+  it('produces no blocks and sends only a few heartbeats per member', () => {
     const cluster = new Cluster(7);
     decideOne(cluster);
     cluster.advance(LONG);
@@ -99,7 +99,7 @@ describe('an idle cluster', () => {
 });
 
 describe('batches', () => {
-  it('travel apart from the blocks, which only name them', () => {
+  it('are sent separately from the blocks that reference them', () => {
     const cluster = new Cluster(4);
     const text = 'y'.repeat(5000);
     decideOne(cluster, text);
@@ -122,7 +122,7 @@ describe('batches', () => {
     expect(cluster.detail('n1', 'pending')).toBe(0);
   });
 
-  it('nobody votes for a block before it holds what the block names; who lacks it asks the author', () => {
+  it('a member fetches missing batches from the author before it votes for a block', () => {
     const cluster = new Cluster(4);
     const author = leaderOf(cluster, 1);
     const late = leaderOf(cluster, 3);
@@ -159,7 +159,7 @@ describe.each(chainLengths)('a dead leader, %i-chain', (chainLength) => {
     expect(cluster.stored(author).map(({ block }) => block.round)).toContain(1);
   });
 
-  it('a block after a TC shows it, and extends the highest QC of its signers', () => {
+  it('a block after a TC carries the TC and extends the highest QC of its signers', () => {
     const cluster = new Cluster(4, { chainLength });
     cluster.crash(leaderOf(cluster, 2));
     cluster.propose(leaderOf(cluster, 1), 'x');
@@ -216,7 +216,7 @@ describe.each(chainLengths)('a dead leader, %i-chain', (chainLength) => {
   });
 });
 
-describe('work that only some know of', () => {
+describe('a request that only some members have', () => {
   it('reaches the leader from its origin half-way through the round', () => {
     const cluster = new Cluster(4);
     const leader = leaderOf(cluster, 1);

@@ -58,7 +58,7 @@ describe('safety rules', () => {
     }
   });
 
-  it('two-chain: after a TC, only on a QC as high as any of its signers knew', () => {
+  it('two-chain: after a TC, vote only on a QC at least as high as any in the TC', () => {
     const rules = new SafetyRules(2);
     const [first] = chainOf([1]);
     expect(rules.allows(child(null, 4), tcOf(3, 1))).toBe(false);
@@ -66,7 +66,7 @@ describe('safety rules', () => {
     expect(rules.allows(child(first!, 2), tcOf(1, 9))).toBe(true); // by the QC of the round before
   });
 
-  it('three-chain: never below the lock, the head of the highest two-chain voted for', () => {
+  it('three-chain: never vote below the lock, which is the head of the highest voted two-chain', () => {
     const rules = new SafetyRules(3);
     const chain = chainOf([1, 2, 3]);
     for (const block of chain) rules.vote(block, null);
@@ -84,7 +84,7 @@ describe('safety rules', () => {
     expect(decodeSafety(encodeSafety(rules.record).subarray(1))).toBeNull();
   });
 
-  it('the commit rule wants consecutive rounds, and as many as the chain is long', () => {
+  it('the commit rule requires a full chain of consecutive rounds', () => {
     expect(isCommitChain([5, 4], 2)).toBe(true);
     expect(isCommitChain([6, 4], 2)).toBe(false);
     expect(isCommitChain([6, 5, 4], 3)).toBe(true);
@@ -117,7 +117,7 @@ describe('the block tree', () => {
     expect(found === 'conflict' ? found : (found?.path.length ?? 0)).toBe(committed);
   });
 
-  it('commits nothing while a block on the way lacks, and names the first that does', () => {
+  it('commits nothing while an ancestor is missing, and reports the first missing block', () => {
     const chain = chainOf([1, 2, 3]);
     const tree = treeOf([chain[0]!, chain[2]!]);
     expect(tree.committedBy(qcOf(chain[2]!), 2)).toBeNull();
@@ -135,7 +135,7 @@ describe('the block tree', () => {
     expect(tree.pathTo(qcOf(onRival))).toBe('conflict');
   });
 
-  it('finds its place in the log by height', () => {
+  it('locates a block in the log by height', () => {
     const chain = chainOf([1, 2, 5, 6]);
     const tree = treeOf(chain);
     for (const block of chain) tree.commit(full(block), 0);
@@ -156,7 +156,7 @@ describe('commit proofs', () => {
     return proofsOf(found, length);
   };
 
-  it('are as short as can be, and hold', () => {
+  it('are minimal and valid', () => {
     for (const [rounds, length, sizes] of [
       [[1, 2, 3, 4], 2, [2, 2, 2]],
       [[1, 3, 4], 2, [3, 2]],
@@ -171,7 +171,7 @@ describe('commit proofs', () => {
     }
   });
 
-  it('do not hold with a gap, a header too few, another block, or too few votes', () => {
+  it('are invalid with a gap, a missing header, a different block or too few votes', () => {
     const reads = (proof: ReturnType<typeof proofs>[number]) =>
       readCommitProof(encodeCommitProof(proof, table), { table, chainLength: 2 });
     const [good] = proofs([1, 2, 3], 2);
@@ -251,7 +251,7 @@ describe('the leader schedule', () => {
     }
   });
 
-  it('the leaders of a window are settled before it begins: what is committed within it changes nothing', () => {
+  it('fixes the leaders of a window in advance, regardless of commits within it', () => {
     const [ahead, behind] = [scheduleOf(even), scheduleOf(even)];
     for (const schedule of [ahead, behind]) run(schedule, 1, 41, 'n2');
     run(ahead, 42, 44, 'n2');
@@ -259,7 +259,7 @@ describe('the leader schedule', () => {
       expect(behind.leaderOf(round), `round ${round}`).toBe(ahead.leaderOf(round));
   });
 
-  it('is the same after encoding, and for every chain the same bytes', () => {
+  it('round-trips with a canonical encoding', () => {
     const schedule = scheduleOf(even);
     run(schedule, 1, 30, 'n3');
     schedule.convict('n1');
@@ -277,7 +277,7 @@ describe('the vote set', () => {
   const vote = (id: number, round = 1) => ({ round, parentRound: 0, lockRound: 0, id: new Uint8Array(32).fill(id) });
   const signature = new Uint8Array([1]);
 
-  it('makes a QC of more than two thirds, and counts a member once', () => {
+  it('forms a QC from more than two thirds of the weight, counting each member once', () => {
     const box = new VoteSet(table);
     box.vote('n1', { vote: vote(1), signature });
     box.vote('n2', { vote: vote(1), signature });
@@ -291,14 +291,14 @@ describe('the vote set', () => {
     expect(box.certificate(vote(1))?.signatures.map(({ signer }) => signer)).toEqual(['n1', 'n2', 'n4']);
   });
 
-  it('votes that name another QC below the same block are other votes', () => {
+  it('counts votes separately if they name different parent QCs for one block', () => {
     const box = new VoteSet(table);
     for (const id of ['n1', 'n2']) box.vote(id, { vote: { ...vote(1), round: 3, parentRound: 2 }, signature });
     box.vote('n3', { vote: { ...vote(1), round: 3, parentRound: 1 }, signature });
     expect(box.certificate({ ...vote(1), round: 3, parentRound: 2 })).toBeNull();
   });
 
-  it('makes a TC of exactly one round, with the highest QC round of its signers', () => {
+  it('forms a TC for exactly one round, with the highest QC round of its signers', () => {
     const box = new VoteSet(table);
     for (const [signer, round, highRound] of [
       ['n1', 4, 2],
@@ -324,18 +324,18 @@ describe('offences', () => {
 
   it.each([
     ['two votes in a round', vote(3, 1), vote(3, 2), 'double-vote'],
-    ['a vote that lies about the QC below', vote(3, 1, 2), vote(3, 1, 1), 'double-vote'],
+    ['a vote that misstates the parent QC', vote(3, 1, 2), vote(3, 1, 1), 'double-vote'],
     ['two proposals', proposal(3, 1), proposal(3, 2), 'double-proposal'],
-    ['a forgotten lock', vote(3, 1, 2), timeout(3, 1), 'forgotten-lock'],
-    ['a forgotten lock, later', vote(3, 1, 2), timeout(9, 1), 'forgotten-lock'],
+    ['a timeout that hides the lock', vote(3, 1, 2), timeout(3, 1), 'forgotten-lock'],
+    ['a later timeout that hides the lock', vote(3, 1, 2), timeout(9, 1), 'forgotten-lock'],
     ['a vote below the lock', vote(3, 1, 2, 1), vote(9, 2), 'forgotten-lock'],
     ['a vote on the lock', vote(3, 1, 2, 1), vote(9, 2, 1), null],
     ['the same vote', vote(3, 1), vote(3, 1), null],
     ['votes in two rounds', vote(3, 1), vote(4, 2), null],
     ['vote and proposal', vote(3, 1), proposal(3, 2), null],
-    ['a lock kept', vote(3, 1, 2), timeout(3, 2), null],
-    ['a vote after giving up on an earlier round', vote(3, 1, 2), timeout(2, 1), null],
-    ['two time-outs', timeout(3, 1), timeout(3, 2), null],
+    ['a timeout that reports the lock', vote(3, 1, 2), timeout(3, 2), null],
+    ['a vote after a timeout in an earlier round', vote(3, 1, 2), timeout(2, 1), null],
+    ['two timeouts', timeout(3, 1), timeout(3, 2), null],
     ['garbage', new Uint8Array([1, 2]), vote(3, 1), null],
   ] as const)('%s', (_what, first, second, offence) => {
     expect(offenceOf(first, second)).toBe(offence);

@@ -128,7 +128,7 @@ describe('the wire format', () => {
     );
   });
 
-  it('no bytes make any decoder throw', () => {
+  it('never throws on arbitrary bytes', () => {
     const anything = fc.oneof(fc.uint8Array({ maxLength: 300 }), damaged);
     fc.assert(
       fc.property(anything, anything, (a, b) => {

@@ -8,7 +8,7 @@ const config = { authentication: 'signatures', collectIntervalMs: 200 };
 /** These attackers write in their own name and may equivocate. */
 const EQUIVOCATORS: readonly string[] = ['equivocating', 'double-voting'];
 
-describe('where authors sign', () => {
+describe('with signature authentication', () => {
   it('all guarantees hold through crashes and losses until the epoch ends', () => {
     for (const seed of IS_LONG ? [1, 2, 3, 4, 5, 6] : [1, 2]) {
       const faults = seed % 2 === 0 ? 'swarm' : { 'power-cut': 6, 'slow-disk': 4, loss: 0.1 };

@@ -23,7 +23,7 @@ function values(outcome: Outcome<'convergent'> | undefined): string[] {
 const root = (c: Cluster<'convergent'>, id: string): string => c.node(id).status().position!.root;
 
 describe('the keyed set', () => {
-  it('ends with the later version everywhere, and a delete is a write', () => {
+  it('converges on the later version, and treats a delete as a write', () => {
     const c = cluster();
     c.propose('a', put('k', 'from a'));
     c.propose('b', put('k', 'from b'));
@@ -38,7 +38,7 @@ describe('the keyed set', () => {
     expect(new Set(c.ids.map((id) => root(c, id))).size).toBe(1);
   });
 
-  it('finds what got lost by comparing trees, and moves only what differs', () => {
+  it('repairs lost writes by comparing trees, and transfers only the differences', () => {
     const c = cluster(2);
     for (let i = 0; i < 300; i++) c.propose('a', put(`same${i}`, 'x'));
     c.run();
@@ -56,7 +56,7 @@ describe('the keyed set', () => {
     expect(moved).toBeLessThan(16_000); // the rows alone are 300 times 30 bytes, and every page would be more
   });
 
-  it('brings a new member up in bounded messages', () => {
+  it('brings a new member up to date with messages of bounded size', () => {
     const c = cluster(2, { maxPartBytes: 4_096 });
     for (let i = 0; i < 400; i++) c.propose('a', put(`k${i}`, 'x'.repeat(100)));
     c.drop();
@@ -96,7 +96,7 @@ describe('the keyed set', () => {
     expect(verifyInclusion(decision.position.root, row, decodeProof(decision.certificate)!)).toBe(true);
   });
 
-  it('goes on after writes that others count and it never made, so that they do not overlook its own', () => {
+  it('advances its counter past writes that peers attribute to it, so that new writes are not ignored', () => {
     const c = cluster();
     c.run();
     const none = [0, 0, 0];
@@ -179,7 +179,7 @@ describe('the keyed set', () => {
 });
 
 describe('a member', () => {
-  it('keeps what it acknowledged over a crash, and never numbers two writes alike', () => {
+  it('keeps acknowledged writes across a crash, and never reuses a write number', () => {
     const c = cluster(2);
     c.propose('a', put('k', 'one'));
     c.crash('a');
@@ -190,7 +190,7 @@ describe('a member', () => {
     expect(values(c.read('b', 'k'))).toEqual(['two']);
   });
 
-  it('seals one state with all others', () => {
+  it('seals the same state as all other members', () => {
     const c = cluster(3);
     c.propose('a', put('k', 'v'));
     c.drop();
@@ -202,7 +202,7 @@ describe('a member', () => {
     for (const other of others) expect(other).toEqual(first);
   });
 
-  it('takes rows only from their author, and holds early ones back', () => {
+  it('accepts rows only from their author, and buffers out-of-order rows', () => {
     const c = cluster(3);
     c.elapse(1_000); // past the first digests
     c.drop();
@@ -268,7 +268,7 @@ describe('a member', () => {
     ]);
   });
 
-  it('splits what is too large for one message', () => {
+  it('splits a batch that exceeds the message size limit', () => {
     const rows = Array.from({ length: 5 }, (_, i) => ({
       key: `k${i}`,
       counter: 1,
@@ -284,7 +284,7 @@ describe('a member', () => {
 const text = (value: Uint8Array): string => new TextDecoder().decode(value);
 
 describe('the durable image', () => {
-  it('is refused when it belongs elsewhere or is damaged', () => {
+  it('is rejected if it is foreign or corrupt', () => {
     const c = cluster(2);
     c.propose('a', put('k', 'v'), 3, 1);
     c.stop('a');

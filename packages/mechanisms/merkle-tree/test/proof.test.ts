@@ -50,7 +50,7 @@ describe('an inclusion proof', () => {
     expect(verifyInclusion(root, row('k7'), [])).toBe(false);
   });
 
-  it('keeps rows and pages apart', () => {
+  it('cannot pass off a page as a row', () => {
     // A page whose bytes are taken for a row, or a row's hash put where a page belongs, must not verify.
     const page = put(null, row('x'));
     expect(toHex(pageHash(page))).not.toBe(toHex(leafHash(row('x'))));

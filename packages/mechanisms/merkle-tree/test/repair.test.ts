@@ -57,7 +57,7 @@ function pull(to: KeyedSet, from: KeyedSet, budget: number): number {
 }
 
 describe('repair by range diff', () => {
-  it('ends with the join of both sets, and moves only rows that are newer there', () => {
+  it('yields the join of both sets, and transfers only newer rows', () => {
     fc.assert(
       fc.property(history, fc.integer({ min: 1, max: 2_000 }), (steps, budget) => {
         const { sets, rows } = setsAfter(steps);
@@ -82,7 +82,7 @@ describe('repair by range diff', () => {
     );
   });
 
-  it('costs in the order of the differences, not of the set', () => {
+  it('has a cost proportional to the difference, not to the size of the set', () => {
     const [a, b] = [new KeyedSet(MEMBERS), new KeyedSet(MEMBERS)];
     const rows = Array.from({ length: 2_000 }, (_, i): Row => ({
       key: `k${i}`,
@@ -112,7 +112,7 @@ describe('repair by range diff', () => {
     expect(summaries).toBeLessThan(250); // a handful of pages of sixteen rows on average
   });
 
-  it('gives up on answers that no correct member gives', () => {
+  it('aborts on replies that no correct member sends', () => {
     const page = (summaries: readonly string[], children: number, upTo: string | null = null): Answer => ({
       mode: 'page',
       low: 'b',
@@ -138,7 +138,7 @@ describe('repair by range diff', () => {
     expect(session.receive(0, set, [bad], [])).toBe(false);
   });
 
-  it('holds a bounded number of bytes back, and asks a silent peer only so often', () => {
+  it('buffers a bounded number of bytes, and limits retries to a silent peer', () => {
     const set = new KeyedSet(MEMBERS);
     const other = new KeyedSet(MEMBERS);
     for (let i = 1; i <= 10; i++) other.join([other.next(0, `k${i}`, 'value', new Uint8Array(200))], [i, 0]);
@@ -168,7 +168,7 @@ describe('repair by range diff', () => {
     expect(silent.lastAsk()).toEqual(ask); // so that an answer that comes late is still the answer
   });
 
-  it('serves the tree that it offered while writes go on, and few of them', () => {
+  it('serves the offered tree during concurrent writes, and retains few such trees', () => {
     const served = new ServedTrees();
     const set = new KeyedSet(MEMBERS);
     const offer = (): Uint8Array => {
@@ -222,7 +222,7 @@ describe('the keyed set', () => {
     expect(restarted.next(1, 'k', 'value', new Uint8Array(1)).counter).toBe(51);
   });
 
-  it('is a function of its vector, whatever way the rows came', () => {
+  it('depends only on its version vector, not on how the rows arrived', () => {
     fc.assert(
       fc.property(history, fc.infiniteStream(fc.nat()), (steps, shuffle) => {
         const { rows } = setsAfter(steps);

@@ -43,7 +43,7 @@ function checkShape(page: Page, low: string | null, high: string | null): void {
 }
 
 describe('levels', () => {
-  it('follow from the key as documented (known answers), one in sixteen keys of the next', () => {
+  it('match the documented test vectors, and one key in sixteen reaches the next level', () => {
     expect(['k1', 'k6', 'k20', 'k59', 'k35'].map(levelOf)).toEqual([0, 1, 2, 0, 2]);
     const counts = Array.from({ length: 9 }, () => 0);
     for (let i = 0; i < 65_536; i++) counts[levelOf(`key-${i}`)]!++;
@@ -55,7 +55,7 @@ describe('levels', () => {
 });
 
 describe('the search tree', () => {
-  it('has one shape and one root for one set, in whatever order it was written', () => {
+  it('has the same shape and root for a set in any insertion order', () => {
     fc.assert(
       fc.property(keys, keys, fc.infiniteStream(fc.nat()), (kept, dropped, shuffle) => {
         const gone = dropped.filter((key) => !kept.includes(key));
@@ -74,7 +74,7 @@ describe('the search tree', () => {
     );
   });
 
-  it('is the same built at once, from rows in any order', () => {
+  it('is the same when bulk-loaded from rows in any order', () => {
     fc.assert(
       fc.property(keys, (all) => {
         const rows = all.map((key) => row(key));
@@ -90,7 +90,7 @@ describe('the search tree', () => {
     );
   });
 
-  it('gives for a range the tree of the keys in that range', () => {
+  it('returns the tree of exactly the keys in a range', () => {
     fc.assert(
       fc.property(keys, fc.string({ maxLength: 4 }), fc.string({ maxLength: 4 }), (all, a, b) => {
         const [low, high] = a < b ? [a, b] : [b, a];
@@ -103,7 +103,7 @@ describe('the search tree', () => {
     );
   });
 
-  it('leaves old trees as they were', () => {
+  it('is persistent: updates do not modify earlier trees', () => {
     const before = treeOf(Array.from({ length: 200 }, (_, i) => row(`k${i}`)));
     const root = hex(before);
     let after = before;
@@ -112,7 +112,7 @@ describe('the search tree', () => {
     expect([...rowsOf(before)].length).toBe(200);
   });
 
-  it('tells every part of a row apart: value, version, tombstone', () => {
+  it('changes its root with the value, version or tombstone flag of a row', () => {
     const base = row('k', 3, 'v');
     const others: Row[] = [
       { ...base, value: new Uint8Array([1]) },
@@ -128,7 +128,7 @@ describe('the search tree', () => {
     expect(hex(treeOf([row('a'), row('b')]))).not.toBe(hex(null));
   });
 
-  it('hashes rows and pages as documented, each with its own prefix (known answers)', () => {
+  it('hashes rows and pages with distinct prefixes, matching the documented test vectors', () => {
     const sha = (...parts: Uint8Array[]): Uint8Array => createHash('sha256').update(Buffer.concat(parts)).digest();
     const text = (value: string): Uint8Array => new TextEncoder().encode(value);
     expect(hex(null)).toBe(toHex(sha(new Uint8Array([3]))));

@@ -57,7 +57,7 @@ describe('a range proof', () => {
     );
   });
 
-  it('proves nothing about a range that it does not show', () => {
+  it('fails for a range that it does not cover', () => {
     const tree = treeOf(Array.from({ length: 500 }, (_, i) => row(`k${String(i).padStart(3, '0')}`)));
     const root = rootOf(tree);
     const proof = proveRange(tree, 'k100', 'k110');
@@ -132,7 +132,7 @@ describe('a consistency proof', () => {
     );
   });
 
-  it('refuses a later set that has lost something: a row that went back, or one that was no tombstone', () => {
+  it('rejects a later set with an older row version or a missing live row', () => {
     const keys = Array.from({ length: 60 }, (_, i) => `k${i}`);
     const tree = treeOf(keys.map((key) => row(key, 5)));
     const back = put(tree, row('k7', 4));

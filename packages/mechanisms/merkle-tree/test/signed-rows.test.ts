@@ -42,7 +42,7 @@ describe('signed rows', () => {
     expect(cluster.site('c').mechanism.status().detail).toMatchObject({ rows: 40, forged: 0 });
   });
 
-  it('cannot be made up or changed by a relay, whatever tree it offers', () => {
+  it('cannot be forged or altered by a relay, whatever tree it offers', () => {
     const cluster = new Cluster(plugin, THREE, { config });
     cluster.passes = () => false;
     cluster.propose('a', put('k', 'good'));
@@ -57,7 +57,7 @@ describe('signed rows', () => {
     expect(new Pair(cluster).hear('b', good).decisions).toMatchObject([{ proposer: 'a', value: bytes('good') }]);
   });
 
-  it('cannot be passed off as what the epoch began with', () => {
+  it('cannot be passed off as the initial state of the epoch', () => {
     const entries = [{ key: 'old', values: [bytes('evil')] }];
     const image = plugin.heritage!.image({ kind: 'keyed', entries }, { ...init, self: 'b' })!;
     const cluster = new Cluster(plugin, THREE, { config });
@@ -67,7 +67,7 @@ describe('signed rows', () => {
     expect(pair.detail).toMatchObject({ rows: 1 });
   });
 
-  it('are proof against an author that gives one version to two of them', () => {
+  it('are evidence against an author that uses one version twice', () => {
     const cluster = new Cluster(plugin, THREE, { config });
     cluster.passes = () => false;
     const [one, two] = ['one', 'two'].map((text) => {
@@ -83,7 +83,7 @@ describe('signed rows', () => {
     expect(pair.hear('c', two).evidence).toMatchObject([{ culprit: 'a', kind: 'equivocation', provable: true }]);
   });
 
-  it('are signed after a restart where a crash came before the signature, and not shown to anybody before', () => {
+  it('are signed before being sent after a crash that preceded the signature', () => {
     const propose = { t: 'propose', ticket: 1, op: put('k', 'v'), session: 0, sequence: 0 } as const;
     const node = plugin.create({ ...init, self: 'a' }, new Map());
     const { persist, crypto, send } = node.step(0, [propose]);

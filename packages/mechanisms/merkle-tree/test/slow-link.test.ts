@@ -29,14 +29,14 @@ function afterLoss(writes: number): Cluster<'convergent'> {
   return c;
 }
 
-describe('what got lost on a link whose answers take longer than the pause between digests', () => {
-  it('is found', () => {
+describe('anti-entropy over a link whose round trip exceeds the digest interval', () => {
+  it('repairs lost writes', () => {
     const c = afterLoss(1);
     elapse(c, 10_000 * MILLISECOND, 80 * MILLISECOND);
     expect(root(c, 'b')).toBe(root(c, 'a'));
   });
 
-  it('is found while writes go on, and from then on they come as they are written', () => {
+  it('repairs lost writes during further writes, which then arrive directly', () => {
     const c = afterLoss(500);
     let writes = 0;
     elapse(c, 10_000 * MILLISECOND, 400 * MILLISECOND, () => c.propose('a', put(`new${writes++ % 700}`)));
@@ -46,7 +46,7 @@ describe('what got lost on a link whose answers take longer than the pause betwe
   });
 });
 
-it('rests once a repair has brought what was missing', () => {
+it('stops once the repair is complete', () => {
   const c = afterLoss(1);
   c.propose('a', put('early'));
   c.elapse(5_000 * MILLISECOND);

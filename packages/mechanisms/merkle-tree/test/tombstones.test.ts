@@ -83,13 +83,13 @@ describe('a tombstone', () => {
     ).toBeNull();
   });
 
-  it('is not collected by a collect row that cannot be read', () => {
+  it('is not collected by a malformed collect row', () => {
     const set = setWithTombstone();
     set.join([set.next(0, '\u0000a', 'collect', new Uint8Array([255]))], [2, 0, 0]);
     expect(set.tombstoneCount).toBe(1);
   });
 
-  it('still overwrites an older value where it arrives collected', () => {
+  it('overwrites an older value even if it arrives already collected', () => {
     const set = new KeyedSet(MEMBERS);
     const old = { key: 'k', counter: 1, author: 'b', sequence: 1, kind: 'value' as const, value: new Uint8Array(1) };
     set.join([old], [0, 1, 0]);

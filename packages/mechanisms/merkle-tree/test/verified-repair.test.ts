@@ -49,8 +49,8 @@ function read(
   return { rounds, rows: [...session.rows] };
 }
 
-describe('rounds of a repair', () => {
-  it('are as many as the tree has levels, however many rows differ', () => {
+describe('the number of repair rounds', () => {
+  it('equals the height of the tree, however many rows differ', () => {
     for (const [size, most] of [
       [100, 5],
       [2_000, 6],
@@ -64,7 +64,7 @@ describe('rounds of a repair', () => {
   });
 });
 
-describe('what comes in a repair', () => {
+describe('data received in a repair', () => {
   const page = (answer: Answer): Extract<Answer, { mode: 'page' }> | null => (answer.mode === 'page' ? answer : null);
   /** Twists the first answer to which it applies. */
   const once = (change: (reply: Reply) => Reply | null) => {
@@ -83,28 +83,28 @@ describe('what comes in a repair', () => {
 
   it('is verified against the offered root, down to each row', () => {
     const twists: Record<string, (reply: Reply) => Reply> = {
-      'a row withheld': ofPage((answer) =>
+      'a withheld row': ofPage((answer) =>
         answer.summaries.length < 2 || answer.children.some((child) => child !== null)
           ? null
           : { ...answer, summaries: answer.summaries.slice(1), children: answer.children.slice(1) },
       ),
-      'a page withheld': ofPage((answer) => {
+      'a withheld page': ofPage((answer) => {
         const at = answer.children.findIndex((child) => child !== null);
         return at < 0 ? null : { ...answer, children: answer.children.with(at, null) };
       }),
-      'another hash for a row': ofPage((answer) =>
+      'a wrong row hash': ofPage((answer) =>
         answer.summaries.length === 0
           ? null
           : { ...answer, summaries: answer.summaries.with(0, { ...answer.summaries[0]!, hash: new Uint8Array(32) }) },
       ),
-      'another level': ofPage((answer) => ({ ...answer, level: answer.level + 1 })),
-      'another value': once(({ answers, rows }) =>
+      'a wrong level': ofPage((answer) => ({ ...answer, level: answer.level + 1 })),
+      'a wrong value': once(({ answers, rows }) =>
         rows.length === 0 ? null : { answers, rows: rows.with(0, { ...rows[0]!, value: new Uint8Array([99]) }) },
       ),
       'an older version than was announced': once(({ answers, rows }) =>
         rows.length === 0 ? null : { answers, rows: rows.with(0, { ...rows[0]!, counter: rows[0]!.counter - 1 }) },
       ),
-      'silence in many words': () => ({ answers: [], rows: [] }),
+      'empty replies': () => ({ answers: [], rows: [] }),
     };
     for (const [name, twist] of Object.entries(twists)) {
       const [mine, theirs] = pair(400, 20);
@@ -112,7 +112,7 @@ describe('what comes in a repair', () => {
     }
   });
 
-  it('is held against it also where it comes as rows at once, and in parts', () => {
+  it('is verified against the root when it arrives as bulk rows in several parts', () => {
     const [, theirs] = pair(400, 20);
     // One row is here already, so that the reader looks into the top page, and asks for rows below it.
     const mine = (): KeyedSet => {
@@ -132,7 +132,7 @@ describe('what comes in a repair', () => {
     }
   });
 
-  it('cannot say that one version of a key is two rows', () => {
+  it('cannot assign two different rows to one version of a key', () => {
     const [mine, theirs] = pair(50, 0);
     const corrupt = new KeyedSet(MEMBERS);
     const rows = [...theirs.rows()].map((row) => (row.key === 'k7' ? { ...row, value: new Uint8Array([1]) } : row));

@@ -72,7 +72,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('a message', () => {
-  it('arrives as it was sent, in its epoch and cluster only', () => {
+  it('round-trips, and decodes only in its own epoch and cluster', () => {
     fc.assert(
       fc.property(message, (sent) => {
         const encoded = encodeMessage(3, sent);

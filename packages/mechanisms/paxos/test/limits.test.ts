@@ -5,7 +5,7 @@ import { elect, elected, indexOf, isType, leaderOf, THREE, values, type PaxosClu
 const SEVEN = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 const append = (value: string) => ({ kind: 'append', value: new TextEncoder().encode(value) }) as const;
 
-describe('bytes that wait for answers', () => {
+describe('in-flight and undecided bytes', () => {
   test('do not exceed maxInflightBytes to an unresponsive acceptor', () => {
     const { cluster, leader, rest } = elected(THREE, { config: { maxInflightBytes: 2048 } });
     const [silent] = rest as [NodeId];
@@ -91,7 +91,7 @@ describe('a state larger than maxSnapshotBytes', () => {
       return { cluster, leader: elect(cluster), behind };
     }
 
-    test('lets one of them lead, and the next one too', () => {
+    test('hands leadership to another member, repeatedly', () => {
       const { cluster, leader, behind } = gaveWay();
       cluster.log = [];
       cluster.crash(leader);
@@ -102,7 +102,7 @@ describe('a state larger than maxSnapshotBytes', () => {
       expect(prepares(cluster, behind)).toBe(0);
     });
 
-    test('may lead again once it has all', () => {
+    test('may lead again once it has caught up', () => {
       const { cluster, leader, behind } = gaveWay();
       for (const id of SEVEN) cluster.step(id, [{ t: 'compact', index: 11, state }]);
       cluster.run(1_000_000);

@@ -123,7 +123,7 @@ describe('partial partitions in which Raft, VR and Multi-Paxos stop (figure 1 of
     );
   });
 
-  test('heartbeats that get lost once are repeated within the round, and depose nobody', () => {
+  test('lost heartbeats are retried within the round and cause no leader change', () => {
     const { cluster, leader } = elected(['a', 'b', 'c']);
     const before = ballotAt(cluster, leader);
     const one = ['a', 'b', 'c'].find((id) => id !== leader)!;
@@ -142,7 +142,7 @@ describe('partial partitions in which Raft, VR and Multi-Paxos stop (figure 1 of
     expectProgress(cluster, leader);
   });
 
-  test('nobody leads without a quorum', () => {
+  test('no node leads without a quorum', () => {
     const { cluster } = elected(FIVE);
     cluster.partition(['a', 'b'], ['c'], ['d', 'e']);
     cluster.run(2 * ROUND);
@@ -154,7 +154,7 @@ describe('partial partitions in which Raft, VR and Multi-Paxos stop (figure 1 of
     expectProgress(cluster, 'a');
   });
 
-  test('a leader that promised a ballot whose leader is gone takes its place again', () => {
+  test('a leader regains leadership after promising a ballot whose owner has failed', () => {
     const { cluster, leader } = elected(FIVE);
     const gone = FIVE.find((id) => id !== leader)!;
     const { n } = ballotAt(cluster, leader);
@@ -167,7 +167,7 @@ describe('partial partitions in which Raft, VR and Multi-Paxos stop (figure 1 of
     expect(ballotAt(cluster, leader)).toEqual({ n: n + 4, pid: leader });
   });
 
-  test('an acceptor that promised a ballot whose leader is gone is taken in again', () => {
+  test('an acceptor rejoins after promising a ballot whose owner has failed', () => {
     const { cluster, leader } = elected(FIVE);
     const [gone, stuck] = FIVE.filter((id) => id !== leader) as [NodeId, NodeId];
     const { n } = ballotAt(cluster, leader);

@@ -64,7 +64,7 @@ describe('a leader that is suspected', () => {
     },
   );
 
-  test('though it only lost its connections for a moment stays leader, in the same ballot', () => {
+  test('after a brief disconnection stays leader in the same ballot', () => {
     const { cluster, leader, rest } = elected();
     const { term } = cluster.site(leader).mechanism.status();
     for (const id of rest) suspect(cluster, id, leader);
@@ -82,7 +82,7 @@ describe('a leader that is suspected', () => {
 });
 
 describe('normal case', () => {
-  test('every node decides the same values, without an entry that nobody proposed', () => {
+  test('every node decides the same values, and only proposed ones', () => {
     const { cluster } = elected();
     const tickets = THREE.flatMap((id) => ['1', '2'].map((n) => ({ id, ticket: cluster.propose(id, append(id + n)) })));
     cluster.run(1_000_000);
@@ -94,7 +94,7 @@ describe('normal case', () => {
     }
   });
 
-  test('a lost batch is noticed and repaired, once', () => {
+  test('a lost batch is detected and resent once', () => {
     const { cluster, leader, rest } = elected();
     let lost = 0;
     cluster.passes = (letter) => !(letter.to === rest[0] && isType('accept')(letter) && lost++ === 0);
@@ -104,7 +104,7 @@ describe('normal case', () => {
     expect(values(cluster, rest[0]!)).toEqual(['1', '2', '3', '4']);
   });
 
-  test('with a write quorum of two of five, two nodes decide; then four are needed for a new leader', () => {
+  test('with a write quorum of two in five, two nodes decide and four are needed to elect a leader', () => {
     const config = { writeQuorum: 2 };
     const { cluster, leader, rest } = elected(FIVE, { config });
     for (const id of rest.slice(1)) cluster.crash(id);
@@ -122,10 +122,10 @@ describe('normal case', () => {
   });
 });
 
-describe('a leader is ready', () => {
+describe('leader readiness', () => {
   const isReady = (cluster: PaxosCluster, id: NodeId): boolean => cluster.site(id).mechanism.status().ready;
 
-  test('as long as it reaches a write quorum, though too few are left to change the leader', () => {
+  test('holds while it reaches a write quorum, even without an election quorum', () => {
     const { cluster, leader, rest } = elected(FIVE, { config: { writeQuorum: 2 } });
     cluster.run(100_000);
     for (const [i, id] of rest.entries()) {
@@ -138,7 +138,7 @@ describe('a leader is ready', () => {
     }
   });
 
-  test('not while the acceptors that it reaches have not accepted its log', () => {
+  test('does not hold until the reachable acceptors have accepted its log', () => {
     const cluster = new Cluster(plugin, FIVE, { config: { writeQuorum: 2 } });
     cluster.passes = (letter) => !(letter.from === 'a' && isType('accepted')(letter));
     const leader = elect(cluster);
@@ -151,8 +151,8 @@ describe('a leader is ready', () => {
   });
 });
 
-describe('what a new leader takes over', () => {
-  test('the log of the highest ballot, not the longest one', () => {
+describe('log adoption by a new leader', () => {
+  test('adopts the log with the highest ballot, not the longest one', () => {
     const cluster = new Cluster(plugin, THREE);
     const low = { n: 1, pid: 'b' };
     const high = { n: 2, pid: 'a' }; // so that a leads again, in a higher ballot
@@ -163,7 +163,7 @@ describe('what a new leader takes over', () => {
     for (const id of THREE) expect(values(cluster, id)).toEqual(['x', 'y']);
   });
 
-  test('within one ballot the longest', () => {
+  test('adopts the longest log among those of the same ballot', () => {
     const cluster = new Cluster(plugin, THREE);
     const ballot = { n: 2, pid: 'b' };
     restart(cluster, { a: imageOf(ballot, ballot, ['x', 'y', 'z']), b: imageOf(ballot, ballot, ['x']) });
@@ -174,7 +174,7 @@ describe('what a new leader takes over', () => {
     for (const id of THREE) expect(values(cluster, id)).toEqual(['x', 'y', 'z']);
   });
 
-  test('a log that is fetched in parts is accepted whole or not at all', () => {
+  test('accepts a log that is fetched in chunks atomically', () => {
     const { cluster, leader, rest } = elected(THREE, { config: { maxAcceptBytes: 1024 } });
     const [behind] = rest as [NodeId];
     cluster.passes = ({ from, to }) => from !== behind && to !== behind;
@@ -193,7 +193,7 @@ describe('what a new leader takes over', () => {
     expect(values(cluster, behind)).toHaveLength(30);
   });
 
-  test('a source that goes down during the fetch is done without, if others have promised', () => {
+  test('falls back to other promises if the source fails during the fetch', () => {
     const cluster = new Cluster(plugin, THREE, { config: { maxAcceptBytes: 1024 } });
     const high = { n: 2, pid: 'a' };
     const long = Array.from({ length: 20 }, (_, i) => `${i}`.padStart(200, '.'));
@@ -210,7 +210,7 @@ describe('what a new leader takes over', () => {
     for (const id of ['a', 'c']) expect(values(cluster, id)).toEqual(['p']);
   });
 
-  test('it announces that only once a write quorum has accepted it, because an earlier ballot may win until then', () => {
+  test('announces the adopted log only after a write quorum accepts it, because an earlier ballot may still win', () => {
     const { cluster, leader } = elected(FIVE);
     cluster.propose(leader, append('x'));
     cluster.run(100_000);
@@ -235,7 +235,7 @@ describe('what a new leader takes over', () => {
     expect(claims()).toContain(true);
   });
 
-  test('only then is a proposal of an earlier ballot handed on', () => {
+  test('forwards a proposal of an earlier ballot again only after the adopted log is accepted', () => {
     const { cluster, leader, rest } = elected();
     const [other] = rest as [NodeId];
     const { n } = paxosAt(cluster, leader).acceptor().promise;
@@ -251,7 +251,7 @@ describe('what a new leader takes over', () => {
     expect(forwards()).toBe(1);
   });
 
-  test('a log in step that is given more by way of a transfer loses nothing that came in meanwhile', () => {
+  test('a synchronized log loses no concurrent entries when a transfer extends it', () => {
     const { cluster, leader, rest } = elected(THREE, { config: { retainedBytes: 0 } });
     const [acceptor] = rest as [NodeId];
     cluster.propose(leader, append('one'));
@@ -267,7 +267,7 @@ describe('what a new leader takes over', () => {
     expect(values(cluster, acceptor)).toEqual(['one', 'two', 'three', 'four']);
   });
 
-  test('a proposal of a leader that was replaced is decided once, or handed to the new leader', () => {
+  test('a proposal of a deposed leader is decided once or forwarded to the new leader', () => {
     const { cluster, leader, rest } = elected();
     cluster.partition([leader], rest);
     const lost = cluster.propose(leader, append('lost'));
@@ -285,7 +285,7 @@ describe('what a new leader takes over', () => {
 describe('acceptor rules', () => {
   const high = { n: 9, pid: 'b' };
 
-  test('nothing is accepted below the promise', () => {
+  test('nothing is accepted below the promised ballot', () => {
     const { cluster, leader, rest } = elected();
     const [acceptor] = rest as [NodeId];
     const other = rest[1]!;
@@ -303,7 +303,7 @@ describe('acceptor rules', () => {
     expect(cluster.log.filter((letter) => letter.from === acceptor && isType('nack')(letter))).toHaveLength(1);
   });
 
-  test('a promise survives a crash, and does not leave before it is on disk', () => {
+  test('a promise is durable before it is sent, and survives a crash', () => {
     const cluster = new Cluster(plugin, THREE);
     cluster.passes = () => false;
     cluster.site('c').slowDisk = true;
@@ -331,7 +331,7 @@ describe('acceptor rules', () => {
     expect(values(cluster, 'c')).toEqual(['theirs']);
   });
 
-  test('a node that led never leads in the same ballot again after a crash', () => {
+  test('a restarted leader never reuses its ballot', () => {
     const { cluster, leader } = elected();
     const before = paxosAt(cluster, leader).acceptor().promise;
     expect(before.pid).toBe(leader);
@@ -346,13 +346,13 @@ describe('acceptor rules', () => {
     expect(leaderOf(cluster)).not.toBeNull();
   });
 
-  test('the ballot in which a log was taken over is on disk with it', () => {
+  test('the accepted ballot is persisted with an adopted log', () => {
     const { cluster } = elected();
     for (const id of THREE)
       expect(restore(cluster.site(id).disk).accepted).toEqual(paxosAt(cluster, id).acceptor().accepted);
   });
 
-  test.each([0, 1])('an entry counts only once it is on disk, also the own one (%i)', (order) => {
+  test.each([0, 1])('an entry counts only once it is durable, at the leader too (%i)', (order) => {
     const { cluster, leader, rest } = elected();
     cluster.run(100_000);
     for (const id of THREE) cluster.site(id).slowDisk = true;
@@ -367,7 +367,7 @@ describe('acceptor rules', () => {
     expect(cluster.outcome(leader, ticket)?.kind).toBe('committed');
   });
 
-  test('a log that was cut while its write was under way does not count that write', () => {
+  test('a pending write does not count as durable after the log is truncated', () => {
     const log = new SequenceLog(0, []);
     log.append(['a', 'b', 'c'].map(entryOf));
     log.takeWrites([]);
@@ -386,7 +386,7 @@ describe('acceptor rules', () => {
 });
 
 describe('clients', () => {
-  test('a repeated forward is decided once, a lost one is sent again', () => {
+  test('a duplicated forward is decided once, and a lost one is resent', () => {
     const { cluster, leader, rest } = elected();
     cluster.log = [];
     let losses = 1;
@@ -400,7 +400,7 @@ describe('clients', () => {
     expect(indexOf(cluster.outcome(rest[0]!, ticket))).toBe(1);
   });
 
-  test('a linearizable read sees what was acknowledged before, everywhere', () => {
+  test('a linearizable read on any node sees all acknowledged writes', () => {
     const { cluster, leader, rest } = elected();
     const early = cluster.read(leader);
     cluster.run(50_000);
@@ -412,7 +412,7 @@ describe('clients', () => {
     for (const { id, ticket } of reads) expect(indexOf(cluster.outcome(id, ticket))).toBe(1);
   });
 
-  test('a leader that was replaced without knowing it answers no read', () => {
+  test('a deposed leader that is unaware of it serves no read', () => {
     const { cluster, leader, rest } = elected();
     cluster.partition([leader], rest);
     cluster.run(3_000_000);
@@ -428,7 +428,7 @@ describe('clients', () => {
     expect(indexOf(cluster.outcome(leader, stale))).toBe(1);
   });
 
-  test('a new leader answers no read before what it took over is decided', () => {
+  test('a new leader serves no read until its adopted entries are decided', () => {
     const { cluster, leader, rest } = elected();
     // Decided and acknowledged at the leader, accepted by the others, who do not know that it is decided.
     cluster.passes = (letter) => !isType('decide')(letter);
@@ -476,7 +476,7 @@ describe('snapshots and the stop-sign', () => {
     return { cluster, leader, other, behind };
   }
 
-  test('a follower whose entries are trimmed gets the state in chunks, then the rest', () => {
+  test('a follower behind the compacted log receives a chunked snapshot and then the remaining entries', () => {
     const { cluster, behind } = compacted();
     let n = 0;
     cluster.passes = (letter) => !isType('snapshot')(letter) || n++ % 4 !== 0;
@@ -486,7 +486,7 @@ describe('snapshots and the stop-sign', () => {
     expect(values(cluster, behind)).toEqual(['v9', 'v10']);
   });
 
-  test('a leader that lacks what others have trimmed fetches the state itself', () => {
+  test('a leader that lacks compacted entries fetches a snapshot', () => {
     const { cluster, leader, other, behind } = compacted();
     cluster.crash(leader);
     cluster.heal();
@@ -528,7 +528,7 @@ describe('snapshots and the stop-sign', () => {
     for (const id of [first, second]) expect(cluster.site(id).installed.map(({ index }) => index)).toEqual([8]);
   });
 
-  test('a follower catches up while the leader writes and compacts: one state, and then entries', () => {
+  test('a follower catches up with a single snapshot while the leader writes and compacts', () => {
     const { cluster, leader, rest } = elected(THREE, { config });
     const [behind] = rest as [NodeId];
     cluster.passes = ({ from, to }) => from !== behind && to !== behind;
@@ -582,7 +582,7 @@ describe('snapshots and the stop-sign', () => {
     expect(paxosAt(cluster, leader).acceptor().length).toBe(2);
   });
 
-  test('a read that waits for a stop-sign which an earlier leader decided is refused: the next epoch may have written', () => {
+  test('a read is rejected after an earlier leader decided a stop sign, because the next epoch may have writes', () => {
     const { cluster, leader, rest } = elected();
     cluster.passes = (letter) => !isType('decide')(letter);
     cluster.stop(leader);
@@ -600,7 +600,7 @@ describe('snapshots and the stop-sign', () => {
     for (const { id, ticket } of reads) expect(cluster.outcome(id, ticket)).toMatchObject({ reason: 'sealed' });
   });
 
-  test('a leader takes no value behind a stop-sign that is not decided yet, also one that it took over', () => {
+  test('a leader accepts no proposal after an undecided stop sign, including an adopted one', () => {
     const { cluster, leader, rest } = elected();
     cluster.passes = (letter) => !isType('accepted')(letter);
     cluster.stop(leader);
@@ -619,7 +619,7 @@ describe('snapshots and the stop-sign', () => {
   });
 });
 
-describe('the wire, the disk, the configuration', () => {
+describe('messages, durable state and configuration', () => {
   test('a message of another epoch or with a foreign ballot has no effect', () => {
     const { cluster, leader, rest } = elected();
     const before = paxosAt(cluster, leader).acceptor().promise;
@@ -640,7 +640,7 @@ describe('the wire, the disk, the configuration', () => {
     expect(describeMessage(new Uint8Array([1]))).toContain('malformed message');
   });
 
-  test('a damaged image is refused', () => {
+  test('a corrupt durable image is rejected', () => {
     const init = {
       self: 'a',
       members: THREE.map((id) => ({ id, weight: 1 })),
@@ -667,7 +667,7 @@ describe('the wire, the disk, the configuration', () => {
     expect(plugin.validateConfig(config, nodes).map((problem) => problem.key)).toContain(key);
   });
 
-  test('one quorum given, the other is the smallest that meets it', () => {
+  test('derives the smallest intersecting quorum if only one is configured', () => {
     expect(plugin.validateConfig({ writeQuorum: 2 }, 5)).toEqual([]);
     for (const nodes of [1, 2, 3, 24]) expect(plugin.validateConfig({}, nodes)).toEqual([]);
   });

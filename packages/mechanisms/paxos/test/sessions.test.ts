@@ -45,7 +45,7 @@ const isType =
   ({ bytes }: ClusterMessage): boolean =>
     decodeMessage(1, bytes)?.type === type;
 
-describe('sessions: a retry is the operation that it repeats', () => {
+describe('session deduplication', () => {
   test('a retry through any node gets the index of the first attempt, and is logged once', () => {
     const { cluster } = elected();
     propose(cluster, 'a', 1001, 7, 1);
@@ -60,7 +60,7 @@ describe('sessions: a retry is the operation that it repeats', () => {
     for (const id of THREE) expect([lengthAt(cluster, id), values(cluster, id)]).toEqual([2, values(cluster, 'a')]);
   });
 
-  test('what is decided already is answered at once, from the own memory', () => {
+  test('a retry of a decided operation is answered locally at once', () => {
     const { cluster, leader, rest } = elected();
     propose(cluster, leader, 1001, 7, 1);
     cluster.run(300_000);
@@ -69,7 +69,7 @@ describe('sessions: a retry is the operation that it repeats', () => {
     expect(index(cluster, rest[0], 1002)).toBe(1);
   });
 
-  test('operations without a session are never taken for each other', () => {
+  test('operations without a session are never deduplicated', () => {
     const { cluster } = elected();
     propose(cluster, 'a', 1001, 0, 1);
     propose(cluster, 'a', 1002, 0, 1);
@@ -77,7 +77,7 @@ describe('sessions: a retry is the operation that it repeats', () => {
     expect(values(cluster, 'a')).toHaveLength(2);
   });
 
-  test('a new leader knows what it took over, decided or not', () => {
+  test('a new leader deduplicates against adopted entries, decided or not', () => {
     const { cluster, leader, rest } = elected();
     // Accepted by all, but the leader never learns it, so nothing is decided.
     cluster.passes = (letter) => !isType('accepted')(letter);
@@ -95,7 +95,7 @@ describe('sessions: a retry is the operation that it repeats', () => {
     expect([lengthAt(cluster, next), values(cluster, next)]).toEqual([1, ['7/1']]);
   });
 
-  test('a try that the leader took for a retry is handed on when the first try is lost with that leader', () => {
+  test('a deduplicated retry is forwarded again if the first attempt is lost with the leader', () => {
     const { cluster, leader, rest } = elected();
     // The first try stays in the leader's own log; the retry of a follower is answered with it.
     cluster.passes = (letter) => !isType('accept')(letter);
@@ -112,7 +112,7 @@ describe('sessions: a retry is the operation that it repeats', () => {
     for (const id of THREE) expect(values(cluster, id)).toEqual(['7/1']);
   });
 
-  test('what is known survives snapshots and restarts', () => {
+  test('the session table survives snapshots and restarts', () => {
     const { cluster } = elected({ config: { retainedBytes: 0 } });
     propose(cluster, 'a', 1001, 7, 1);
     cluster.run(500_000);

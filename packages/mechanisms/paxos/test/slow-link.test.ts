@@ -48,7 +48,7 @@ describe('data in transit over a slow link is not resent', () => {
     expect(cluster.outcome(slow, ticket)?.kind).toBe('committed');
   });
 
-  test('a part of a snapshot', () => {
+  test('a snapshot chunk', () => {
     const { cluster, leader, slow } = started();
     cluster.passes = ({ to }) => to !== slow;
     cluster.propose(leader, append('1'));

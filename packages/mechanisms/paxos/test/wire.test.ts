@@ -101,7 +101,7 @@ describe('messages', () => {
 });
 
 describe('quorums (Flexible Paxos)', () => {
-  it('are refused unless every Q1 meets every Q2; what is accepted meets, for every size', () => {
+  it('are accepted only if every Q1 intersects every Q2, for every cluster size', () => {
     for (let nodes = 1; nodes <= 9; nodes++) {
       for (let readQuorum = 0; readQuorum <= nodes; readQuorum++) {
         for (let writeQuorum = 0; writeQuorum <= nodes; writeQuorum++) {

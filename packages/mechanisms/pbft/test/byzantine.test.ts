@@ -51,7 +51,7 @@ describe('Byzantine members', () => {
     expect(cluster.detail('n2', 'droppedSignature')).toBe(1);
   });
 
-  it('two checkpoints of one number are proof, two honest ones of two numbers are not', () => {
+  it('two checkpoints with one sequence number are evidence, and those with different numbers are not', () => {
     const cluster = new Cluster();
     const say = (number: number, fill: number): void => {
       const digest = new Uint8Array(32).fill(fill);
@@ -93,18 +93,21 @@ describe('Byzantine members', () => {
       'forgotten-commit',
       (cluster: Cluster): Partial<Account> => ({ newViews: [cluster.newView('n2', 1, ['n2', 'n3', 'n4'])] }),
     ],
-  ])('more than a third that led honest replicas apart are convicted by what both sides have: %s', (offence, what) => {
-    const cluster = new Cluster();
-    cluster.decide('n1', 'x');
-    const own = readCommitProof(proofIn(cluster.host('n1').delivered[0]!), new WeightTable(cluster.members))!;
-    const guilty = own.statements.map(({ signer }) => signer).filter((id) => id !== 'n1');
-    cluster.inject('n4', 'n1', { t: 'ACCOUNT', proofs: [], commits: [], newViews: [], ...what(cluster) });
-    cluster.settle();
-    const found = KINDS(cluster, 'n1').map(([culprit, kind, provable]) => `${culprit} ${kind} ${provable}`);
-    expect(found.sort()).toEqual(guilty.map((id) => `${id} ${offence} true`));
-    expect(guilty.length).toBe(2);
-    expect(cluster.said('n1', 'ACCOUNT').length).toBe(1); // n4 shall be able to find them too
-  });
+  ])(
+    'more than a third that cause a fork are convicted by the combined evidence of both sides: %s',
+    (offence, what) => {
+      const cluster = new Cluster();
+      cluster.decide('n1', 'x');
+      const own = readCommitProof(proofIn(cluster.host('n1').delivered[0]!), new WeightTable(cluster.members))!;
+      const guilty = own.statements.map(({ signer }) => signer).filter((id) => id !== 'n1');
+      cluster.inject('n4', 'n1', { t: 'ACCOUNT', proofs: [], commits: [], newViews: [], ...what(cluster) });
+      cluster.settle();
+      const found = KINDS(cluster, 'n1').map(([culprit, kind, provable]) => `${culprit} ${kind} ${provable}`);
+      expect(found.sort()).toEqual(guilty.map((id) => `${id} ${offence} true`));
+      expect(guilty.length).toBe(2);
+      expect(cluster.said('n1', 'ACCOUNT').length).toBe(1); // n4 shall be able to find them too
+    },
+  );
 
   it('a replica whose VIEW-CHANGE includes its commit, or a checkpoint that covers it, is not accused', () => {
     const commit = (view: number, number: number, fill: number) =>
@@ -129,7 +132,7 @@ describe('Byzantine members', () => {
     expect(conflictRule(commit(1, 5, 7), change(2, 0, [[5, 1, 8]]))).toBe('forgotten-commit');
   });
 
-  it('cannot invent operations in the name of others', () => {
+  it('cannot forge operations of other members', () => {
     const cluster = new Cluster();
     cluster.crash('n1');
     const genuine = cluster.request('n4', 1, 'x');
@@ -164,7 +167,7 @@ describe('Byzantine members', () => {
     expect(cluster.values('n4')).toEqual(['x']);
   });
 
-  it('a primary that proposes old requests again and again is replaced: they serve nobody', () => {
+  it('a primary that keeps proposing decided requests is replaced', () => {
     const cluster = new Cluster();
     cluster.decide('n2', 'old');
     const { bundles } = cluster.said('n2', 'REQUEST')[0]!;
@@ -177,7 +180,7 @@ describe('Byzantine members', () => {
     expect(cluster.values('n3')).toEqual(['old', 'x']);
   });
 
-  it('a faulty origin that floods delays itself, not the others, and does not get the primary replaced', () => {
+  it('a flooding origin delays only itself and causes no view change', () => {
     const cluster = new Cluster(4, { maxBatch: 4, maxPipeline: 1 });
     cluster.crash('n4');
     for (let i = 1; i <= 40; i++) {
@@ -192,7 +195,7 @@ describe('Byzantine members', () => {
     expect(cluster.values('n2').length).toBe(41);
   });
 
-  it('a request that only backups have reaches the primary through them', () => {
+  it('backups forward a request that the primary lacks', () => {
     const cluster = new Cluster();
     cluster.inject('n4', 'n2', { t: 'REQUEST', bundles: [cluster.request('n4', 1, 'x')] });
     cluster.settle();

@@ -34,7 +34,7 @@ function accuse(cluster: Cluster, submitter: string, bytes: Uint8Array, number =
 }
 
 describe('convictions', () => {
-  it('need signatures: two that nobody checks prove nothing where the channel authenticates', () => {
+  it('require signatures, so unverified votes under channel authentication are no evidence', () => {
     const cluster = new Cluster(5, { authentication: 'channel' });
     for (const fill of [1, 2]) {
       const ids = [digest(fill)];
@@ -47,7 +47,7 @@ describe('convictions', () => {
     for (const id of cluster.ids) expect(convictedBy(cluster, id)).toEqual([]);
   });
 
-  it('follow from proof in the log, at the end of the epoch, on every replica: also where nobody saw the offence', () => {
+  it('follow from committed evidence at the end of the epoch, even on replicas that did not see the offence', () => {
     const cluster = new Cluster(5);
     equivocate(cluster, 'n5', 'n3');
     cluster.advance(20_000);
@@ -73,7 +73,7 @@ describe('convictions', () => {
     expect(next.decide('n1', 'y')?.kind).toBe('committed'); // three of four suffice without n5
   });
 
-  it("do not follow from false accusations of f members: nothing is lost but the accuser's standing", () => {
+  it('do not follow from false accusations by f members, which penalize only the accusers', () => {
     const cluster = new Cluster(7, { maxPending: 100 });
     for (const [i, liar] of ['n6', 'n7'].entries()) {
       accuse(cluster, liar, evidence(cluster, 'n2', liar)); // not n2's signatures
@@ -90,7 +90,7 @@ describe('convictions', () => {
     }
   });
 
-  it('are checked by each replica itself: it does not end the epoch before it knows', () => {
+  it('are verified by each replica before it ends the epoch', () => {
     const cluster = new Cluster(5);
     const said = Buffer.from(encodeStatement(commit(1)));
     cluster.answers = (id, message) => !(id === 'n4' && Buffer.from(message).includes(said));

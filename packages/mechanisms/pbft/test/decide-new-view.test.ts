@@ -32,12 +32,12 @@ function decided(...changes: ViewChange[]): { stable: number; fills: (number | n
 }
 
 describe('the decision of a new primary', () => {
-  it('needs more than two thirds', () => {
+  it('needs view changes from more than two thirds of the weight', () => {
     expect(decided(change('a', []), change('b', []))).toBeNull();
     expect(decided(change('a', []), change('b', []), change('c', []))).toEqual({ stable: 0, fills: [] });
   });
 
-  it('keeps what one honest replica may have committed', () => {
+  it('keeps a request that an honest replica may have committed', () => {
     const kept = decided(change('a', [[1, 0, 7]]), change('b', [], [[1, 0, 7]]), change('c', []));
     expect(kept).toEqual({ stable: 0, fills: [7] });
   });
@@ -59,7 +59,7 @@ describe('the decision of a new primary', () => {
     expect(plan).toEqual({ stable: 0, fills: [7] });
   });
 
-  it('pre-prepared in an earlier view only does not vouch for a later one', () => {
+  it('does not count a pre-prepare of an earlier view as support for a later one', () => {
     const lie = change('d', [[1, 2, 5]]);
     const others = [
       change('a', [[1, 1, 7]]),
@@ -76,13 +76,13 @@ describe('the decision of a new primary', () => {
     expect(decided(lie, ...others)).toEqual({ stable: 0, fills: [7] });
   });
 
-  it('fills gaps with null, and does not go beyond the last number that matters', () => {
+  it('fills gaps with null requests, up to the highest prepared sequence number', () => {
     const p: Row[] = [[3, 0, 7]];
     const lie = change('d', [[8, 0, 9]]);
     expect(decided(change('a', p), change('b', p), change('c', p), lie)).toEqual({ stable: 0, fills: [null, null, 7] });
   });
 
-  it('a null request that was prepared is kept like any other, at the end too', () => {
+  it('keeps a prepared null request, even in the last position', () => {
     const p: Row[] = [[1, 1, 0]];
     expect(decided(change('a', p), change('b', p), change('c', p))).toEqual({ stable: 0, fills: [null] });
   });

@@ -116,7 +116,7 @@ describe('a primary that resigns', () => {
     expect(resign(cluster, 'n1')()).toMatchObject({ reason: 'overloaded' });
   });
 
-  it('does not declare `transfer`, with which a host would postpone the snapshots of the primary alone', () => {
+  it("does not declare the `transfer` capability, which would make a host postpone the primary's snapshots", () => {
     expect(plugin.descriptor.capabilities).toMatchObject({ resign: true });
     expect(plugin.descriptor.capabilities).not.toHaveProperty('transfer');
   });

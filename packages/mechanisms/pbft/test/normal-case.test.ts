@@ -12,7 +12,7 @@ function forged(message: Message): Message {
 }
 
 describe('the normal case', () => {
-  it('orders what any replica accepts in three phases, and proves it', async () => {
+  it('orders requests from any replica in three phases, with a certificate', async () => {
     const cluster = new Cluster();
     const outcome = cluster.decide('n2', 'x');
     expect(outcome).toEqual({ kind: 'committed', position: { class: 'total-order', epoch: 1, index: 1 } });
@@ -27,7 +27,7 @@ describe('the normal case', () => {
     expect(await flawsOf(isDecided, cluster.host('n3').delivered[0]!, cluster.members)).toEqual([]);
   });
 
-  it('sends each payload once to each replica: pre-prepares name requests', () => {
+  it('sends each payload once per replica, because pre-prepares only reference requests', () => {
     const cluster = new Cluster();
     const payload = 'p'.repeat(10_000);
     cluster.decide('n3', payload);
@@ -38,7 +38,7 @@ describe('the normal case', () => {
     expect(bytes).toBeLessThan(3 * 10_000 + 6000);
   });
 
-  it('puts what waits into one batch while others are in flight, and keeps several in flight', () => {
+  it('batches waiting requests and pipelines several batches', () => {
     const cluster = new Cluster(4, { batchDelayMs: 50, maxPipeline: 2 });
     cluster.flushes = () => false;
     for (let i = 0; i < 20; i++) {
@@ -87,7 +87,7 @@ describe('the normal case', () => {
     expect(cluster.values('n2')).toEqual(['x']);
   });
 
-  it('verifies as many votes as a quorum needs, not more', () => {
+  it('verifies only as many votes as a quorum needs', () => {
     const cluster = new Cluster(7);
     cluster.decide('n1', 'warm up');
     const before = cluster.host('n7').verified;
@@ -107,7 +107,7 @@ describe('the normal case', () => {
     expect(third.values('n1')).toEqual([]); // 8 of 12 is exactly two thirds
   });
 
-  it('a retry of a session is answered from what was decided, through another replica too', () => {
+  it('answers a session retry from the decided result, on any replica', () => {
     const cluster = new Cluster();
     cluster.propose('n1', 'x', 7, 1);
     cluster.settle();
@@ -128,7 +128,7 @@ describe('the normal case', () => {
     expect(cluster.detail('n1', 'pending')).toBe(0);
   });
 
-  it('a request that the primary never got is repeated, though others of its replica are executed all the time', () => {
+  it('resends a request that the primary missed, even while later requests of its origin execute', () => {
     const cluster = new Cluster();
     cluster.passes = ({ to, message }) => !(to === 'n1' && message.t === 'REQUEST');
     const ticket = cluster.propose('n2', 'lost');
@@ -142,7 +142,7 @@ describe('the normal case', () => {
     expect(cluster.detail('n2', 'view')).toBe(0);
   });
 
-  it('refuses what is more than it can hold, instead of letting it queue up', () => {
+  it('rejects requests beyond its capacity instead of queueing them', () => {
     const cluster = new Cluster(4, { maxPending: 64 });
     cluster.passes = () => false;
     const tickets = Array.from({ length: 70 }, (_, i) => cluster.propose('n1', `v${i}`));
@@ -179,7 +179,7 @@ describe('the normal case', () => {
     expect(cluster.said('n3', 'PREPARE').filter(({ number }) => number === 3)).toEqual([]);
   });
 
-  it('a pre-prepare is taken from the primary only, for a number between the watermarks, in the current view and epoch', () => {
+  it('accepts a pre-prepare only from the primary, between the watermarks, in the current view and epoch', () => {
     const cluster = new Cluster();
     const bundle = cluster.request('n1', 1, 'x');
     cluster.passes = () => false;
@@ -211,7 +211,7 @@ describe('the normal case', () => {
     expect(cluster.said('n3', 'PREPARE')).toEqual([]);
   });
 
-  it('prepared takes more than two thirds of different voters: repetitions do not count', () => {
+  it('needs more than two thirds of distinct voters to prepare', () => {
     const cluster = new Cluster(7);
     const bundle = cluster.request('n1', 1, 'x');
     const { digest } = makeBatch([bundle]);

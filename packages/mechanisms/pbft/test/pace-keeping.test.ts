@@ -30,7 +30,7 @@ describe('flow control', () => {
     expect(flow.batchSize).toBe(1);
   });
 
-  it('makes fewer and larger batches when they take too long, and goes back when it can', () => {
+  it('uses fewer and larger batches under high latency, and recovers afterwards', () => {
     const flow = new FlowControl(config);
     const now = run(flow, 60, 40 * MS, 50, 1);
     expect(flow.depth).toBe(1);
@@ -39,14 +39,14 @@ describe('flow control', () => {
     expect(flow.batchSize).toBe(1);
   });
 
-  it('leaves the depth alone while nothing waits: it is not the depth that limits', () => {
+  it('keeps the pipeline depth while no request waits', () => {
     const flow = new FlowControl(config);
     const before = flow.depth;
     run(flow, 500, 2 * MS, 0, 1);
     expect(flow.depth).toBe(before);
   });
 
-  it('admits in proportion to the pace, between a minimum and maxPending', () => {
+  it('admits requests in proportion to throughput, between a minimum and maxPending', () => {
     const flow = new FlowControl(config);
     expect(flow.admission).toBe(64);
     let now = 0;
@@ -86,7 +86,7 @@ describe('the latency limit of a primary', () => {
     expect(expectation.isTooSlow).toBe(true);
   });
 
-  it('follows the best of the last round of primaries', () => {
+  it('is derived from the fastest primary of the last rotation', () => {
     const expectation = new PrimaryMonitor(config, 'a', 4);
     let now = view(expectation, 0, 50 * MS);
     expectation.enter(now);
@@ -111,7 +111,7 @@ describe('the latency limit of a primary', () => {
     expect(expectation.isTooSlow).toBe(false);
   });
 
-  it('does not blame a primary for what this replica itself was late to execute', () => {
+  it('does not blame the primary for local execution delays', () => {
     const expectation = new PrimaryMonitor(config, 'a', 4);
     let now = 0;
     for (const bundle of bundles) {
@@ -129,7 +129,7 @@ describe('the latency limit of a primary', () => {
     expect(expectation.isTooSlow).toBe(true);
   });
 
-  describe('by a replica that has requests of its own', () => {
+  describe('a primary observed by a replica with its own requests', () => {
     /** The same waits, of `a` and of `b`. */
     const isDisappointed = (self: string, waits: Readonly<Record<string, number>>): boolean => {
       const expectation = new PrimaryMonitor(config, self, 4);
@@ -144,7 +144,7 @@ describe('the latency limit of a primary', () => {
       return expectation.isTooSlow;
     };
 
-    it('is assessed by these, because others may withhold theirs or collude with the primary', () => {
+    it('is assessed by those requests, because other origins may withhold theirs or collude', () => {
       expect(isDisappointed('a', { a: 5, b: 900 })).toBe(false);
       expect(isDisappointed('a', { b: 5, a: 900 })).toBe(true);
     });
@@ -160,7 +160,7 @@ describe('the latency limit of a primary', () => {
     });
   });
 
-  describe('towards each member', () => {
+  describe('the latency per origin', () => {
     /** A view in which others are served at once; so are four requests of n2 after each that waits. */
     const isDisappointed = (waits: readonly number[]): boolean => {
       const expectation = new PrimaryMonitor(config, 'a', 4);
@@ -172,14 +172,14 @@ describe('the latency limit of a primary', () => {
       return expectation.isTooSlow;
     };
 
-    it('is the same as towards all: quick services in between hide nothing', () => {
+    it('has the same limit as the overall latency, regardless of fast service to others', () => {
       expect(isDisappointed(Array.from({ length: 8 }, () => 950))).toBe(true);
     });
 
     it('tolerates one slow request', () => expect(isDisappointed([950])).toBe(false));
   });
 
-  it('follows the network also where a view never lasts for a whole window', () => {
+  it('adapts to the network even if no view lasts a whole window', () => {
     const expectation = new PrimaryMonitor(mergeConfig({}), 'a', 4);
     let now = view(expectation, 0, 20 * MS);
     const isDisappointed = (): boolean => {

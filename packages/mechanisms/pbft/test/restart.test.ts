@@ -113,7 +113,7 @@ describe('a restart', () => {
     expect(cluster.said('n2', 'NEW-VIEW')).toEqual([]);
   });
 
-  it('refuses a damaged image instead of guessing', () => {
+  it('rejects a corrupt durable image', () => {
     const cluster = new Cluster();
     cluster.decide('n1', 'x');
     cluster.crash('n2');

@@ -20,7 +20,7 @@ describe('checkpoints', () => {
     expect(slots).toEqual(['slot/00000000000009']);
   });
 
-  it('hold the primary back: nobody goes beyond the high watermark while none is stable', () => {
+  it('stop the primary at the high watermark while none becomes stable', () => {
     const cluster = new Cluster();
     cluster.passes = ({ message }) => message.t !== 'CHECKPOINT' && message.t !== 'META-DATA';
     decideMany(cluster, 20);
@@ -31,7 +31,7 @@ describe('checkpoints', () => {
     expect(cluster.values('n1').length).toBe(20);
   });
 
-  it('take more than two thirds with the same digest', () => {
+  it('need matching digests from more than two thirds of the weight', () => {
     const cluster = new Cluster();
     cluster.passes = ({ message }) => message.t !== 'CHECKPOINT';
     decideMany(cluster, 4);
@@ -56,7 +56,7 @@ describe('checkpoints', () => {
     expect(cluster.detail('n3', 'stable')).toBe(4);
   });
 
-  it('that certify another log than our own show that a third is faulty: this replica stops speaking', () => {
+  it('that certify a conflicting log halt the replica, because a third must be faulty', () => {
     const cluster = new Cluster();
     cluster.passes = ({ message }) => message.t !== 'CHECKPOINT' && message.t !== 'META-DATA';
     decideMany(cluster, 4);
@@ -86,7 +86,7 @@ describe('checkpoints', () => {
 });
 
 describe('a replica that lags behind', () => {
-  it('gets votes again while they suffice', () => {
+  it('receives retransmitted votes while those suffice to catch up', () => {
     const cluster = new Cluster();
     withoutN4(cluster);
     decideMany(cluster, 3);
@@ -143,7 +143,7 @@ describe('a replica that lags behind', () => {
     expect(cluster.host('n4').delivered[0]!.position.index).toBe(13);
   });
 
-  it('blames nobody later for what it had passed on and a snapshot then answered', () => {
+  it('does not blame the primary for forwarded requests that a snapshot resolved', () => {
     const cluster = new Cluster(4, { viewChangeTimeoutMs: 5000 });
     cluster.passes = ({ from, to, message }) => from !== 'n4' && (to !== 'n4' || message.t === 'REQUEST');
     for (let i = 0; i < 12; i++) cluster.decide('n2', `v${i}`);
@@ -176,7 +176,7 @@ describe('a replica that lags behind', () => {
     expect(cluster.detail('n1', 'logBatches')).toBe(16);
   });
 
-  it('asks others when the one that it asks does not answer', () => {
+  it('fetches from other peers if the first does not answer', () => {
     const cluster = new Cluster();
     withoutN4(cluster);
     decideMany(cluster, 10);
@@ -185,7 +185,7 @@ describe('a replica that lags behind', () => {
     expect(cluster.values('n4').length).toBe(10);
   });
 
-  it('is not held up by one that gives a little at a time, and never what is needed first', () => {
+  it('is not stalled by a peer that trickles data and withholds the next batch', () => {
     const cluster = new Cluster(4, { watermarkWindow: 40, checkpointInterval: 20 });
     withoutN4(cluster);
     decideMany(cluster, 30);

@@ -7,7 +7,7 @@ import { Cluster, TIMEOUT, type Flight } from './cluster.ts';
 const isPhase = ({ message }: Flight, ...names: string[]): boolean => names.includes(message.t);
 
 describe('a primary that fails', () => {
-  it('is replaced by the next one, and what its clients wait for is decided', () => {
+  it('is replaced by the next one, and pending requests are decided', () => {
     const cluster = new Cluster();
     cluster.crash('n1');
     const ticket = cluster.propose('n3', 'x');
@@ -42,7 +42,7 @@ describe('a primary that fails', () => {
     expect(cluster.detail('n7', 'failedViews')).toBe(0);
   });
 
-  it('leaves what was prepared to the new view: committed at one replica, it is committed at all', () => {
+  it('preserves prepared requests in the new view, so a commit at one replica is a commit at all', () => {
     const cluster = new Cluster();
     // only n4 sees the commits of the others
     cluster.passes = ({ to, message }) => message.t !== 'COMMIT' || to === 'n4';
@@ -77,7 +77,7 @@ describe('a primary that fails', () => {
     expect(cluster.detail('n2', 'view')).toBe(1);
   });
 
-  it('fills with null requests the numbers of which nothing can have been committed', () => {
+  it('fills sequence numbers that cannot have committed with null requests', () => {
     const cluster = new Cluster(4, { maxPipeline: 8 });
     // number 1 gets nowhere, number 2 is prepared everywhere
     cluster.passes = ({ message }) =>
@@ -93,7 +93,7 @@ describe('a primary that fails', () => {
     expect(cluster.detail('n3', 'executed')).toBe(3);
   });
 
-  it('a single replica that suspects it changes nothing, and keeps executing what the others commit', () => {
+  it('a single suspecting replica causes no view change and keeps executing commits', () => {
     const cluster = new Cluster();
     cluster.passes = ({ to, message }) => !(to === 'n4' && isPhase({ message } as Flight, 'PRE-PREPARE'));
     cluster.propose('n4', 'x');
@@ -166,7 +166,7 @@ describe('a primary that fails', () => {
     expect(cluster.detail('n3', 'view')).toBe(1);
   });
 
-  it('an honest one is not blamed for requests that a member keeps from it', () => {
+  it('an honest primary is not blamed for requests that a member withholds from it', () => {
     const cluster = new Cluster(4, { maxBatch: 1 });
     for (let i = 0; i < 40; i++) {
       cluster.propose('n3', 'served');
@@ -186,7 +186,7 @@ describe('a primary that fails', () => {
     for (const id of ['n2', 'n3']) expect(cluster.detail(id, 'view')).toBe(1);
   });
 
-  it('honest ones are not blamed, one after the other, for bursts that a member keeps from them', () => {
+  it('successive honest primaries are not blamed for bursts that a member withholds from them', () => {
     const cluster = new Cluster(4, { viewChangeTimeoutMs: 2000, retransmitMs: 250 });
     const viewOf = () => Number(cluster.detail('n2', 'view'));
     const serve = (seconds: number, each = () => {}): void => {
@@ -213,7 +213,7 @@ describe('a primary that fails', () => {
     expect(viewOf()).toBe(view);
   });
 
-  it('an honest one stays under steady load, though something is always in flight', () => {
+  it('an honest primary is kept under steady load with requests always in flight', () => {
     const cluster = new Cluster();
     const late: Flight[] = [];
     cluster.passes = (flight) => late.push(flight) === 0; // every message takes a round
@@ -246,7 +246,7 @@ describe('a NEW-VIEW', () => {
 
   it.each([
     ['too few view changes', (c: Cluster) => c.newView('n2', 1, ['n1', 'n4'])],
-    ['another signer', (c: Cluster) => c.newView('n4', 1, ['n1', 'n2', 'n4'])],
+    ['the wrong signer', (c: Cluster) => c.newView('n4', 1, ['n1', 'n2', 'n4'])],
     [
       'a view change that its sender did not sign',
       (c: Cluster) => {
@@ -255,7 +255,7 @@ describe('a NEW-VIEW', () => {
       },
     ],
     [
-      'a checkpoint that nobody certified',
+      'an uncertified checkpoint',
       (c: Cluster) => {
         const statement = { t: 'CHECKPOINT' as const, number: 4, digest: new Uint8Array(32) };
         const stable = c.certificate(statement, ['n4', 'n4', 'n4']);
@@ -284,7 +284,7 @@ describe('a NEW-VIEW', () => {
     expect(changes.map(({ sender }) => sender).sort()).toEqual(['n1', 'n2', 'n3']);
   });
 
-  it('binds its primary: numbers that the view changes decide upon cannot be given to other requests', () => {
+  it('prevents its primary from reassigning sequence numbers that the view changes determine', () => {
     const cluster = new Cluster();
     const known = claim(1, 0, 'prepared', cluster);
     const claims = { prepared: [known], prePrepared: [known] };

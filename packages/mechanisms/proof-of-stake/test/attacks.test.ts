@@ -70,7 +70,7 @@ describe('ex-ante reorganisation (a withheld block and withheld votes for it)', 
     return view.head() !== honest.key;
   }
 
-  it('works with one vote without the boost, and needs two fifths of a committee against it', () => {
+  it('succeeds with one vote without proposer boost, and needs two fifths of a committee with it', () => {
     const tried = [1, 2, 3, 4, 5];
     const without = tried.filter((votes) => reorg(votes, 0));
     const against = tried.filter((votes) => reorg(votes, 40));
@@ -86,7 +86,7 @@ describe('ex-ante reorganisation (a withheld block and withheld votes for it)', 
   });
 });
 
-describe('balancing (votes shown to one half only keep two halves on two branches)', () => {
+describe('balancing (selectively released votes keep the honest nodes split between two branches)', () => {
   /** Slots until both halves of the honest members see one head; 12 when they never did. */
   function slotsOfDisagreement(boostPercent: number): number {
     const halves = [observer(boostPercent), observer(boostPercent)] as const;
@@ -112,7 +112,7 @@ describe('balancing (votes shown to one half only keep two halves on two branche
     return slot - 6;
   }
 
-  it('is over as soon as an honest proposer has a boost', () => {
+  it('ends once an honest proposer gets the proposer boost', () => {
     const [without, against] = [slotsOfDisagreement(0), slotsOfDisagreement(40)];
     rows.push([
       'balancing',
@@ -125,7 +125,7 @@ describe('balancing (votes shown to one half only keep two halves on two branche
   });
 });
 
-describe('bouncing (a justification released in the middle of an epoch moves those who have not voted yet)', () => {
+describe('bouncing (a justification released mid-epoch switches validators that have not voted yet)', () => {
   /** Honest members, of seven, whose vote for the head follows the released branch. */
   function moved(atOnce: boolean): number {
     const w = world(10);
@@ -164,7 +164,7 @@ describe('bouncing (a justification released in the middle of an epoch moves tho
     return followers.length;
   }
 
-  it('moves nobody before the epoch is over', () => {
+  it('switches no validator before the epoch ends', () => {
     const [without, against] = [moved(true), moved(false)];
     rows.push([
       'bouncing',
@@ -177,7 +177,7 @@ describe('bouncing (a justification released in the middle of an epoch moves tho
   });
 });
 
-describe('withholding (proposals and votes are kept back, or come an epoch late)', () => {
+describe('withholding (proposals and votes are withheld or delayed by an epoch)', () => {
   function epochsToFinality(liars: readonly string[]): number {
     const cluster = new Cluster(7);
     const late: Flight[] = [];
@@ -197,7 +197,7 @@ describe('withholding (proposals and votes are kept back, or come an epoch late)
     return Infinity;
   }
 
-  it('costs blocks, never finality, with less than a third', () => {
+  it('delays blocks but cannot prevent finality with less than a third of the stake', () => {
     const [alone, attacked] = [epochsToFinality([]), epochsToFinality(['n6', 'n7'])];
     rows.push([
       'withholding',
@@ -209,7 +209,7 @@ describe('withholding (proposals and votes are kept back, or come an epoch late)
   });
 });
 
-describe('long range (all keys of the past sign another past)', () => {
+describe('long range (former validator keys sign an alternative history)', () => {
   it('deceives a node that trusts only keys, but not one with a trusted checkpoint', () => {
     const run = (cluster: Cluster, id: string, ...texts: string[]): Cluster => {
       for (const text of texts) {
@@ -238,8 +238,8 @@ describe('long range (all keys of the past sign another past)', () => {
   });
 });
 
-describe('grinding (a proposer tries block contents until the draw suits it)', () => {
-  it('changes nothing, since no block content is in the seed', () => {
+describe('grinding (a proposer varies block contents to bias the proposer draw)', () => {
+  it('has no effect, because the seed does not depend on block contents', () => {
     const ids = Array.from({ length: 10 }, (_, i) => `n${i}`);
     const stakes = new Map(ids.map((id) => [id, 16]));
     const table = new WeightTable(ids.map((id) => ({ id, weight: 1 })));

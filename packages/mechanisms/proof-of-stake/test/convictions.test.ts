@@ -64,7 +64,7 @@ describe('convictions at the end of the epoch', () => {
     for (const id of cluster.ids) expect(convictedBy(cluster, id), id).toEqual(['n5 double-vote']);
   });
 
-  it('do not follow from evidence above the stop sign, however much of that is final', () => {
+  it('do not follow from evidence after the stop sign, even if it is finalized', () => {
     const cluster = new Cluster(5);
     run(cluster, 'n1', 'x');
     for (const id of ['n2', 'n3']) cluster.stop(id);
@@ -76,7 +76,7 @@ describe('convictions at the end of the epoch', () => {
     for (const id of cluster.ids) expect(convictedBy(cluster, id), id).toEqual([]);
   });
 
-  it('do not follow from false accusations: a block that holds one finds no place', () => {
+  it('do not follow from false accusations, because a block that contains one is rejected', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     const parentRoot = new Uint8Array(Buffer.from(cluster.detail('n1', 'headRoot') as string, 'hex'));

@@ -86,7 +86,7 @@ messageCodecTests<Message>({
 describe('stored and transmitted data', () => {
   const w = world(5);
 
-  it('a changed byte of a chain state is found or gives another state, and never an exception', () => {
+  it('a corrupted chain state is rejected or decodes to a different state, and never throws', () => {
     const voted = epochWith(w, epochWith(w, w.genesis, 2, w.ids), 3, w.ids.slice(0, 3));
     const state = extend(w, advance(voted, 16, w.rules), 16, {
       requests: [{ validator: 'n5', sequence: 1, signature: new Uint8Array([1]) }],
@@ -104,7 +104,7 @@ describe('stored and transmitted data', () => {
     );
   });
 
-  it('slash protection reads back', () => {
+  it('the slashing protection record round-trips', () => {
     const place = fc.integer({ min: -1, max: 2 ** 40 });
     fc.assert(
       fc.property(fc.record({ proposedSlot: place, source: place, target: place }), (record) => {
@@ -113,7 +113,7 @@ describe('stored and transmitted data', () => {
     );
   });
 
-  it('a finality proof that is cut or changed proves nothing else', () => {
+  it('a truncated or altered finality proof proves no other block', () => {
     const empty = encodeFinalityProof({ checkpoint: makeCheckpoint(1, new Uint8Array(32)), votes: [] }, [], table);
     expect(readFinalityProof(empty, table)).toBeNull();
     const reader = new ByteReader(new ByteWriter(8).varint(5000).finish());

@@ -84,7 +84,7 @@ describe('justification and finalization (Casper FFG)', () => {
     expect(state.leaked.size).toBe(0);
   });
 
-  it('gives the same state however many steps the clock took to get there', () => {
+  it('gives the same state whether slots advance singly or at once', () => {
     const w = world(4);
     const state = epochWith(w, w.genesis, 2, w.ids);
     let slowly = state;
@@ -92,7 +92,7 @@ describe('justification and finalization (Casper FFG)', () => {
     expect(encodeChainState(slowly, w.table)).toEqual(encodeChainState(advance(state, 60, w.rules), w.table));
   });
 
-  it('encodes canonically and reads back', () => {
+  it('round-trips with a canonical encoding', () => {
     const w = world(4, 1);
     const state = at(w, epochWith(w, epochWith(w, w.genesis, 2, w.ids), 3, ['n2', 'n1']), 4);
     const bytes = encodeChainState(state, w.table);
@@ -102,14 +102,14 @@ describe('justification and finalization (Casper FFG)', () => {
   });
 });
 
-describe('what a block may hold', () => {
+describe('block validity', () => {
   const w = world(4);
   const parent = extend(w, w.genesis, 8);
   const good = vote(parent, 'n1');
   const refusal = (slot: number, body: Parameters<typeof blockOn>[3]): unknown =>
     applyBlock(parent, blockOn(w, parent, slot, body), w.rules);
 
-  it('takes a vote with the right source and target', () => {
+  it('accepts a vote with the correct source and target', () => {
     expect(refusal(9, { attestations: [good] })).toMatchObject({ slot: 9 });
   });
 
@@ -117,8 +117,8 @@ describe('what a block may hold', () => {
     ['a source that is not the justified checkpoint', { source: makeCheckpoint(1, parent.root) }],
     ['a target of another branch', { target: makeCheckpoint(2, new Uint8Array(32)) }],
     ['a target of another epoch', { target: makeCheckpoint(3, parent.root) }],
-    ['a slot that is not of the target epoch', { slot: 7 }],
-    ['a slot that is not over', { slot: 9 }],
+    ['a slot outside the target epoch', { slot: 7 }],
+    ['a slot that has not ended', { slot: 9 }],
   ])('refuses %s', (_what, change) => {
     expect(refusal(9, { attestations: [vote(parent, 'n1', change)] })).toBe(
       'an attestation cannot be included in this block',
@@ -142,7 +142,7 @@ describe('stake', () => {
     return makeEvidence(culprit, a!, b!)!;
   };
 
-  it('is lost by evidence only once the block with it is final', () => {
+  it('is slashed only once the block with the evidence is finalized', () => {
     const w = world(4);
     let state = epochWith(w, w.genesis, 2, w.ids, [evidence('n4')]);
     const voters = ['n1', 'n2', 'n3'];
@@ -155,7 +155,7 @@ describe('stake', () => {
     expect(state.stakes.get('n1')).toBe(STAKE_UNITS);
   });
 
-  it('is not lost by evidence above the finalized block', () => {
+  it('is not slashed by unfinalized evidence', () => {
     const w = world(4);
     let state = epochWith(w, epochWith(w, w.genesis, 2, w.ids), 3, w.ids, [evidence('n4')]);
     state = at(w, state, 4);
@@ -164,14 +164,14 @@ describe('stake', () => {
     expect(state.stakes.get('n4')).toBe(STAKE_UNITS);
   });
 
-  it('evidence counts once', () => {
+  it('is slashed once for duplicate evidence', () => {
     const w = world(4);
     const state = extend(w, w.genesis, 8, { evidence: [evidence('n4')] });
     expect(applyBlock(state, blockOn(w, state, 9, { evidence: [evidence('n4')] }), w.rules)).toMatch(/evidence/);
     expect(applyBlock(state, blockOn(w, state, 9, { evidence: [evidence('nobody')] }), w.rules)).toMatch(/evidence/);
   });
 
-  it('of the absent leaks while finality stalls, until the present are enough; then it comes back with them', () => {
+  it('of inactive validators leaks until finality resumes, and recovers when they return', () => {
     const w = world(4, 2);
     const present = ['n1', 'n2'];
     let state = w.genesis;
@@ -219,7 +219,7 @@ describe('duties', () => {
     }
   });
 
-  it('proposers are drawn in proportion to stake, and the slashed not at all', () => {
+  it('proposers are drawn in proportion to stake, excluding slashed validators', () => {
     const stakes = new Map([
       ['a', 60],
       ['b', 30],
@@ -236,7 +236,7 @@ describe('duties', () => {
     expect(counts.get('c')! / 2000).toBeCloseTo(0.1, 1);
   });
 
-  it('the order changes from epoch to epoch and with what is final', () => {
+  it('the schedule depends on the epoch and the finalized state', () => {
     const { genesis } = world(7);
     const order = (epoch: number, root: Uint8Array): string =>
       [...committees(seedOf(epoch, root), SLOTS, genesis.stakes).keys()].join();
@@ -270,7 +270,7 @@ describe('slashing', () => {
     expect(offenceOf(attestationStatement(a), attestationStatement(b))).toBe(offence);
   });
 
-  it('two blocks for one slot are an offence, for two slots not', () => {
+  it('two blocks are slashable only if they have the same slot', () => {
     const [a, b] = [1, 2].map((fill) => new Uint8Array(32).fill(fill));
     expect(offenceOf(proposalStatement(7, a!), proposalStatement(7, b!))).toBe('double-proposal');
     expect(offenceOf(proposalStatement(7, a!), proposalStatement(8, b!))).toBeNull();
@@ -305,7 +305,7 @@ describe('slashing', () => {
     expect(allowed).toBeGreaterThan(150);
   });
 
-  it('the guard allows one proposal per slot, in rising order', () => {
+  it('slashing protection allows one proposal per slot, in increasing order', () => {
     const guard = new SlashProtection();
     guard.markProposal(7);
     expect(guard.allowsProposal(7)).toBe(false);
@@ -378,7 +378,7 @@ describe('the fork choice (LMD GHOST)', () => {
     expect(head()).toBe(longer.key);
   });
 
-  it('counts only the newest message of a validator, and a repetition of an old one not at all', () => {
+  it('counts only the latest message of each validator, and ignores replays', () => {
     const { w, add, attest, head } = forked(3);
     const a = add(w.genesis, 4);
     const b = add(w.genesis, 4, mark('n1'));
@@ -390,7 +390,7 @@ describe('the fork choice (LMD GHOST)', () => {
     expect(head()).toBe(b.key);
   });
 
-  it('lends weight to a timely block for its slot, less than a committee has', () => {
+  it('boosts a timely block during its slot by less than the weight of a committee', () => {
     const { w, fork, add, attest, head } = forked(8);
     const withheld = add(w.genesis, 4);
     const honest = add(w.genesis, 5);
@@ -428,7 +428,7 @@ describe('the fork choice (LMD GHOST)', () => {
     expect(head()).toBe(b.key);
   });
 
-  it('starts at the justified checkpoint, whatever weighs more elsewhere', () => {
+  it('starts at the justified checkpoint, even if another branch is heavier', () => {
     const { w, fork, add, attest, head, tree } = forked();
     const a = add(w.genesis, 4);
     const b = add(w.genesis, 4, mark('n1'));
@@ -438,7 +438,7 @@ describe('the fork choice (LMD GHOST)', () => {
     expect(head()).toBe(a.key);
   });
 
-  it('ignores a branch whose states know nothing of our justified checkpoint', () => {
+  it('ignores a branch whose states do not include the justified checkpoint', () => {
     const w = world(4);
     const tree = new BlockTree(w.genesis);
     const fork = new ForkChoice(rulesOf(), makeCheckpoint(0, w.genesis.root), w.genesis.stakes);
@@ -483,7 +483,7 @@ describe('the fork choice (LMD GHOST)', () => {
 });
 
 describe('the block tree', () => {
-  it('evicts branches that ended long ago, and never the way to the head', () => {
+  it('evicts stale branches, but never an ancestor of the head', () => {
     const w = world(4);
     const tree = new BlockTree(w.genesis);
     const grow = (parent: ChainState, slot: number): ChainState => {
@@ -509,7 +509,7 @@ describe('the block tree', () => {
 });
 
 describe('the slot clock', () => {
-  it('counts from the middle of the interval and is carried on by the monotonic clock', () => {
+  it('starts at the midpoint of the clock interval and advances with the monotonic clock', () => {
     const clock = new SlotClock(1000, 10_000);
     expect(clock.slotAt(5)).toBe(-1);
     clock.set(100, 12_400, 12_600);
@@ -520,7 +520,7 @@ describe('the slot clock', () => {
     expect(clock.error).toBe(100);
   });
 
-  it('is not known while the interval is wider than half a slot, or upside down', () => {
+  it('is unknown while the clock interval is inverted or wider than half a slot', () => {
     const clock = new SlotClock(1000, 0);
     clock.set(0, 5000, 5600);
     expect(clock.isKnown).toBe(false);
@@ -545,7 +545,7 @@ describe('configuration', () => {
     expect(checkConfig(config)[0]?.key).toBe(key);
   });
 
-  it('takes its own defaults', () => {
+  it('accepts its own defaults', () => {
     expect(checkConfig({ ...mergeConfig({}) })).toEqual([]);
   });
 });

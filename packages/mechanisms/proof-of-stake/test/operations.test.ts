@@ -4,7 +4,7 @@ import { Cluster, EPOCH } from './cluster.ts';
 /** Long enough for finality from any slot. */
 const FINAL = 5 * EPOCH;
 
-describe('what clients ask for', () => {
+describe('client operations', () => {
   it('a burst of client operations loses none', () => {
     const cluster = new Cluster(4);
     const values = Array.from({ length: 12 }, (_, i) => `${i} `.padEnd(2 ** 20, 'x'));

@@ -53,7 +53,7 @@ function run(cluster: Cluster, id: NodeId, ...texts: string[]): void {
 }
 
 describe('a healthy cluster', () => {
-  it.each([1, 2, 4, 7])('of %i finalizes in one order within three epochs and a bit, and answers the tickets', (n) => {
+  it.each([1, 2, 4, 7])('of %i members finalizes in one order in about three epochs, and resolves the tickets', (n) => {
     const cluster = new Cluster(n);
     const tickets = ['a', 'b', 'c'].map(
       (text, i) => [cluster.ids[i % n]!, cluster.propose(cluster.ids[i % n]!, text)] as const,
@@ -100,7 +100,7 @@ describe('a healthy cluster', () => {
 });
 
 describe('an idle cluster', () => {
-  it('no blocks and no votes while everything is final; heartbeats only', () => {
+  it('sends only heartbeats while everything is finalized', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     cluster.sent.length = 0;
@@ -113,7 +113,7 @@ describe('an idle cluster', () => {
 });
 
 describe('slashing protection', () => {
-  it('nothing signed leaves before the guard is durable', () => {
+  it('sends nothing signed before the slashing protection record is durable', () => {
     const cluster = new Cluster(1 + 3);
     run(cluster, 'n1', 'x');
     cluster.sent.length = 0;
@@ -129,7 +129,7 @@ describe('slashing protection', () => {
     expect(attestations(cluster.sent, 'n1').length).toBeGreaterThan(0);
   });
 
-  it('a validator that restarts in its slot does not attest again, though it now sees another head', () => {
+  it('a validator that restarts in its slot does not attest again, even for a different head', () => {
     const cluster = new Cluster(4);
     cluster.propose('n1', 'x');
     cluster.settle();
@@ -161,7 +161,7 @@ describe('slashing protection', () => {
     for (const one of attestations(cluster.sent)) expect(watch.attestation(one)).toBeNull();
   });
 
-  it('refuses a damaged guard instead of guessing what it signed', () => {
+  it('rejects a corrupt slashing protection record', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     cluster.host('n1').image.set('slash-protection', new Uint8Array([0xff]));
@@ -203,7 +203,7 @@ describe('persistence', () => {
 });
 
 describe('partitions', () => {
-  it('neither half of a cluster finalizes alone; after the cut the orphaned operations are decided, each once', () => {
+  it('neither half finalizes alone, and orphaned operations are decided once after the partition heals', () => {
     const cluster = new Cluster(4);
     const left = new Set(['n1', 'n2']);
     cluster.passes = ({ from, to }) => left.has(from) === left.has(to);
@@ -222,7 +222,7 @@ describe('partitions', () => {
     expect(cluster.ids.flatMap((id) => cluster.host(id).evidence)).toEqual([]);
   });
 
-  it('a node cut off follows again after the cut, with no new operation', () => {
+  it('a partitioned node catches up after the partition heals, without new operations', () => {
     const cluster = new Cluster(4);
     cluster.passes = ({ from, to }) => from !== 'n4' && to !== 'n4';
     for (let i = 0; i < 4; i++) run(cluster, 'n1', `op ${i}`);
@@ -234,7 +234,7 @@ describe('partitions', () => {
     expect(cluster.detail('n4', 'finalizedRoot')).toBe(cluster.detail('n1', 'finalizedRoot'));
   });
 
-  it('with the leak switched on, the half that remains finalizes at last; without, never', () => {
+  it('the remaining half eventually finalizes only if the inactivity leak is enabled', () => {
     for (const leakAfterEpochs of [0, 3]) {
       const cluster = new Cluster(4, { leakAfterEpochs });
       cluster.crash('n3');
@@ -248,7 +248,7 @@ describe('partitions', () => {
 });
 
 describe('compaction', () => {
-  it('the log goes once more than two thirds have the same snapshot; a wiped node installs it and follows', () => {
+  it('truncates the log once more than two thirds have the same snapshot, which a wiped node installs', () => {
     const cluster = new Cluster(4);
     for (const text of ['a', 'b', 'c']) run(cluster, 'n1', text);
     const before = Number(cluster.detail('n1', 'logBlocks'));
@@ -304,7 +304,7 @@ describe('compaction', () => {
 });
 
 describe('the stop sign', () => {
-  it('seals every node at one finalized index and answers what is open', () => {
+  it('seals every node at one finalized index and resolves pending tickets', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     const stop = cluster.stop('n2');
@@ -321,7 +321,7 @@ describe('the stop sign', () => {
 });
 
 describe('clients', () => {
-  it('one operation proposed at two nodes is delivered once, and both tickets are answered with its place', () => {
+  it('an operation proposed at two nodes is delivered once, and both tickets get its index', () => {
     const cluster = new Cluster(4);
     const tickets = [
       ['n1', cluster.propose('n1', 'x', 7, 1)],
@@ -335,7 +335,7 @@ describe('clients', () => {
     }
   });
 
-  it('nothing happens before the time is known, and everything after', () => {
+  it('makes no progress until the clock is known, and then proceeds', () => {
     const cluster = new Cluster(4, { slotMs: 600_000 });
     expect(cluster.host('n1').mechanism.status().ready).toBe(true);
     const blind = Validator.create(
@@ -376,7 +376,7 @@ describe('Byzantine peers', () => {
     expect(cluster.blocks('n3').flatMap((block) => block.evidence.map(({ culprit }) => culprit))).toEqual([liar]);
   });
 
-  it('votes with a bad signature, of others, or for a far epoch are dropped', () => {
+  it('drops votes with a bad signature, of another validator or for a distant epoch', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     const epoch = Math.floor(cluster.slot / 4);
@@ -477,7 +477,7 @@ describe('Byzantine peers', () => {
     return { cluster, offer };
   }
 
-  it('a proposer can leave two blocks for a slot with us, not more, and is caught', () => {
+  it('stores at most two blocks per proposer and slot, and reports the equivocation', () => {
     const { cluster, offer } = liarsTurn();
     const before = Number(cluster.detail('n1', 'unfinalizedBlocks'));
     for (let n = 1; n <= 8; n++) offer(n);
@@ -488,7 +488,7 @@ describe('Byzantine peers', () => {
     ]);
   });
 
-  it('votes weigh from the slot after their own: late ones of the same slot cannot swing those who vote now', () => {
+  it('votes count only from the next slot, so they cannot sway voters of the same slot', () => {
     const { cluster, offer } = liarsTurn(true);
     const { slot } = cluster;
     const blocks = [offer(1), offer(2)].map((signed) => signed.block);
@@ -511,7 +511,7 @@ describe('Byzantine peers', () => {
     expect(own).toBe(other.key);
   });
 
-  it('two halves with two-faced members finalize against each other only with proof against a third or more', () => {
+  it('conflicting finalizations yield evidence against at least a third of the stake', () => {
     const liars = ['n3', 'n4'];
     const split = (honest: NodeId): Cluster => {
       const cluster = new Cluster(4);
@@ -535,7 +535,7 @@ describe('Byzantine peers', () => {
     expect(3 * table.tally(culprits)).toBeGreaterThanOrEqual(table.total);
   });
 
-  it('blocks for slots long past come only as part of a chain we ask for', () => {
+  it('accepts blocks for old slots only as part of a requested chain', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     cluster.advance(30 * EPOCH);
@@ -554,7 +554,7 @@ describe('Byzantine peers', () => {
     expect(cluster.detail('n1', 'unfinalizedBlocks')).toBe(before);
   });
 
-  it('a peer that talks of chains that nobody has does not keep us from asking for those that exist', () => {
+  it('a peer that advertises nonexistent chains cannot block requests for real ones', () => {
     const cluster = new Cluster(4);
     cluster.passes = ({ from, to }) => from !== 'n1' && to !== 'n1';
     run(cluster, 'n2', 'x');
@@ -600,7 +600,7 @@ describe('Byzantine peers', () => {
 });
 
 describe('statements', () => {
-  it('read back as they were signed', () => {
+  it('round-trip as signed', () => {
     const data = {
       slot: 9,
       head: new Uint8Array(32),
@@ -615,7 +615,7 @@ describe('statements', () => {
 });
 
 describe('accountability', () => {
-  it('two nodes that hold different blocks final show each other their votes, and both find who voted for both', () => {
+  it('nodes with conflicting finalized blocks exchange votes and both identify the double voters', () => {
     const liars = ['n3', 'n4'];
     const split = (honest: NodeId, rounds: number): Cluster => {
       const cluster = new Cluster(4);
@@ -648,7 +648,7 @@ describe('accountability', () => {
     expect(kinds.every(([kind, provable]) => provable === true && String(kind).endsWith('vote'))).toBe(true);
   });
 
-  it('votes for times to come do not make the watch forget what was signed before', () => {
+  it('votes for future epochs do not evict earlier votes from the slasher', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     const epoch = Math.floor(cluster.slot / 4);

@@ -51,7 +51,7 @@ describe('a node that joins', () => {
     expect(forged.host('n4').mechanism.status().ready).toBe(false);
   });
 
-  it('follows the chain that leads through its checkpoint, and remembers that it did', () => {
+  it('follows the chain through its trusted checkpoint, and persists that fact', () => {
     const cluster = truePast();
     const checkpoint = checkpointOf(cluster, 'n1');
     run(cluster, 'n1', 'c');
@@ -64,7 +64,7 @@ describe('a node that joins', () => {
     expect(cluster.detail('n4', 'checkpoint')).toBe('reached');
   });
 
-  it('does not even build a tree on a branch with another block in the place of its checkpoint', () => {
+  it('does not store a branch that conflicts with its trusted checkpoint', () => {
     const forged = anotherPast();
     run(forged, 'n2', 'forged 3', 'forged 4');
     const checkpoint = checkpointOf(truePast(), 'n1');
@@ -74,7 +74,7 @@ describe('a node that joins', () => {
     expect(forged.values('n4')).toEqual([]);
   });
 
-  it('signs nothing before it knows that it is on the right chain', () => {
+  it('signs nothing until its chain contains the trusted checkpoint', () => {
     const forged = anotherPast();
     join(forged, 'n4', checkpointOf(truePast(), 'n1'));
     forged.sent.length = 0;
@@ -83,7 +83,7 @@ describe('a node that joins', () => {
     expect(signed.filter(({ message }) => message.t === 'attestations' || message.t === 'block')).toEqual([]);
   });
 
-  it('sleeps through the slots in which it may not sign', () => {
+  it('skips the slots in which it may not sign', () => {
     const forged = anotherPast();
     join(forged, 'n4', checkpointOf(truePast(), 'n1'));
     forged.propose('n4', 'x');
@@ -95,7 +95,7 @@ describe('a node that joins', () => {
     }
   });
 
-  it('takes a snapshot that remembers the checkpoint, and no other', () => {
+  it('installs a snapshot only if it includes the trusted checkpoint', () => {
     const cluster = truePast();
     const checkpoint = checkpointOf(cluster, 'n1');
     run(cluster, 'n1', 'c');
@@ -109,7 +109,7 @@ describe('a node that joins', () => {
   });
 });
 
-describe('a node that comes back', () => {
+describe('a node that restarts', () => {
   it('does not start on a chain that contradicts the trusted checkpoint', () => {
     const forged = anotherPast();
     run(forged, 'n2', 'forged 3');

@@ -24,7 +24,7 @@ describe('weights of stake, reputation and uptime', () => {
     expect(at(w, epochWith(w, w.genesis, 2, w.ids.slice(0, two + 1)), 3).justified.epoch).toBe(2);
   });
 
-  it('nobody has more than the cap, however much stake it has', () => {
+  it('no member exceeds the weight cap, whatever its stake', () => {
     const w = capped({ a: 1000, b: 1, c: 1, d: 1, e: 1, f: 1, g: 1, h: 1, i: 1, j: 1 });
     expect(w.genesis.stakes.get('a')! / totalStake(w.genesis.stakes)).toBeLessThanOrEqual(0.1501);
     const plain = world({ a: 1000, b: 1, c: 1, d: 1 });
@@ -71,7 +71,7 @@ describe('weights of stake, reputation and uptime', () => {
 describe('exit and activation', () => {
   const request = (validator: string, sequence: number): Request => ({ validator, sequence, signature });
 
-  it('an exit counts some epochs after the block with it is final; then it can be undone the same way', () => {
+  it('an exit takes effect some epochs after finalization, and so does reactivation', () => {
     const w = world(5);
     const rest = ['n1', 'n2', 'n3', 'n4'];
     const asked = extend(w, w.genesis, 2 * SLOTS, { requests: [request('n5', 1)] });
@@ -97,7 +97,7 @@ describe('exit and activation', () => {
     expect([...at(w, again, due + 5).stakes.keys()]).toEqual(w.ids);
   });
 
-  it('a request is taken in its turn only: not twice, not an old one, not one that skips, nobody convicted', () => {
+  it('rejects duplicate, stale and out-of-order requests, and those of convicted members', () => {
     const w = world(6);
     const state = extend(w, w.genesis, 8, { requests: [request('n5', 1)] });
     for (const sequence of [1, 2, 3]) {
@@ -110,7 +110,7 @@ describe('exit and activation', () => {
     expect(applyBlock(state, twice, w.rules)).toBe('an exit or activation request cannot be included in this block');
   });
 
-  it('never leaves fewer than four', () => {
+  it('never leaves fewer than four active validators', () => {
     const w = world(5);
     const state = extend(w, w.genesis, 8, { requests: [request('n5', 1)] });
     expect(applyBlock(state, blockOn(w, state, 9, { requests: [request('n4', 1)] }), w.rules)).toMatch(
@@ -121,7 +121,7 @@ describe('exit and activation', () => {
     );
   });
 
-  it('those who leave queue: one per epoch in a small cluster, the first to ask first', () => {
+  it('exits are queued in request order, one per epoch in a small cluster', () => {
     const w = world(8);
     let state = extend(w, w.genesis, 8, { requests: [request('n7', 1)] });
     state = extend(w, state, 9, { requests: [request('n3', 1), request('n2', 1)] });
@@ -139,7 +139,7 @@ describe('exit and activation', () => {
     expect(reader.ok).toBe(false);
   });
 
-  it('a member that its operator puts on standby leaves, and comes back when it is wanted again', () => {
+  it('a member on standby exits, and is reactivated when standby ends', () => {
     const config = { activationDelayEpochs: 2, exitDelayEpochs: 2 };
     const cluster = new Cluster(5, config);
     cluster.crash('n5');

@@ -51,7 +51,7 @@ const stores = (cluster: Cluster<'register'>, from: string, to: string, register
   tell(cluster, from, to, { type: 'store', boot: 1, id: 9, key: 'x', register });
 
 describe('a Byzantine replica', () => {
-  test('cannot make a value up, change one, or move it to another tag', () => {
+  test('cannot forge or alter a value, or move it to another tag', () => {
     const cluster = start();
     const good = signed(cluster, 'b', 5, 'good');
     for (const lie of [
@@ -135,7 +135,7 @@ describe('a Byzantine replica', () => {
     expect(text(cluster.outcome('b', read))).toBe('v');
   });
 
-  test('cannot end the epoch alone; one more member that says so can', () => {
+  test('cannot end the epoch without a second member', () => {
     const cluster = start();
     const frontier = {
       type: 'frontier',
@@ -165,7 +165,7 @@ describe('a Byzantine replica', () => {
     }
   });
 
-  test('the only member that was asked to end the epoch goes on serving, and says whom to ask, too; then it ends with all', () => {
+  test('a member that alone is asked to stop keeps serving, names the members to ask, and later seals with them', () => {
     const cluster = start();
     const commits = (id: string, value: string): string | undefined => {
       const ticket = cluster.propose(id, write('x', value));
@@ -193,7 +193,7 @@ describe('a Byzantine replica', () => {
       expect(new TextDecoder().decode(cluster.site(id).sealed!.state)).toContain('after a restart');
   });
 
-  test('cannot take the member that was asked out of service by saying so to it alone', () => {
+  test('cannot freeze a member that was asked to stop by voting only to that member', () => {
     const cluster = start();
     cluster.stop('a');
     const sign = { nextEpoch: 2, metadata: new Uint8Array([7]) };
@@ -216,7 +216,7 @@ describe('a Byzantine replica', () => {
     expect(['a', 'b', 'c'].map((id) => cluster.site(id).sealed?.sign)).toEqual([sign, sign, sign]);
   });
 
-  test('what an operator asked one member outlives its restart', () => {
+  test('a stop request survives a restart', () => {
     const cluster = start();
     cluster.passes = ({ from }) => from !== 'a';
     cluster.stop('a');
@@ -241,7 +241,7 @@ describe('a Byzantine replica', () => {
     expect(['a', 'b', 'c'].map((id) => cluster.site(id).sealed?.sign.nextEpoch)).toEqual([4, 4, 4]);
   });
 
-  test('two writes of one node at once still get two tags', () => {
+  test('concurrent writes of one node get distinct tags', () => {
     const cluster = start();
     const tickets = ['1', '2', '3'].map((value) => cluster.propose('a', write('x', value)));
     cluster.run(50_000);
@@ -294,7 +294,7 @@ describe('dissemination quorums (Malkhi, Reiter 1998)', () => {
     expect([quorums.isRead(correct), quorums.isWrite(correct), quorums.isSeal(correct)]).toEqual([true, true, true]);
   });
 
-  test('configurations that cannot be live, or contradict themselves, are refused', () => {
+  test('rejects configurations that are inconsistent or cannot be live', () => {
     const keys = (wrong: Record<string, number>, nodes: number) =>
       plugin.validateConfig(wrong, nodes).map((problem) => problem.key);
     expect(keys({ faultyStores: 1 }, 3)).toEqual(['faultyStores']);
@@ -320,7 +320,7 @@ const forging = attacker('forging', ({ random }) => ({
 }));
 
 describe('in simulation', () => {
-  test('an epoch ends also where one member weighs as much as all others', () => {
+  test('an epoch ends even if one member has half of the total weight', () => {
     const members = [3, 1, 1, 1].map((weight, i) => ({ id: `n${i + 1}`, weight }));
     const report = simulate({ plugin, members, seed: 1, config, faults: 'none', seal: true, duration: 500_000 });
     expect(report.coverage['seal']).toBeGreaterThan(0);

@@ -6,7 +6,7 @@ import { quorumsOf, readSettings } from '../src/config.ts';
 const EQUAL = new WeightTable(['a', 'b', 'c', 'd'].map((id) => ({ id, weight: 1 })));
 
 describe('weighted quorums (Gifford 1979)', () => {
-  test('by default more than half, so that half of an even cluster is not enough', () => {
+  test('default to a strict majority, so half of an even cluster is not enough', () => {
     const quorums = quorumsOf(EQUAL, readSettings({}));
     expect(quorums.isRead(['a', 'b'])).toBe(false);
     expect(quorums.isWrite(['a', 'b', 'c'])).toBe(true);
@@ -24,7 +24,7 @@ describe('weighted quorums (Gifford 1979)', () => {
     expect(quorums.isRead(['b', 'c'])).toBe(false);
   });
 
-  test('one share given, the other is what makes them meet', () => {
+  test('derive the other share so that the quorums intersect', () => {
     const settings = readSettings({ readPercent: 25 });
     expect(settings.writePercent).toBe(76);
     const quorums = quorumsOf(EQUAL, settings);
@@ -33,7 +33,7 @@ describe('weighted quorums (Gifford 1979)', () => {
     expect(quorums.isWrite(['a', 'b', 'c', 'd'])).toBe(true);
   });
 
-  test('for every allowed pair of shares, every read set meets every write set, and a seal set meets both', () => {
+  test('intersect for every allowed pair of shares, and a seal quorum intersects both', () => {
     const ids = EQUAL.ids;
     const subsets = Array.from({ length: 16 }, (_, bits) => ids.filter((_id, i) => (bits >> i) & 1));
     for (let read = 1; read <= 100; read += 3) {
@@ -52,7 +52,7 @@ describe('weighted quorums (Gifford 1979)', () => {
 });
 
 describe('configuration', () => {
-  test('quorums that need not meet are refused, with the reason', () => {
+  test('are rejected with a reason if they may not intersect', () => {
     const problems = plugin.validateConfig({ readPercent: 40, writePercent: 60 }, 5);
     expect(problems.map((problem) => problem.key)).toEqual(['readPercent']);
     expect(problems[0]!.reason).toContain('intersect');

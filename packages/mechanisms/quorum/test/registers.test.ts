@@ -58,7 +58,7 @@ describe('reads and writes', () => {
     expect(cluster.outcome('b', read)).toMatchObject({ kind: 'values', values: [], position: { ts: 0, writer: '' } });
   });
 
-  test('two writers at once: one order for all, by ts and then by writer', () => {
+  test('concurrent writes are ordered by timestamp and then by writer on all nodes', () => {
     const cluster = start();
     cluster.propose('a', write('x', 'from a'));
     cluster.propose('b', write('x', 'from b'));
@@ -68,7 +68,7 @@ describe('reads and writes', () => {
     for (const { id, ticket } of reads) expect(text(cluster.outcome(id, ticket))).toBe('from b');
   });
 
-  test('keys do not disturb each other', () => {
+  test('keys are independent', () => {
     const cluster = start();
     cluster.propose('a', write('x', '1'));
     cluster.propose('b', write('y', '2'));
@@ -78,7 +78,7 @@ describe('reads and writes', () => {
     expect([text(cluster.outcome('c', x)), text(cluster.outcome('c', y))]).toEqual(['1', '2']);
   });
 
-  test('an eventual read is the own replica, without asking', () => {
+  test('an eventual read is served from the local replica', () => {
     const cluster = start();
     cluster.partition(['a'], ['b', 'c']);
     const read = cluster.read('a', 'x', 'eventual');
@@ -86,7 +86,7 @@ describe('reads and writes', () => {
   });
 });
 
-describe('what makes it atomic', () => {
+describe('atomicity', () => {
   test('write-back: once a read has seen an unfinished write, no later read misses it', () => {
     const cluster = start();
     cluster.propose('b', write('x', 'old'));
@@ -102,7 +102,7 @@ describe('what makes it atomic', () => {
     expect(text(cluster.outcome('c', second))).toBe('new');
   });
 
-  test('a read that finds all in agreement needs no second phase, any other does', () => {
+  test('a read skips write-back only if all replies agree', () => {
     const cluster = start();
     cluster.propose('a', write('x', 'v'));
     cluster.run(20_000);
@@ -149,7 +149,7 @@ describe('what makes it atomic', () => {
     expect(tagAt(cluster, 'a')).not.toBe(tag);
   });
 
-  test('two writes of one node at once get two tags, and watchers never see the register go back', () => {
+  test('concurrent writes of one node get distinct tags, and watchers see monotonic values', () => {
     const cluster = start();
     const tickets = ['1', '2', '3'].map((value) => cluster.propose('a', write('x', value)));
     cluster.run(50_000);
@@ -180,7 +180,7 @@ describe('what makes it atomic', () => {
     expect(cluster.outcome('a', ticket)?.kind).toBe('committed');
   });
 
-  test('a reply is not given for a register that a crash could take back', () => {
+  test('no reply exposes a register value that is not durable', () => {
     const cluster = start();
     cluster.run(1000);
     cluster.site('b').slowDisk = true;
@@ -194,7 +194,7 @@ describe('what makes it atomic', () => {
     expect(text(cluster.outcome('c', read))).toBe('v');
   });
 
-  test('no reader sees a value whose tag a crash could give to another', () => {
+  test('no reader sees a tag that could be reused after a crash', () => {
     const cluster = start();
     const first = cluster.propose('a', write('x', 'first'));
     cluster.run(20_000);
@@ -208,7 +208,7 @@ describe('what makes it atomic', () => {
     expect(read()).toBe('second');
   });
 
-  test('the own replica counts only once its disk has the value', () => {
+  test('the local replica counts towards a quorum only once the value is durable', () => {
     const cluster = start();
     cluster.propose('a', write('x', 'first'));
     cluster.run(20_000);
@@ -223,7 +223,7 @@ describe('what makes it atomic', () => {
     expect(cluster.outcome('a', ticket)?.kind).toBe('committed');
   });
 
-  test('a read whose own replica was overtaken meanwhile needs no third member to finish', () => {
+  test('a read completes without a third member if the local replica is updated meanwhile', () => {
     const cluster = start();
     cluster.run(1000);
     cluster.crash('c');
@@ -261,7 +261,7 @@ describe('what makes it atomic', () => {
 });
 
 describe('progress', () => {
-  test('with a minority down everything goes on, with loss too', () => {
+  test('operations complete with a minority down and with message loss', () => {
     const cluster = start(['a', 'b', 'c', 'd', 'e']);
     cluster.crash('d');
     cluster.crash('e');
@@ -272,7 +272,7 @@ describe('progress', () => {
     expect(cluster.outcome('a', ticket)?.kind).toBe('committed');
   });
 
-  test('without a quorum: a read is refused, a write that may have begun is unknown', () => {
+  test('without a quorum, a read is rejected and a started write has an unknown outcome', () => {
     const cluster = start(THREE, { config: { operationTimeoutMs: 500 } });
     cluster.run(1000);
     cluster.partition(['a'], ['b', 'c']);
@@ -318,7 +318,7 @@ describe('a member is ready', () => {
     expect(readyAt(cluster, 'a')).toBe(false);
   });
 
-  test('when those it hears make the quorums that are configured', () => {
+  test('when the reachable members form the configured quorums', () => {
     const FIVE = ['a', 'b', 'c', 'd', 'e'];
     const ready = (config: Record<string, number>, ...away: string[]): boolean => {
       const cluster = start(FIVE, { config });
@@ -349,7 +349,7 @@ describe('the end of an epoch', () => {
     expect(cluster.outcome('a', late)).toMatchObject({ kind: 'rejected', reason: 'sealed' });
   });
 
-  test('one member down: the others seal after the grace, it seals when it comes back', () => {
+  test('the others seal after the grace period if a member is down, and it seals when it returns', () => {
     const cluster = start();
     cluster.propose('a', write('x', 'v'));
     cluster.run(50_000);
@@ -366,7 +366,7 @@ describe('the end of an epoch', () => {
     expect(cluster.site('c').sealed?.state).toEqual(cluster.site('a').sealed?.state);
   });
 
-  test('a frozen replica stays frozen over a crash: an old-epoch write cannot complete behind the seal', () => {
+  test('a frozen replica stays frozen across a crash, so no write completes after the seal', () => {
     const cluster = start();
     cluster.stop('a');
     cluster.run(5_000_000);
@@ -376,7 +376,7 @@ describe('the end of an epoch', () => {
     expect(cluster.outcome('b', write1)).toMatchObject({ kind: 'rejected', reason: 'sealed' });
   });
 
-  test('a member that has not heard of the end completes nothing with those that are frozen', () => {
+  test('a member that is unaware of the stop cannot form a quorum with frozen members', () => {
     const cluster = start(THREE, { config: { operationTimeoutMs: 1000 } });
     cluster.propose('c', write('x', 'v'));
     cluster.run(50_000);
@@ -392,7 +392,7 @@ describe('the end of an epoch', () => {
     expect(tagAt(cluster, 'a')).toBe('1.c');
   });
 
-  test('a frontier does not leave before the freeze is on disk', () => {
+  test('a frontier is not sent before the freeze is durable', () => {
     const cluster = start();
     cluster.run(1000);
     cluster.site('b').slowDisk = true;
@@ -405,7 +405,7 @@ describe('the end of an epoch', () => {
     expect(pages()).toBeGreaterThan(0);
   });
 
-  test('two stops at once end with one sign', () => {
+  test('concurrent stop requests resolve to one stop sign', () => {
     const cluster = start();
     const [first, second] = [cluster.stop('a', 3), cluster.stop('c', 2)];
     cluster.run(5_000_000);
@@ -414,7 +414,7 @@ describe('the end of an epoch', () => {
     expect(cluster.outcome('c', second)?.kind).toBe('committed');
   });
 
-  test('pages that are repeated or late change nothing', () => {
+  test('duplicated or late pages have no effect', () => {
     const cluster = start();
     for (let i = 0; i < 12; i++) cluster.propose('a', write(`k${i}`, 'v'.repeat(60_000)));
     cluster.run(500_000);
@@ -435,7 +435,7 @@ describe('the end of an epoch', () => {
     expect(cluster.site('a').sealed!.state.length).toBeGreaterThan(12 * 60_000);
   });
 
-  test('a frontier of many registers travels in pages', () => {
+  test('a large frontier is sent in pages', () => {
     const cluster = start();
     for (let i = 0; i < 20; i++) cluster.propose('a', write(`k${i}`, 'v'.repeat(50_000)));
     cluster.run(500_000);
@@ -448,7 +448,7 @@ describe('the end of an epoch', () => {
   });
 });
 
-describe('the wire and the disk', () => {
+describe('messages and durable state', () => {
   const register = { tag: { ts: 5, writer: 'b' }, value: new Uint8Array([1]), signature: new Uint8Array(0) };
 
   test('a message of another epoch has no effect', () => {
@@ -477,7 +477,7 @@ describe('the wire and the disk', () => {
     expect(cluster.outcome('a', ticket)).toMatchObject({ reason: 'overloaded' });
   });
 
-  test('keys that a store cannot write are refused', () => {
+  test('rejects keys that cannot be persisted', () => {
     const cluster = start();
     const outcome = (key: string) => cluster.outcome('a', cluster.propose('a', write(key, 'v')));
     expect(outcome('k'.repeat(241))).toMatchObject({ reason: 'too-large' });
@@ -491,7 +491,7 @@ describe('the wire and the disk', () => {
     expect(describeMessage(new Uint8Array(3))).toContain('malformed message');
   });
 
-  test('a damaged image is refused', () => {
+  test('a corrupt durable image is rejected', () => {
     const members = THREE.map((id) => ({ id, weight: 1 }));
     const init = { self: 'a', members, epoch: 1, seed: 1, now: 0, config: {}, applied: 0 };
     expect(() => plugin.create(init, new Map([['r/x', new Uint8Array([5])]]))).toThrow(/corrupt/);

@@ -44,7 +44,7 @@ describe('hinted repair', () => {
     expect(cluster.log.length).toBe(sent);
   });
 
-  test('the newest is repaired, not each write that was missed', () => {
+  test('repairs only the latest value, not every missed write', () => {
     const cluster = start();
     cutOff(cluster, 'c');
     for (let i = 0; i < 20; i++) {
@@ -68,7 +68,7 @@ describe('hinted repair', () => {
     expect(cluster.log.filter(isType('store')).length).toBeLessThanOrEqual(10);
   });
 
-  test('where everybody answers, nothing is left to repair', () => {
+  test('leaves no hints if all members reply', () => {
     const cluster = start();
     for (const id of THREE) cluster.propose(id, write('x', id));
     cluster.run(100_000);
@@ -122,7 +122,7 @@ describe('hinted repair', () => {
     expect(hintsAt(cluster, 'a')).toBe(0);
   });
 
-  test('a repair does not carry a tag whose reservation is not on disk', () => {
+  test('does not send a tag whose reservation is not durable', () => {
     const cluster = start();
     cutOff(cluster, 'c');
     cluster.passes = (letter) => letter.to !== 'c' && !(letter.to === 'b' && isType('store')(letter));
@@ -147,7 +147,7 @@ describe('hinted repair', () => {
 });
 
 describe('bounded memory', () => {
-  test('beyond maxKeys new keys are refused, for certain; known ones go on', () => {
+  test('at maxKeys, new keys are definitely rejected and existing keys stay writable', () => {
     const cluster = start({ config: { maxKeys: 3 } });
     const tickets = ['p', 'q', 'r'].map((key) => cluster.propose('a', write(key, 'v')));
     cluster.run(50_000);
@@ -170,7 +170,7 @@ describe('bounded memory', () => {
     expect(cluster.outcome('c', late)).toMatchObject({ reason: 'overloaded' });
   });
 
-  test('beyond maxBytes values may shrink, not grow', () => {
+  test('at maxBytes, values may shrink but not grow', () => {
     const cluster = start({ config: { maxBytes: 1024 } });
     const put = (value: string): number => cluster.propose('a', write('x', value));
     const fits = put('v'.repeat(800));
@@ -185,7 +185,7 @@ describe('bounded memory', () => {
     expect(cluster.outcome('a', again)?.kind).toBe('committed');
   });
 
-  test('what is held is counted the same after a restart', () => {
+  test('usage accounting is unchanged by a restart', () => {
     const cluster = start();
     for (const [key, value] of [
       ['p', 'one'],

@@ -35,7 +35,7 @@ function values(cluster: RaftCluster, id: NodeId): string[] {
 }
 
 describe('joining and leaving', () => {
-  test('a node that is not let in yet is silent', () => {
+  test('a node that is not a member yet sends nothing', () => {
     const cluster = start();
     cluster.partition(['d', 'e'], ['a', 'b', 'c']);
     cluster.run(10_000_000);
@@ -115,7 +115,7 @@ describe('joining and leaving', () => {
     expect(statusOf(cluster, leader)).toMatchObject({ role: 'leader', term });
   });
 
-  test('a leader that removes itself commits that, hands over and goes', () => {
+  test('a leader that removes itself commits the change, transfers leadership and steps down', () => {
     const cluster = start();
     const leader = elect(cluster);
     const rest = ['a', 'b', 'c'].filter((id) => id !== leader);
@@ -161,7 +161,7 @@ describe('joint consensus', () => {
     return { cluster, leader, ticket };
   }
 
-  test('nothing is committed by a majority of one side alone', () => {
+  test('a commit needs a majority of both configurations', () => {
     for (const side of ['old', 'new'] as const) {
       const { cluster, leader } = joint();
       const before = Number(statusOf(cluster, leader).detail['commit']);
@@ -174,7 +174,7 @@ describe('joint consensus', () => {
     }
   });
 
-  test('nobody is elected by a majority of one side alone', () => {
+  test('an election needs a majority of both configurations', () => {
     const { cluster, leader } = joint();
     cluster.heal();
     cluster.until(() => outgoingOf(cluster, 'd') === 'a b c');
@@ -201,7 +201,7 @@ describe('joint consensus', () => {
     expect(cluster.outcome(leader, ticket)?.kind).toBe('committed');
   });
 
-  test('a joint configuration that is overwritten is gone again', () => {
+  test('an overwritten joint configuration is rolled back', () => {
     const { cluster, leader } = joint();
     expect(votersOf(cluster, leader)).toBe([leader, 'd', 'e'].sort().join(' '));
     cluster.partition(
@@ -245,7 +245,7 @@ describe('joint consensus', () => {
     expect(cluster.outcome(leader, second)).toMatchObject({ kind: 'rejected', reason: 'overloaded', retryable: true });
   });
 
-  test('no change before an entry of the own term is committed (raft-dev 2015)', () => {
+  test('a leader starts no change until an entry of its term is committed (raft-dev 2015)', () => {
     const cluster = start();
     const first = elect(cluster);
     const ticket = cluster.reconfigure(first, ['a', 'b', 'c'], ['d']);
@@ -264,7 +264,7 @@ describe('joint consensus', () => {
 });
 
 describe('restarts, snapshots and invalid input', () => {
-  test('the members survive restarts and snapshots', () => {
+  test('the membership survives restarts and snapshots', () => {
     const cluster = start({ config: { retainedBytes: 0 } });
     const leader = elect(cluster);
     const ticket = cluster.reconfigure(leader, ['a', 'b', 'c', 'd']);
@@ -288,7 +288,7 @@ describe('restarts, snapshots and invalid input', () => {
 
   test.each([
     ['nobody', [], []],
-    ['a name twice', ['a', 'a'], []],
+    ['a duplicate name', ['a', 'a'], []],
     ['a voter that is a learner too', ['a', 'b'], ['b']],
     ['a name that is too long', ['a', 'x'.repeat(65)], []],
   ])('%s is an invalid membership', (_, voters, learners) => {
@@ -297,7 +297,7 @@ describe('restarts, snapshots and invalid input', () => {
     expect(cluster.outcome('a', ticket)).toMatchObject({ kind: 'rejected', reason: 'invalid' });
   });
 
-  test('a forwarded configuration that is joint or no configuration is dropped', () => {
+  test('a forwarded configuration that is joint or malformed is dropped', () => {
     const cluster = start();
     const leader = elect(cluster);
     const before = Number(statusOf(cluster, leader).detail['dropped']);

@@ -49,7 +49,7 @@ describe('linearizable reads (ReadIndex)', () => {
     for (const { id, ticket } of reads) expect(indexOf(cluster.outcome(id, ticket))).toBe(1);
   });
 
-  test('a leader that was replaced without knowing it answers no read', () => {
+  test('a deposed leader that is unaware of it serves no read', () => {
     const { cluster, leader, rest } = elected();
     cluster.partition([leader], rest);
     const next = electAmong(cluster, rest);
@@ -64,7 +64,7 @@ describe('linearizable reads (ReadIndex)', () => {
     expect(indexOf(cluster.outcome(leader, stale))).toBe(1);
   });
 
-  test('answers to heartbeats of before the read do not confirm it (pause of the leader)', () => {
+  test('replies to heartbeats sent before a read do not confirm it, as after a leader pause', () => {
     const { cluster, leader, rest } = elected({ config: { electionTimeoutMs: 1000, heartbeatIntervalMs: 100 } });
     cluster.run(150_000); // heartbeats and their answers have been exchanged
     const held = cluster.log.filter((letter) => letter.to === leader && isType('heartbeat-reply')(letter));
@@ -169,7 +169,7 @@ describe('snapshots', () => {
     return { cluster, leader, behind, other };
   }
 
-  test('a follower whose entries are gone gets the state in chunks, then the rest one by one', () => {
+  test('a follower behind the compacted log receives a chunked snapshot and then the remaining entries', () => {
     const { cluster, leader, behind } = compacted();
     expect(detail(cluster, leader, 'baseIndex')).toBeGreaterThan(8);
     cluster.log = [];
@@ -201,7 +201,7 @@ describe('snapshots', () => {
     expect(values(cluster, behind)).toEqual(['v9', 'v10']);
   });
 
-  test('a follower catches up while the leader writes and compacts: one state, and then entries', () => {
+  test('a follower catches up with a single snapshot while the leader writes and compacts', () => {
     const { cluster, leader, behind } = compacted();
     cluster.heal();
     cluster.until(() => cluster.log.some(isType('snapshot')));
@@ -220,7 +220,7 @@ describe('snapshots', () => {
     expect(detail(cluster, leader, 'baseIndex')).toBe(detail(cluster, leader, 'lastIndex'));
   });
 
-  test('a follower that is gone keeps nothing in the log', () => {
+  test('an unreachable follower does not prevent log compaction', () => {
     const { cluster, leader, behind } = compacted();
     cluster.heal();
     cluster.until(() => cluster.log.some(isType('snapshot')));
@@ -235,7 +235,7 @@ describe('snapshots', () => {
     expect(cluster.site(behind).installed.map(({ index }) => index)).toEqual([11]);
   });
 
-  test('all that are behind at a time are sent the same state, so that no more than two are held', () => {
+  test('lagging followers share one snapshot, so the leader holds at most two', () => {
     const five = ['a', 'b', 'c', 'd', 'e'];
     const cluster: RaftCluster = new Cluster(plugin, five, { config });
     const leader = electAmong(cluster, five);
@@ -331,14 +331,14 @@ describe('the stop sign', () => {
     expect(values(cluster, leader)).toEqual(['last']);
   });
 
-  test('a leader takes no value behind a stop sign that is not committed yet', () => {
+  test('a leader accepts no proposal after an uncommitted stop sign', () => {
     const { cluster, leader } = elected();
     cluster.passes = () => false;
     cluster.stop(leader);
     expect(cluster.outcome(leader, cluster.propose(leader, append('late')))).toMatchObject({ reason: 'sealed' });
   });
 
-  test('nor does a new leader that took the stop sign over', () => {
+  test('a new leader accepts no proposal after an inherited stop sign', () => {
     const { cluster, leader, rest } = elected();
     cluster.passes = (letter) => !isType('append-reply')(letter);
     cluster.stop(leader);
@@ -351,7 +351,7 @@ describe('the stop sign', () => {
     for (const id of rest) expect(cluster.site(id).sealed).toMatchObject({ position: { index: 0 } });
   });
 
-  test('a read of a node that does not know of the end is refused by the leader, which does', () => {
+  test('the leader rejects a read from a follower that is unaware of the stop sign', () => {
     const { cluster, leader, rest } = elected();
     const [behind] = rest;
     const tells = ['commit', 'heartbeat', 'append'];
@@ -389,7 +389,7 @@ describe('the stop sign', () => {
     expect(cluster.site(rest[0]).sealed?.sign.nextEpoch).toBe(2);
   });
 
-  test('the second of two stops is refused, an epoch that does not grow is invalid', () => {
+  test('rejects a second stop request, and one whose epoch does not increase', () => {
     const { cluster, leader } = elected();
     cluster.stop(leader);
     expect(cluster.outcome(leader, cluster.stop(leader, 3))).toMatchObject({ reason: 'sealed' });
@@ -397,7 +397,7 @@ describe('the stop sign', () => {
   });
 });
 
-describe('the wire and the disk', () => {
+describe('messages and durable state', () => {
   test('a message of another epoch has no effect', () => {
     const { cluster, leader, rest } = elected();
     const before = cluster.site(leader).mechanism.status().term;
@@ -439,7 +439,7 @@ describe('the wire and the disk', () => {
     expect(describeMessage(new Uint8Array([9, 9, 9]))).toContain('malformed message');
   });
 
-  test('a damaged image is refused, not guessed at', () => {
+  test('a corrupt durable image is rejected', () => {
     const { cluster, leader } = elected();
     cluster.propose(leader, append('x'));
     cluster.run(50_000);

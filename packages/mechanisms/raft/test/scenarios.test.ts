@@ -53,7 +53,7 @@ describe('a leader that is suspected', () => {
   const suspect = (cluster: RaftCluster, who: NodeId, leader: NodeId, phi = 8): void =>
     cluster.step(who, [{ t: 'suspicion', node: leader, phi }]);
 
-  test('and dead is replaced long before the election timeout', () => {
+  test('and has crashed is replaced long before the election timeout', () => {
     const cluster = start();
     const leader = elect(cluster);
     const left = followers(cluster, leader);
@@ -86,7 +86,7 @@ describe('a leader that is suspected', () => {
 });
 
 describe('normal case', () => {
-  test('a new group has a leader before the time of a heartbeat is over', () => {
+  test('a new cluster elects a leader within one heartbeat interval', () => {
     const cluster = start();
     const begun = cluster.now;
     elect(cluster);
@@ -148,7 +148,7 @@ describe('normal case', () => {
     expect(values(cluster, silent)).toHaveLength(10);
   });
 
-  test('many entries for a follower that lags travel in batches of bounded bytes', () => {
+  test('a lagging follower receives entries in batches of bounded size', () => {
     const cluster = start(THREE, { config: { maxAppendBytes: 2048 } });
     const leader = elect(cluster);
     const behind = followers(cluster, leader)[0]!;
@@ -164,7 +164,7 @@ describe('normal case', () => {
     for (const { bytes } of batches) expect(bytes.length).toBeLessThan(3000);
   });
 
-  test('an overfull log without a quorum is answered overloaded, not grown', () => {
+  test('rejects proposals as overloaded when the uncommitted log is full', () => {
     const cluster = start(THREE, { config: { maxUncommittedBytes: 4096 } });
     const leader = elect(cluster);
     cluster.passes = () => false;
@@ -193,7 +193,7 @@ describe('elections', () => {
     expect(cluster.site(away).mechanism.status().term).toBe(term);
   });
 
-  test('a node that hears a leader grants no vote, even in a higher term', () => {
+  test('a node with a live leader grants no vote, even for a higher term', () => {
     const cluster = start();
     const leader = elect(cluster);
     const [voter, candidate] = followers(cluster, leader) as [NodeId, NodeId];
@@ -213,7 +213,7 @@ describe('elections', () => {
     elect(cluster, followers(cluster, leader));
   });
 
-  test('a vote is remembered over a crash: no second one in the same term', () => {
+  test('a node does not vote twice in a term across a crash', () => {
     const cluster = start();
     cluster.passes = () => false;
     const ask = (from: NodeId) => ({
@@ -237,7 +237,7 @@ describe('elections', () => {
     expect(granted()).toEqual(['a', 'a']); // repeating the same vote is allowed
   });
 
-  test('also a vote in a term that was known before is remembered', () => {
+  test('a vote is persisted even if the term does not change', () => {
     const cluster = start();
     cluster.passes = () => false;
     const tell = (from: NodeId, message: Message) =>
@@ -253,7 +253,7 @@ describe('elections', () => {
     ]);
   });
 
-  test('a candidate asks for votes, and counts its own, only once its term is on disk', () => {
+  test('a candidate requests votes and counts its own only once its term is durable', () => {
     const cluster = start();
     cluster.run(1000);
     for (const id of THREE) cluster.site(id).slowDisk = true;
@@ -280,7 +280,7 @@ describe('elections', () => {
     expect(alone.site('a').mechanism.status().role).toBe('leader');
   });
 
-  test('no vote for a log that is behind, whatever the candidate was promised before', () => {
+  test('a node refuses its vote to an outdated log, even after granting a pre-vote', () => {
     const cluster = start();
     const leader = elect(cluster);
     const [voter, candidate] = followers(cluster, leader) as [NodeId, NodeId];
@@ -302,7 +302,7 @@ describe('elections', () => {
     expect(ask(22, lastIndex, lastTerm)).toBe(true);
   });
 
-  test('a vote does not leave before it is on disk', () => {
+  test('a vote is not sent before it is durable', () => {
     const cluster = start();
     cluster.passes = () => false;
     cluster.site('c').slowDisk = true;
@@ -430,7 +430,7 @@ describe('commitment', () => {
     expect(raftAt(cluster, 'c').status().detail).toMatchObject({ commit: 3, lastTerm: 2 });
   });
 
-  test('an entry counts only once it is on disk, at the leader too', () => {
+  test('an entry counts only once it is durable, at the leader too', () => {
     const cluster = start();
     const leader = elect(cluster);
     const [f1, f2] = followers(cluster, leader) as [NodeId, NodeId];
@@ -446,7 +446,7 @@ describe('commitment', () => {
     expect(cluster.outcome(leader, ticket)?.kind).toBe('committed'); // without the leader's own
   });
 
-  test('a log that was truncated while its write was under way does not count that write', () => {
+  test('a pending write does not count as durable after the log is truncated', () => {
     const cluster = start();
     const old = elect(cluster);
     const [f1, f2] = followers(cluster, old) as [NodeId, NodeId];
@@ -471,7 +471,7 @@ describe('commitment', () => {
 });
 
 describe('clients', () => {
-  test('a forwarded proposal that the network repeats is decided once', () => {
+  test('a duplicated forwarded proposal is decided once', () => {
     const cluster = start();
     const leader = elect(cluster);
     const follower = followers(cluster, leader)[0]!;
@@ -486,7 +486,7 @@ describe('clients', () => {
     expect(indexOf(cluster.outcome(follower, ticket))).toBe(1);
   });
 
-  test('a forwarded proposal that the network loses is sent again', () => {
+  test('a lost forwarded proposal is resent', () => {
     const cluster = start();
     const leader = elect(cluster);
     const follower = followers(cluster, leader)[0]!;
@@ -498,7 +498,7 @@ describe('clients', () => {
     expect(values(cluster, leader)).toEqual(['again']);
   });
 
-  test('a forward for an earlier term finds no leader, and is not answered with a refusal that nobody could believe', () => {
+  test('a proposal forwarded for an earlier term is dropped without a rejection', () => {
     const cluster = start();
     const leader = elect(cluster);
     const follower = followers(cluster, leader)[0]!;
@@ -520,7 +520,7 @@ describe('clients', () => {
     expect(values(cluster, follower)).toEqual(['held']);
   });
 
-  test('a leader takes only what was meant for its term', () => {
+  test('a leader accepts only proposals forwarded for its own term', () => {
     const cluster = start();
     const leader = elect(cluster);
     const follower = followers(cluster, leader)[0]!;
@@ -538,7 +538,7 @@ describe('clients', () => {
     expect(length()).toBe(before + 1);
   });
 
-  test('a proposal that a snapshot may have swallowed is unknown, and not proposed again', () => {
+  test('a proposal that a snapshot may contain has an unknown outcome and is not proposed again', () => {
     const cluster = start(THREE, { config: { retainedBytes: 0 } });
     const leader = elect(cluster);
     const [away, other] = followers(cluster, leader) as [NodeId, NodeId];
@@ -555,7 +555,7 @@ describe('clients', () => {
     expect(values(cluster, other)).toEqual(['swallowed']);
   });
 
-  test('without any leader a proposal ends as refused for certain, with one that may have it as unknown', () => {
+  test('a timed-out proposal is rejected if no leader received it, and is otherwise unknown', () => {
     const cluster = start(THREE, { config: { proposalTimeoutMs: 3000 } });
     const early = cluster.propose('a', append('nobody'));
     cluster.passes = () => false;
@@ -569,7 +569,7 @@ describe('clients', () => {
     expect(cluster.outcome(leader, late)).toEqual({ kind: 'unknown' });
   });
 
-  test('what is too large or malformed is refused at once', () => {
+  test('an oversized or malformed proposal is rejected at once', () => {
     const cluster = start();
     const huge = cluster.propose('a', { kind: 'append', value: new Uint8Array(1024 * 1024 + 1) });
     expect(cluster.outcome('a', huge)).toMatchObject({ reason: 'too-large', retryable: false });

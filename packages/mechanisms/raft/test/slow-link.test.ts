@@ -33,7 +33,7 @@ function elected(limits: Readonly<Record<string, number>> = {}): {
 }
 
 describe('data in transit over a slow link is not resent', () => {
-  test('entries that follow each other', () => {
+  test('consecutive entries', () => {
     const { cluster, leader, slow } = elected();
     const held = cluster.holdBulk(leader, slow);
     for (const value of ['1', '2', '3']) cluster.propose(leader, append(value));
@@ -44,7 +44,7 @@ describe('data in transit over a slow link is not resent', () => {
     expect(cluster.site(slow).decisions).toHaveLength(3);
   });
 
-  test('the batch that finds out where the logs agree; lost, it is sent again', () => {
+  test('the batch that probes for the matching index, unless it is lost', () => {
     const { cluster, leader, slow } = elected();
     cluster.passes = ({ to }) => to !== slow;
     cluster.propose(leader, append('1'));
@@ -70,7 +70,7 @@ describe('data in transit over a slow link is not resent', () => {
     expect(cluster.outcome(slow, ticket)?.kind).toBe('committed');
   });
 
-  test('a part of a snapshot', () => {
+  test('a snapshot chunk', () => {
     const { cluster, leader, slow } = elected();
     cluster.passes = ({ to }) => to !== slow;
     cluster.propose(leader, append('1'));

@@ -27,8 +27,8 @@ function elect(cluster: RaftCluster, among = THREE): NodeId {
 const values = (cluster: RaftCluster, id: NodeId): string[] =>
   cluster.site(id).decisions.map((decision) => new TextDecoder().decode(decision.value));
 
-describe('handing over (thesis 3.10)', () => {
-  test('the wanted node leads within a round trip or two, and no write is lost or refused', () => {
+describe('leadership transfer (thesis 3.10)', () => {
+  test('the target leads within two round trips, and no write is lost or rejected', () => {
     const cluster = start();
     const leader = elect(cluster);
     const next = THREE.find((id) => id !== leader)!;
@@ -43,7 +43,7 @@ describe('handing over (thesis 3.10)', () => {
     expect(values(cluster, 'a')).toEqual(['in between']);
   });
 
-  test('null hands over to the voter with the longest log', () => {
+  test('without a target, transfers to the voter with the longest log', () => {
     const cluster = start();
     const leader = elect(cluster);
     const [behind, ahead] = THREE.filter((id) => id !== leader) as [NodeId, NodeId];
@@ -113,7 +113,7 @@ describe('leases in the log (LeaseGuard)', () => {
     expect(cluster.outcome(leader, second)?.kind).toBe('values');
   });
 
-  test('a follower asks the leader, who answers under its lease', () => {
+  test('the leader answers the read of a follower under its lease', () => {
     const cluster = start(LEASE);
     const leader = elect(cluster);
     cluster.propose(leader, append('x'));
@@ -126,7 +126,7 @@ describe('leases in the log (LeaseGuard)', () => {
     expect(reads(cluster)).toBe(0);
   });
 
-  test('a new leader commits nothing before the old lease has run out, though it has a majority', () => {
+  test('a new leader commits nothing until the old lease expires, even with a majority', () => {
     const cluster = start({ config: { leaseMs: 5000 }, clockError: 5000 });
     const old = elect(cluster);
     cluster.propose(old, append('x'));
@@ -147,7 +147,7 @@ describe('leases in the log (LeaseGuard)', () => {
     cluster.until(() => cluster.outcome(next, write)?.kind === 'committed', 400_000);
   });
 
-  describe('one clock is an hour ahead, and its node led', () => {
+  describe('after a leader whose clock is an hour ahead', () => {
     const HOUR = 3_600_000_000;
 
     /** `x` is committed with that clock's timestamp, and all nodes know it. Then the leader fails. */
@@ -163,7 +163,7 @@ describe('leases in the log (LeaseGuard)', () => {
       return { cluster, next: leaderOf(cluster, rest)! };
     }
 
-    test('the next leader waits for no more than a lease and its drift', () => {
+    test('the next leader waits at most one lease duration plus clock drift', () => {
       const { cluster, next } = succeeded(2000);
       const write = cluster.propose(next, append('y'));
       cluster.until(() => cluster.outcome(next, write)?.kind === 'committed', 2_300_000);
@@ -196,7 +196,7 @@ describe('leases in the log (LeaseGuard)', () => {
     }
   });
 
-  test('a clock that is too coarse for any lease adds nothing to the log', () => {
+  test('a clock too imprecise for a lease causes no renewal entries', () => {
     const cluster = start({ config: { leaseMs: 10 }, clockError: 5000 });
     const leader = elect(cluster);
     const before = commitOf(cluster, leader);
@@ -208,7 +208,7 @@ describe('leases in the log (LeaseGuard)', () => {
     expect(commitOf(cluster, leader)).toBe(before);
   });
 
-  test('reads alone do not grow the log for ever', () => {
+  test('a read-only workload does not grow the log without bound', () => {
     const cluster = new Cluster(plugin, ['a'], { config: { leaseMs: 1 }, clockError: 100 });
     elect(cluster, ['a']);
     const { mechanism } = cluster.site('a');
@@ -241,7 +241,7 @@ describe('leases in the log (LeaseGuard)', () => {
     expect(cluster.outcome(old, late)?.kind).not.toBe('values');
   });
 
-  test('a new leader reads under the lease of the old one while nothing that it found is in doubt', () => {
+  test('a new leader reads under the inherited lease if it has no entries of unknown commit status', () => {
     const cluster = start({ config: { leaseMs: 20_000 }, clockError: 5000 });
     const old = elect(cluster);
     cluster.propose(old, append('x'));
@@ -255,7 +255,7 @@ describe('leases in the log (LeaseGuard)', () => {
     expect(cluster.outcome(next, ticket)).toMatchObject({ kind: 'values', position: { index: 1 } });
   });
 
-  test('with something in doubt (the limbo region) it does not', () => {
+  test('a new leader does not read under the inherited lease if its limbo region is not empty', () => {
     const cluster = start({ config: { leaseMs: 20_000 }, clockError: 5000 });
     const old = elect(cluster);
     cluster.run(300_000);
@@ -272,7 +272,7 @@ describe('leases in the log (LeaseGuard)', () => {
     expect(cluster.outcome(next, ticket)).toBeUndefined();
   });
 
-  test('a handed-over leadership inherits no wait', () => {
+  test('a new leader does not wait for the old lease after a leadership transfer', () => {
     const cluster = start({ config: { leaseMs: 20_000 }, clockError: 5000 });
     const leader = elect(cluster);
     const next = THREE.find((id) => id !== leader)!;
@@ -298,7 +298,7 @@ describe('leases in the log (LeaseGuard)', () => {
       return { cluster, old, next: rest[0]!, rest };
     }
 
-    test('are not taken back by a leader that hears nothing of its successor', () => {
+    test('are not reclaimed by a leader that does not hear from its successor', () => {
       const { cluster, old, next } = leased();
       cluster.passes = (letter) => isTimeoutNow(letter) || (letter.from !== old && letter.to !== old);
       cluster.transfer(old, next);
@@ -380,7 +380,7 @@ describe('sessions (thesis 6.3)', () => {
   const propose = (cluster: RaftCluster, id: NodeId, ticket: number, session: number, sequence: number) =>
     cluster.step(id, [{ t: 'propose', ticket, op: append(`${session}/${sequence}`), session, sequence }]);
 
-  test('a retry through another node gets the place of the first, and is decided once', () => {
+  test('a retry through another node gets the index of the first attempt, and is decided once', () => {
     const cluster = start();
     elect(cluster);
     propose(cluster, 'a', 1001, 7, 1);
@@ -396,7 +396,7 @@ describe('sessions (thesis 6.3)', () => {
     expect(values(cluster, 'b')).toEqual(values(cluster, 'c'));
   });
 
-  test('operations without a session are never taken for each other', () => {
+  test('operations without a session are never deduplicated', () => {
     const cluster = start();
     elect(cluster);
     propose(cluster, 'a', 1001, 0, 1);
@@ -405,7 +405,7 @@ describe('sessions (thesis 6.3)', () => {
     expect(values(cluster, 'a')).toHaveLength(2);
   });
 
-  test('what is known survives snapshots and restarts', () => {
+  test('the session table survives snapshots and restarts', () => {
     const cluster = start({ config: { retainedBytes: 0 } });
     elect(cluster);
     propose(cluster, 'a', 1001, 7, 1);
@@ -422,7 +422,7 @@ describe('sessions (thesis 6.3)', () => {
     for (const id of THREE) expect(statusOf(cluster, id).position).toMatchObject({ index: 1 });
   });
 
-  test('memory is bounded by decisions: what is out of the window is a new operation, everywhere alike', () => {
+  test('a retry outside the deduplication window is a new operation on every node', () => {
     const sessions = new Sessions();
     sessions.remember(1, 1, 1);
     expect(sessions.find(1, 1, SESSION_WINDOW)).toBe(1);

@@ -164,7 +164,7 @@ describe('messages', () => {
 });
 
 describe('configurations', () => {
-  it('have one form, and nothing that is read throws', () => {
+  it('have a canonical encoding, and decoding never throws', () => {
     fc.assert(
       fc.property(nearly(configuration.map(encodeConfiguration)), (wire) => {
         const read = decodeConfiguration(wire);
@@ -179,7 +179,7 @@ describe('configurations', () => {
     );
   });
 
-  it('are refused where a side could not vote: nobody, a name twice or none, no weight, too many', () => {
+  it('are rejected with no voters, a duplicate or empty name, zero weight or too many members', () => {
     const good = [{ id: 'a', weight: 1 }];
     const sides = [
       [...good, ...good],
@@ -197,7 +197,7 @@ describe('configurations', () => {
 });
 
 describe('the payload of a snapshot', () => {
-  it('has one form, and nothing that a peer sends throws', () => {
+  it('has a canonical encoding, and decoding never throws', () => {
     const again = (wire: Uint8Array): Uint8Array | null => {
       const read = decodePayload(wire);
       return read === null ? null : encodePayload(read.configuration, read.sessions, DECISIONS, read.state);
@@ -216,7 +216,7 @@ describe('the payload of a snapshot', () => {
     );
   });
 
-  it('remembers no more operations than a leader would send', () => {
+  it('holds no more session entries than a leader would send', () => {
     const writer = new ByteWriter();
     writer.raw(encodeConfiguration(stable([{ id: 'a', weight: 1 }]))).varint(2 ** 20);
     for (let i = 1; i <= 20_000; i++) writer.varint(1).varint(i).varint(i);

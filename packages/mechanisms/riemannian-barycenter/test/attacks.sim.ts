@@ -38,7 +38,7 @@ describe.each(Object.entries(LIARS))('a member that is %s', (_name, liar) => {
     ['rotations', 3, 4],
     ['spd', 2, 4],
     ['hyperbolic', 2, 7],
-  ])('does not lead the median away on %s %d, %d members', (manifold, dimension, nodes) => {
+  ])('cannot move the median away from the honest readings on %s %d, %d members', (manifold, dimension, nodes) => {
     const report = simulate({
       plugin: simulation.plugin,
       config: { ...simulation.config, manifold, dimension },

@@ -74,7 +74,7 @@ describe('binary consensus', () => {
     [4, 1],
     [7, 2],
     [5, 1],
-  ])('%d members of which %d lie decide one bit that a correct one wanted', (n, f) => {
+  ])('%d members with %d Byzantine agree on a bit that a correct member proposed', (n, f) => {
     let most = 0;
     for (let seed = 1; seed <= 60; seed++) {
       const random = new Prng(seed, 5);
@@ -87,13 +87,13 @@ describe('binary consensus', () => {
     expect(most).toBeLessThan(20);
   });
 
-  it('decides 1 in the first round, without waiting for a coordinator, when all want it', () => {
+  it('decides 1 in the first round without a coordinator if all propose 1', () => {
     const { decisions, rounds } = run(4, 0, 3, [1, 1, 1, 1]);
     expect(decisions).toEqual([1, 1, 1, 1]);
     expect(rounds).toBeLessThanOrEqual(2);
   });
 
-  it('goes on for two rounds after its decision, and no further', () => {
+  it('participates for exactly two more rounds after deciding', () => {
     const one = new BinaryConsensus({ n: 1, f: 0, self: 0 }, DELTA, 0);
     one.propose(0, 1);
     for (let i = 0; i < 50; i++) for (const statement of one.takeStatements()) one.hear(i * DELTA * 10, 0, statement);

@@ -36,7 +36,7 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
   const manifold = MANIFOLDS[id].make(dimension);
   const reference = referenceOf(id, dimension);
 
-  it.each(KINDS)('no other point has a smaller sum: %s', (kind) => {
+  it.each(KINDS)('the centre minimizes the cost: %s', (kind) => {
     const cost = (points: readonly Point[], at: Point): number =>
       points.reduce((sum, point) => sum + costOf(reference.distance(at, point), kind), 0);
     fc.assert(
@@ -74,7 +74,7 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
     );
   });
 
-  it('two points have their middle as mean, and any number of equal points themselves', () => {
+  it('the mean of two points is their midpoint, and the mean of equal points is that point', () => {
     fc.assert(
       fc.property(clouds(manifold, radius, 2, 2), ([p, q]) => {
         const middle = manifold.at(p!).exp(scaledBy(manifold.at(p!).log(q!), 0.5));
@@ -86,7 +86,7 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
     );
   });
 
-  it('the median stays with the majority, whatever the others say', () => {
+  it('the median stays near the majority despite outliers', () => {
     fc.assert(
       fc.property(velocitiesIn(manifold, radius * 0.5), clouds(manifold, radius, 2, 2), (v, lies) => {
         const here = manifold.fromTangent(v)!;
@@ -97,7 +97,7 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
     );
   });
 
-  it('gives the same bits for the same points, and the same centre in any order', () => {
+  it('is bit-for-bit deterministic, and the centre does not depend on the order of the points', () => {
     fc.assert(
       fc.property(clouds(manifold, radius, 3), (points) => {
         for (const kind of KINDS) {
@@ -139,7 +139,7 @@ describe.each(EDGES)('readings on %s %d, %d from the base', (id, dimension, radi
       all.map((v) => manifold.fromTangent(scaledBy(v, (0.9999 * radius) / Math.max(1, Math.hypot(...v))))!),
     );
 
-  it.each(KINDS)('have a centre, from which no way to any of them leads lower: %s', (kind) => {
+  it.each(KINDS)('have a centre from which the cost does not decrease towards any reading: %s', (kind) => {
     const settings = options(kind);
     fc.assert(
       fc.property(readings, (points) => {
@@ -157,7 +157,7 @@ describe.each(EDGES)('readings on %s %d, %d from the base', (id, dimension, radi
   });
 });
 
-it('a search does not go where doubles carry no matrix', () => {
+it('the search avoids matrices that double precision cannot represent', () => {
   const spd = MANIFOLDS.spd.make(2);
   const points = [
     [-1, 3, -7],
@@ -169,7 +169,7 @@ it('a search does not go where doubles carry no matrix', () => {
   for (const point of points) expect(least).toBeLessThan(costAt(spd, points, point, settings));
 });
 
-it('a median that only just is not one of the points is found, from either end', () => {
+it('finds a median very close to an input point, from either starting point', () => {
   const sphere = MANIFOLDS.sphere.make(2);
   // Weiszfeld's own steps take thousands to leave the third point
   const points = [
@@ -202,11 +202,11 @@ describe('isometries move the centre with the points', () => {
     );
   };
 
-  it('turning a plane with it and shifting it', () =>
+  it('rotating and translating a plane', () =>
     check('euclidean', 2, 5, ([x, y], t) => [x! * cos(t) - y! * sin(t) + t, x! * sin(t) + y! * cos(t) - 1]));
-  it('turning a sphere', () =>
+  it('rotating a sphere', () =>
     check('sphere', 2, 0.7, ([x, y, z], t) => [x! * cos(t) - z! * sin(t), y!, x! * sin(t) + z! * cos(t)]));
-  it('turning all rotations', () => {
+  it('composing all rotations with a fixed rotation', () => {
     const so3 = MANIFOLDS.rotations.make();
     check('rotations', 3, 1.2, (p, t) => multiply(so3.fromTangent([t / 9, 0.4, -t / 20])!, p, 3));
   });
@@ -245,7 +245,7 @@ describe('closed forms', () => {
     expect(centre.map((x) => Math.round(x * 1e6) / 1e6)).toEqual(diagonal(4, 2, 4));
   });
 
-  it('the median of three points on a line is the one in between, of a square its middle', () => {
+  it('the median of three collinear points is the middle one, and that of a square is its centre', () => {
     const plane = MANIFOLDS.euclidean.make(2);
     expect(
       centreOf(
@@ -271,7 +271,7 @@ describe('closed forms', () => {
     for (const value of square) expect(value).toBeCloseTo(1, 6);
   });
 
-  it('the median of a flat triangle is its blunt corner (Fermat, Torricelli), else where all sides show under 120 degrees', () => {
+  it('the median of a planar triangle is its Fermat-Torricelli point', () => {
     const plane = MANIFOLDS.euclidean.make(2);
     expect(
       centreOf(

@@ -24,7 +24,7 @@ describe('the configuration', () => {
     expect(keysOf({ ...config, ballRadius: radius * 1.001 })).toEqual(['ballRadius']);
   });
 
-  it('looks for the centre until it is found, however few rounds an iteration may have', () => {
+  it('searches for the centre until convergence, regardless of the round limit for iteration', () => {
     expect(mergeConfig({ maxRounds: 1 }, 4).centre).toEqual(mergeConfig({}, 4).centre);
   });
 
@@ -46,10 +46,10 @@ describe('the configuration', () => {
   });
 });
 
-describe('the ball', () => {
+describe('the ball of valid readings', () => {
   const { ball } = mergeConfig({ manifold: 'sphere', dimension: 2, ballRadius: 0.5, quantizationBits: 20 }, 4);
 
-  it('takes points, and velocities that lead to them from the base', () => {
+  it('accepts points, and tangent vectors at the base point', () => {
     expect(ball.admit([0, 0, 1])).toEqual([0, 0, 1]);
     expect(ball.admit([0.3, 0])![2]).toBeCloseTo(Math.cos(0.3), 12);
     expect(ball.admit(ball.admit([0.3, 0.1])!)).not.toBeNull();
@@ -74,7 +74,7 @@ describe('the ball', () => {
     expect(resolve).toMatchObject([{ ticket: 7, outcome: { kind: 'rejected', reason: 'invalid' } }]);
   });
 
-  it('takes from others what it would have sent, and nothing else', () => {
+  it('accepts from peers only readings that it could have sent itself', () => {
     const point = ball.admit([0.2, -0.4])!;
     expect(ball.decode(ball.encode(point))).not.toBeNull();
     for (const bad of [
@@ -97,7 +97,7 @@ describe('the ball', () => {
     expect(Object.is(values[1], 0)).toBe(true);
   });
 
-  it('has a base on every manifold', () => {
+  it('has a base point on every manifold', () => {
     for (const { make, min } of Object.values(MANIFOLDS)) {
       const manifold = make(min);
       expect(manifold.project(manifold.base)).toEqual(manifold.base);

@@ -50,7 +50,7 @@ describe.each(Object.keys(MANIFOLDS) as ManifoldId[])('iteration on %s', (manifo
     ['complete', 5],
     ['ring', 6],
   ])(
-    '%s, %d members: the sum over the edges never grows, the diameter shrinks to epsilon in the promised steps',
+    '%s, %d members: the edge sum never grows, and the diameter reaches epsilon within the step bound',
     (topology, n) => {
       const raw = {
         manifold,
@@ -85,7 +85,7 @@ describe('steps', () => {
     expect(stepSize(3, 1, 4) * 6).toBeCloseTo(Math.tanh(4) / 4, 12);
   });
 
-  it('go to both neighbours on a ring, to all else', () => {
+  it('use both neighbours in a ring, and all members otherwise', () => {
     expect(neighboursOf(0, 5, 'ring')).toEqual([1, 4]);
     expect(neighboursOf(1, 4, 'complete')).toEqual([0, 2, 3]);
     expect([neighboursOf(0, 1, 'ring'), neighboursOf(0, 2, 'ring')]).toEqual([[], [1]]);
@@ -112,7 +112,7 @@ const contracts: Invariant = {
 const CONFIG = { ...simulation.config, mode: 'iterate', epsilon: 1e-3 } as const;
 
 describe('iteration in a cluster', () => {
-  it.each([1, 2, 3])('comes to an end through crashes, loss and partitions that heal: seed %d', (seed) => {
+  it.each([1, 2, 3])('terminates despite crashes, message loss and healed partitions: seed %d', (seed) => {
     const report = simulate({
       plugin: simulation.plugin,
       config: CONFIG,

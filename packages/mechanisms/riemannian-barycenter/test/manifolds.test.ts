@@ -88,7 +88,7 @@ describe.each(CASES)('%s %d', (id, dimension, radius) => {
     );
   });
 
-  it('refuses what is no point of it', () => {
+  it('rejects points that are not on the manifold', () => {
     const { base } = manifold;
     expect(manifold.project(base)).not.toBeNull();
     for (const bad of [Number.NaN, Infinity, -Infinity, 1e101]) expect(manifold.project(base.with(0, bad))).toBeNull();
@@ -122,7 +122,7 @@ describe.each([
 });
 
 describe('numerical edge cases', () => {
-  it('angles are right at 0 and at half a turn', () => {
+  it('angles are accurate at 0 and pi', () => {
     expect(angle([1, 0], [1, 1e-12])).toBeCloseTo(1e-12, 24);
     expect(Math.PI - angle([1, 0], [-1, 1e-9])).toBeCloseTo(1e-9, 14);
   });
@@ -131,7 +131,7 @@ describe('numerical edge cases', () => {
     expect(() => MANIFOLDS.sphere.make(2).at([0, 0, 1]).log([0, 0, -1])).toThrow(/antipodal/);
   });
 
-  it('rotations have their angle up to half a turn', () => {
+  it('rotation angles are accurate up to pi', () => {
     const so3 = MANIFOLDS.rotations.make();
     for (const size of [1e-12, 1e-5, 1, 3.14, Math.PI - 1e-9]) {
       const r = so3.fromTangent(scaledBy([1 / 3, -2 / 3, 2 / 3], size))!;
@@ -140,7 +140,7 @@ describe('numerical edge cases', () => {
     }
   });
 
-  it('rotations that are slightly off are set right, and others refused', () => {
+  it('nearly orthogonal matrices are projected to rotations, and others are rejected', () => {
     const so3 = MANIFOLDS.rotations.make();
     const r = so3.fromTangent([0.3, -0.2, 0.5])!;
     const off = r.map((value, i) => value + 1e-8 * (i % 3));

@@ -39,11 +39,11 @@ describe('Byzantine peers', () => {
   });
 
   it.each([
-    ['whose dummies are not proven', false, 'valid'],
+    ['whose preceding dummy blocks are not notarized', false, 'valid'],
     ['with a bundle that its origin did not sign', true, 'forged'],
-    ['with a bundle that we have, under a signature that is not its', true, 'spoiled'],
+    ['with a known bundle under a wrong signature', true, 'spoiled'],
     ['that its leader did not sign', true, 'leaderless'],
-  ])('nobody votes for a block %s', (_what, withProof, kind) => {
+  ])('no member votes for a block %s', (_what, withProof, kind) => {
     const cluster = new Cluster(4);
     const height = [5, 6, 7, 8].find((h) => leaderOf(cluster, h) === byzantine)!;
     const dummies = Array.from({ length: height - 1 }, (_, i) =>
@@ -64,7 +64,7 @@ describe('Byzantine peers', () => {
     expect(votes(cluster.sent, 'n1').filter((vote) => vote.kind === 'notarize')).toEqual([]);
   });
 
-  it('the same block is voted for once its dummies are proven', () => {
+  it('a block gets votes once its preceding dummy blocks are notarized', () => {
     const cluster = new Cluster(4);
     const height = [5, 6, 7, 8].find((h) => leaderOf(cluster, h) === byzantine)!;
     const dummies = Array.from({ length: height - 1 }, (_, i) =>
@@ -166,7 +166,7 @@ describe('Byzantine peers', () => {
     expect(votes(cluster.sent, 'n1')).toEqual([]);
   });
 
-  it('votes far ahead of us are not kept: of two that contradict each other only those within reach are evidence', () => {
+  it('conflicting votes are evidence only within the window of stored heights', () => {
     const cluster = new Cluster(4);
     const double = (height: number): void => {
       for (const fill of [1, 2]) {
@@ -198,7 +198,7 @@ describe('Byzantine peers', () => {
     expect(cluster.host('n1').outcomes.get(ticket)?.kind).toBe('committed');
   });
 
-  it('messages of a quarantined member are read slowly, and not all', () => {
+  it('messages of a quarantined member are rate-limited and partly dropped', () => {
     const cluster = new Cluster(4);
     cluster.crash(byzantine);
     const status: Message = { t: 'status', iteration: 9, finalized: 9, complete: 9 };

@@ -5,8 +5,11 @@ import { paper, simulation } from './simulation.ts';
 
 mechanismCompliance({ ...simulation, short: !IS_LONG });
 
-test.each(IS_LONG ? [1, 2] : [1])('keeps what the paper proves, against an equivocating member, seed %i', (seed) => {
-  const report = runSimulation({ ...paper, seed });
-  expect(report.violation?.message).toBeUndefined();
-  expect(report.decisions).toBeGreaterThan(0);
-});
+test.each(IS_LONG ? [1, 2] : [1])(
+  'keeps the guarantees of the paper against an equivocating member, seed %i',
+  (seed) => {
+    const report = runSimulation({ ...paper, seed });
+    expect(report.violation?.message).toBeUndefined();
+    expect(report.decisions).toBeGreaterThan(0);
+  },
+);

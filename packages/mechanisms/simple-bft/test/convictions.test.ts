@@ -38,7 +38,7 @@ function submit(cluster: Cluster, origin: NodeId, number: number, operations: re
 }
 
 describe('convictions', () => {
-  it('follow from proof in the log, at the end of the epoch, on every node: also where nobody saw the offence', () => {
+  it('follow from committed evidence at the end of the epoch, even on nodes that did not see the offence', () => {
     const cluster = new Cluster(5);
     equivocate(cluster, 'n5', 'n3');
     cluster.advance(2 * LONG);
@@ -61,7 +61,7 @@ describe('convictions', () => {
     }
   });
 
-  it('are all of those that one decision holds, also where the stop sign comes with them', () => {
+  it('include all evidence in one decision, even if it also contains the stop sign', () => {
     const cluster = new Cluster(7);
     equivocate(cluster, 'n6', 'n1', [1, 2, 3]); // n1 has checked all of these signatures
     const stop = { kind: 'stop' as const, session: 0, sequence: 0, value: new Uint8Array([2, 0]) };

@@ -61,7 +61,7 @@ describe('proofs', () => {
     );
   });
 
-  it('a finality proof with a changed byte names another block, or none', () => {
+  it('an altered finality proof is rejected or names a different block', () => {
     const one = makeBlock(1, genesis, []);
     const final = makeCertificate(
       { kind: 'finalize', height: 1, hash: one.hash },
@@ -81,7 +81,7 @@ describe('proofs', () => {
     );
   });
 
-  it('a ballot reads back', () => {
+  it('a ballot round-trips', () => {
     const key = fc.constantFrom('', 'ab'.repeat(32));
     fc.assert(
       fc.property(fc.record({ proposed: key, notarized: key, finalized: key, dummy: fc.boolean() }), (ballot) => {

@@ -9,7 +9,7 @@ import { Cluster, DELTA, type Flight } from './cluster.ts';
 import { certificate, leaderOf, LONG, pieceOf, sign, voteMessage, votes } from './forging.ts';
 
 describe('a healthy cluster', () => {
-  it.each([1, 2, 3, 4, 7])('of %i decides in one order, and answers the ticket', (n) => {
+  it.each([1, 2, 3, 4, 7])('of %i members decides in one order and resolves the ticket', (n) => {
     const cluster = new Cluster(n);
     const tickets = ['a', 'b', 'c'].map((text, i) => {
       const id = cluster.ids[i % n]!;
@@ -23,7 +23,7 @@ describe('a healthy cluster', () => {
     for (const [id, ticket] of tickets) expect(cluster.host(id).outcomes.get(ticket)?.kind).toBe('committed');
   });
 
-  it('decides at once, without waiting for any timer, when the leader has the operation', () => {
+  it('decides without a timeout when the leader has the operation', () => {
     const cluster = new Cluster(4);
     cluster.propose(leaderOf(cluster, 1), 'x');
     cluster.settle();
@@ -44,7 +44,7 @@ describe('a healthy cluster', () => {
     expect(await flawsOf(isDecided, decision!, cluster.members)).toEqual([]);
   });
 
-  it('counts weights: two heavy members decide without the light ones, and nobody without them', () => {
+  it('two members with a quorum of the weight decide alone, and the others cannot', () => {
     const cluster = new Cluster({ a: 4, b: 4, c: 1, d: 1 });
     cluster.passes = ({ from, to }) => !['c', 'd'].includes(from) && !['c', 'd'].includes(to);
     cluster.propose('a', 'x');
@@ -67,7 +67,7 @@ describe('a healthy cluster', () => {
 });
 
 describe('an idle cluster', () => {
-  it('makes no blocks and sends only heartbeats while there is nothing to agree on', () => {
+  it('produces no blocks and sends only heartbeats', () => {
     const cluster = new Cluster(4);
     cluster.propose('n1', 'x');
     cluster.settle();
@@ -81,7 +81,7 @@ describe('an idle cluster', () => {
     expect(cluster.sent.length).toBeLessThanOrEqual(11 * 12);
   });
 
-  it('one faulty vote costs at most a paced iteration, not a storm of empty blocks', () => {
+  it('one faulty vote causes at most one paced iteration, not a stream of empty blocks', () => {
     const cluster = new Cluster(4);
     const height = Number(cluster.detail('n1', 'iteration'));
     cluster.crash('n4'); // or its honest half would contradict the vote, and the proof be worth a block of its own
@@ -96,7 +96,7 @@ describe('an idle cluster', () => {
 });
 
 describe('a dead leader', () => {
-  it('is skipped by a dummy after Delta + 3 Delta, not before, and the next leader decides', () => {
+  it('is skipped by a dummy block after Delta + 3 Delta, not before, and the next leader decides', () => {
     const cluster = new Cluster(4);
     const dead = leaderOf(cluster, 1);
     cluster.crash(dead);
@@ -111,7 +111,7 @@ describe('a dead leader', () => {
     expect(cluster.host(asked).outcomes.get(ticket)?.kind).toBe('committed');
   });
 
-  it('gets operations that only a few knew of, from those who knew', () => {
+  it('is succeeded by a leader that receives pending operations from the members that have them', () => {
     const cluster = new Cluster(4);
     const leader = leaderOf(cluster, 1);
     const asked = cluster.ids.find((id) => id !== leader)!;
@@ -127,7 +127,7 @@ describe('a dead leader', () => {
 });
 
 describe('persistence', () => {
-  it('no vote leaves, and none counts, before its ballot is durable', () => {
+  it('no vote is sent or counted before its ballot is durable', () => {
     const cluster = new Cluster(4);
     cluster.flushes = (id) => id !== 'n2';
     cluster.propose(leaderOf(cluster, 1), 'x');
@@ -176,7 +176,7 @@ describe('persistence', () => {
     expect(votes(cluster.sent, victim).filter(({ height, kind }) => height === 1 && kind === 'finalize')).toEqual([]);
   });
 
-  it('no operation leaves under an incarnation that a crash could make us use again', () => {
+  it('no operation is sent before its incarnation number is durable', () => {
     const cluster = new Cluster(4);
     cluster.crash('n2');
     cluster.flushes = (id) => id !== 'n2';
@@ -242,7 +242,7 @@ describe('persistence', () => {
     expect(cluster.host('n2').delivered[2]!.certificate.length).toBeGreaterThan(100);
   });
 
-  it('refuses a damaged image instead of guessing what it signed', () => {
+  it('rejects a corrupt durable image', () => {
     const cluster = new Cluster(4);
     cluster.propose('n1', 'x');
     cluster.settle();
@@ -254,7 +254,7 @@ describe('persistence', () => {
 });
 
 describe('catching up', () => {
-  it('a node cut off learns everything after the cut heals, with no new operation', () => {
+  it('a partitioned node catches up after the partition heals, without new operations', () => {
     const cluster = new Cluster(4);
     cluster.passes = ({ from, to }) => from !== 'n4' && to !== 'n4';
     for (let i = 0; i < 12; i++) {
@@ -285,7 +285,7 @@ describe('catching up', () => {
     expect(cluster.values('n4')).toEqual(cluster.values('n1'));
   });
 
-  it('a node that jumped over a hundred heights gets the certificates in between, and can lead again', () => {
+  it('a node that skipped a hundred heights fetches their certificates and can lead again', () => {
     const cluster = new Cluster(4);
     const dummies = Array.from({ length: 150 }, (_, i) =>
       certificate(cluster, { kind: 'dummy', height: i + 1, hash: NO_HASH }, ['n1', 'n2', 'n3']),
@@ -348,7 +348,7 @@ describe('checkpoints', () => {
     return cluster;
   };
 
-  it('the log goes once more than two thirds have the same snapshot, not before', () => {
+  it('the log is truncated only once more than two thirds have the same snapshot', () => {
     const cluster = filled(6);
     compactAll(cluster, 4, ['n1', 'n2']);
     expect(cluster.detail('n1', 'logBlocks')).toBe(6);
@@ -379,7 +379,7 @@ describe('checkpoints', () => {
     expect(cluster.values('n1').at(-1)).toBe('more');
   });
 
-  it('a large snapshot comes in pieces', () => {
+  it('a large snapshot is transferred in chunks', () => {
     const cluster = filled(2);
     const state = new Uint8Array(700_000).map((_, i) => i % 251);
     for (const id of cluster.ids) cluster.input(id, { t: 'compact', index: 2, state });
@@ -394,7 +394,7 @@ describe('checkpoints', () => {
     expect(pieces.length).toBe(3);
   });
 
-  it('a snapshot that too few vouch for, or whose bytes were changed, is not installed', () => {
+  it('an altered or insufficiently certified snapshot is not installed', () => {
     const cluster = filled(6);
     compactAll(cluster, 4);
     cluster.crash('n4');
@@ -418,7 +418,7 @@ describe('checkpoints', () => {
     expect(cluster.host('n4').installed).toBe(4);
   });
 
-  it('a restart from a checkpoint installs it where the application is behind, and only there', () => {
+  it('a restart installs the checkpoint only if the application is behind it', () => {
     const cluster = filled(6);
     compactAll(cluster, 4);
     for (const id of cluster.ids) {
@@ -483,7 +483,7 @@ describe('the stop sign', () => {
 });
 
 describe('clients', () => {
-  it('one operation proposed at two nodes is delivered once, and both tickets are answered with its place', () => {
+  it('an operation proposed at two nodes is delivered once, and both tickets get its index', () => {
     const cluster = new Cluster(4);
     const [first, second] = [cluster.propose('n1', 'x', 7, 1), cluster.propose('n2', 'x', 7, 1)];
     cluster.settle();
@@ -497,7 +497,7 @@ describe('clients', () => {
     }
   });
 
-  it('a linearizable read takes its place in the order, a sequential one answers at once, others are unsupported', () => {
+  it('a linearizable read is ordered in the log, a sequential one is local, and other levels are unsupported', () => {
     const cluster = new Cluster(4);
     cluster.propose('n1', 'x');
     cluster.settle();
@@ -531,7 +531,7 @@ describe('clients', () => {
     expect(cluster.detail('n1', 'pending')).toBe(0);
   });
 
-  it('a ticket without a decision is answered unknown in time', () => {
+  it('an undecided ticket times out with an unknown outcome', () => {
     const cluster = new Cluster(4, { ticketTimeoutMs: 100 });
     for (const id of ['n2', 'n3', 'n4']) cluster.crash(id);
     const ticket = cluster.propose('n1', 'x');

@@ -42,7 +42,7 @@ describe('ballots: what an honest replica signs', () => {
     expect(finalized.allows(vote('finalize', 5, 2))).toBe(false);
   });
 
-  it('may still accept a block after giving up, as in the paper: only finalizing is lost', () => {
+  it('may vote for a block after a timeout, as in the paper, but not finalize it', () => {
     const ballots = new Ballots();
     ballots.mark(vote('dummy'));
     expect(ballots.allows(vote('notarize'))).toBe(true);
@@ -91,7 +91,7 @@ describe('certificates', () => {
     expect(book.certificate(vote('notarize')) !== null).toBe(enough);
   });
 
-  it('count nobody twice: a repeated or unordered signer is refused on the wire', () => {
+  it('reject a duplicate or unordered signer when decoded', () => {
     const table = members({ a: 1, b: 1, c: 1, d: 1 });
     for (const places of [
       [0, 0, 1],
@@ -106,7 +106,7 @@ describe('certificates', () => {
     }
   });
 
-  it('a voter counts once in the book, for the first block it voted for', () => {
+  it('count a voter once, for the first block it voted for', () => {
     const book = new VoteSet(members({ a: 1, b: 1, c: 1, d: 1 }));
     for (let i = 0; i < 3; i++) book.add('a', vote('notarize'), signature);
     book.add('b', vote('notarize'), signature);
@@ -146,7 +146,7 @@ describe('evidence', () => {
     expect(offenceOf(payloads[second], payloads[first])).toBe(offence);
   });
 
-  it('is found by the book, whichever vote came first', () => {
+  it('is detected whichever vote arrives first', () => {
     const book = new VoteSet(members({ a: 1, b: 1 }));
     const [first, second] = [new Uint8Array([1]), new Uint8Array([2])];
     expect(book.add('a', vote('dummy'), first)).toBeNull();
@@ -174,7 +174,7 @@ describe('configuration', () => {
     expect(problem?.allowed).not.toBe('');
   });
 
-  it('takes its own defaults', () => {
+  it('accepts its own defaults', () => {
     expect(checkConfig({ ...mergeConfig({}) })).toEqual([]);
   });
 });

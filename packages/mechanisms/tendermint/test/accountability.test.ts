@@ -18,23 +18,33 @@ const vote = (change: Partial<Vote> = {}): Vote => ({
 const read = (one: Vote) => readStatement(voteStatement(one));
 const signed = (one: Vote) => ({ payload: voteStatement(one), signature: new Uint8Array([1]) });
 
-describe('what two signatures prove', () => {
+describe('evidence from two signed statements', () => {
   it.each([
     ['another value in the same step', vote(), vote({ id: id(2) }), 'double-vote'],
     ['nil and a value', vote(), vote({ id: NIL }), 'double-vote'],
-    ['one value on two proofs', vote({ polRound: 0 }), vote({ polRound: 1 }), 'double-vote'],
+    ['one value with two proofs of lock', vote({ polRound: 0 }), vote({ polRound: 1 }), 'double-vote'],
     ['two precommits', vote({ type: 'precommit' }), vote({ type: 'precommit', id: id(2) }), 'double-vote'],
     ['the same vote', vote(), vote(), null],
     ['another round', vote(), vote({ round: 3, id: id(2) }), null],
     ['another height', vote(), vote({ height: 6, id: id(2) }), null],
-    ['prevote one, precommit the other', vote(), vote({ type: 'precommit', id: id(2) }), null],
-    ['a forgotten lock', vote({ type: 'precommit' }), vote({ round: 3, id: id(2) }), 'amnesia'],
-    ['... on a proof from before', vote({ type: 'precommit' }), vote({ round: 3, id: id(2), polRound: 1 }), 'amnesia'],
+    ['a prevote and a precommit for different values', vote(), vote({ type: 'precommit', id: id(2) }), null],
+    ['a prevote that violates a lock', vote({ type: 'precommit' }), vote({ round: 3, id: id(2) }), 'amnesia'],
+    [
+      'a prevote that violates a lock, with an older proof of lock',
+      vote({ type: 'precommit' }),
+      vote({ round: 3, id: id(2), polRound: 1 }),
+      'amnesia',
+    ],
     ['unlocked by the same round', vote({ type: 'precommit' }), vote({ round: 3, id: id(2), polRound: 2 }), null],
     ['unlocked later', vote({ type: 'precommit' }), vote({ round: 9, id: id(2), polRound: 7 }), null],
     ['the locked value again', vote({ type: 'precommit' }), vote({ round: 3 }), null],
     ['nil after a lock', vote({ type: 'precommit' }), vote({ round: 3, id: NIL }), null],
-    ['nil is no lock', vote({ type: 'precommit', id: NIL }), vote({ round: 3, id: id(2) }), null],
+    [
+      'a precommit for nil, which locks nothing',
+      vote({ type: 'precommit', id: NIL }),
+      vote({ round: 3, id: id(2) }),
+      null,
+    ],
     ['a prevote before the lock', vote({ type: 'precommit' }), vote({ round: 1, id: id(2) }), null],
     [
       'two precommits in two rounds',
@@ -50,7 +60,7 @@ describe('what two signatures prove', () => {
     if (proof !== null) expect(readEvidence(proof.proof)).toMatchObject({ kind: offence, culprit: 'n1' });
   });
 
-  it('a proposer proposes once per round, and forgets no lock either', () => {
+  it('two proposals in one round, or a proposal that violates a lock, are evidence', () => {
     const head = { height: 5, round: 3, id: id(2), polRound: -1 };
     const proposal = readStatement(proposalStatement(head));
     expect(offenceOf(proposal, readStatement(proposalStatement({ ...head, id: id(1) })))).toBe('double-proposal');
@@ -72,7 +82,7 @@ describe('what two signatures prove', () => {
   });
 });
 
-describe('lunatics and phantoms', () => {
+describe('lunatic and phantom validator attacks', () => {
   const cluster = new Cluster(4, { puppets: ['n1', 'n2', 'n3', 'n4'] });
   const parent = cluster.block('n1', 'a');
   const after = cluster.genesis.apply(parent);
@@ -90,7 +100,7 @@ describe('lunatics and phantoms', () => {
       expect(lunatic('n2', voteFor(block), headerOf(block), headerOf(parent))).toMatchObject({ kind: 'lunatic' });
   });
 
-  it('but not one that could follow, nor one of another branch', () => {
+  it('a vote for a valid successor or for a header of another branch is not evidence', () => {
     const good = makeBlock(place, [], []);
     expect(lunatic('n2', voteFor(good), headerOf(good), headerOf(parent))).toBeNull();
     const elsewhere = makeBlock({ ...place, parent: id(8), validatorsHash: id(9) }, [], []);
@@ -100,7 +110,7 @@ describe('lunatics and phantoms', () => {
     expect(lunatic('n2', voteFor(good), headerOf(wrong), headerOf(parent))).toBeNull(); // voted for another header
   });
 
-  it('a phantom votes for a header whose validators do not include it', () => {
+  it('a vote for a header whose validator set excludes the voter is phantom evidence', () => {
     const rest = new ValidatorSet(cluster.members.filter((member) => member.id !== 'n4'));
     const block = makeBlock({ ...place, validatorsHash: rest.hash }, [], []);
     const members = encodeMembers(rest.table.members);
@@ -128,7 +138,7 @@ describe('lunatics and phantoms', () => {
 });
 
 describe('conviction', () => {
-  it('evidence is decided in a block and costs the vote at the next period, not before; nobody else is touched', () => {
+  it("committed evidence removes only the offender's vote, from the next period on", () => {
     const cluster = new Cluster(4, { config: { validatorPeriod: 4 }, puppets: ['n4'] });
     const [a, b] = [cluster.block('n4', 'a'), cluster.block('n4', 'b')];
     cluster.say('n4', cluster.votes(['n4'], 'prevote', 5, a), ['n1']);
@@ -191,7 +201,7 @@ describe('conviction', () => {
     expect(cluster.genesis.decode(chain.encode())!.verdicts).toEqual(chain.verdicts);
   });
 
-  it('a forged accusation is dropped and charged to the accuser', () => {
+  it('a forged accusation is dropped, and the accuser is penalized', () => {
     const cluster = new Cluster(4, { puppets: ['n4'] });
     const [a, b] = [cluster.block('n4', 'a'), cluster.block('n4', 'b')];
     const pair = [a, b].map((block) => {
@@ -268,7 +278,7 @@ describe('a third or more is faulty', () => {
     expect([cluster.values('n1'), cluster.values('n2')]).toEqual([['a'], ['b']]);
   };
 
-  it('a proof of lock made up for the round of the lock (F3, back to the past) convicts by itself', () => {
+  it('a proof of lock fabricated for the locked round (F3, back to the past) is sufficient evidence', () => {
     const cluster = new Cluster(4, { puppets: ['n3', 'n4'] });
     // n2 prevotes b in round 2, because the Byzantine members show it b and show n1 the other value
     cluster.passes = () => false;
@@ -285,7 +295,7 @@ describe('a third or more is faulty', () => {
     for (const node of ['n1', 'n2']) expect(cluster.accused(node)).toEqual(['n3 double-vote', 'n4 double-vote']);
   });
 
-  it('a restart of both halves does not lose what convicts: proofs of lock stay on disk', () => {
+  it('evidence survives a restart of both sides, because proofs of lock are durable', () => {
     const cluster = new Cluster(4, { puppets: ['n3', 'n4'] });
     acrossRounds(cluster, -1);
     for (const node of ['n1', 'n2']) {
@@ -297,7 +307,7 @@ describe('a third or more is faulty', () => {
     for (const node of ['n1', 'n2']) expect(cluster.accused(node)).toEqual(['n3 amnesia', 'n4 amnesia']);
   });
 
-  it('but what a third or less signs against a decided block stops nobody, however long ago that was', () => {
+  it('votes of at most a third against a decided block halt no node, however old the block is', () => {
     const cluster = new Cluster(4, { puppets: ['n4'] });
     for (let k = 0; k < 20; k++) {
       cluster.propose('n1', `v${k}`);

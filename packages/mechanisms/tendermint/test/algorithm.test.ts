@@ -9,7 +9,7 @@ import { Cluster, decidedBy, names } from './cluster.ts';
 const FOUR = 4;
 
 describe('the normal case', () => {
-  it('decides in one round, everywhere the same, and proves it to third parties', async () => {
+  it('decides the same block on all nodes in one round, with a third-party verifiable certificate', async () => {
     const cluster = new Cluster(FOUR);
     const ticket = cluster.propose('n2', 'a');
     cluster.settle();
@@ -22,7 +22,7 @@ describe('the normal case', () => {
     expect(await flawsOf(isDecided, decision, cluster.members)).toEqual([]);
   });
 
-  it('needs one proposal, one prevote and one precommit of each', () => {
+  it('needs one proposal, and one prevote and one precommit per validator', () => {
     const cluster = new Cluster(FOUR);
     cluster.propose('n1', 'a');
     cluster.settle();
@@ -67,7 +67,7 @@ describe('the normal case', () => {
     expect(cluster.values('n1')).toEqual(['a']);
   });
 
-  it('a pause after each block is kept', () => {
+  it('waits for the configured pause after each block', () => {
     const cluster = new Cluster(FOUR, { config: { timeoutCommitMs: 300 } });
     cluster.propose('n1', 'a');
     cluster.settle();
@@ -108,7 +108,7 @@ describe('rounds', () => {
     expect(lengths).toEqual([100, 120, 140, 0, 150, 150]);
   });
 
-  it('more than a third in a later round is enough to follow, a third is not', () => {
+  it('skips to a later round only when more than a third of the weight is in it', () => {
     const cluster = new Cluster({ n1: 1, n2: 1, n3: 1, n4: 1, n5: 1, n6: 1 }, { puppets: ['n4', 'n5', 'n6'] });
     cluster.say('n5', cluster.votes(['n5', 'n6'], 'prevote', 7, null)); // two of six: exactly a third
     cluster.settle();
@@ -126,7 +126,7 @@ describe('rounds', () => {
     expect(Number(cluster.detail('n1', 'round'))).toBeLessThan(2 ** 31);
   });
 
-  it('does not wait for votes that can change nothing: a split prevote ends the round at once', () => {
+  it('ends the round at once when split prevotes make a quorum impossible', () => {
     const cluster = new Cluster(FOUR, { puppets: ['n1', 'n4'] });
     const [a, b] = [cluster.block('n1', 'a'), cluster.block('n1', 'b')];
     cluster.say('n1', cluster.proposal('n1', 0, a), ['n2']);
@@ -155,7 +155,7 @@ describe('rounds', () => {
 });
 
 describe('weights', () => {
-  it('exactly two thirds decide nothing', () => {
+  it('exactly two thirds of the weight cannot decide', () => {
     const cluster = new Cluster({ n1: 2, n2: 2, n3: 1, n4: 1 }, { puppets: ['n3', 'n4'] });
     cluster.propose('n1', 'a');
     cluster.settle();
@@ -169,7 +169,7 @@ describe('weights', () => {
     expect(cluster.values('n2')).toEqual(['a']);
   });
 
-  it('precommits for nil do not count for a value, nor votes of another round', () => {
+  it('precommits for nil or from another round do not count for a value', () => {
     const cluster = new Cluster(FOUR, { puppets: ['n1', 'n2', 'n3'] });
     const a = cluster.block('n1', 'a');
     cluster.say('n1', cluster.proposal('n1', 0, a));
@@ -182,7 +182,7 @@ describe('weights', () => {
   });
 });
 
-describe('a decision may come late', () => {
+describe('late decisions', () => {
   it('precommits of an earlier round still decide it (line 49 is for any round)', () => {
     const cluster = new Cluster(FOUR, { puppets: ['n1', 'n2', 'n3'] });
     const a = cluster.block('n1', 'a');
@@ -195,7 +195,7 @@ describe('a decision may come late', () => {
     expect(cluster.values('n4')).toEqual(['a']);
   });
 
-  it('a block that only the certificate names is fetched from its signers', () => {
+  it('a block known only from its certificate is fetched from the signers', () => {
     const cluster = new Cluster(FOUR, { puppets: ['n3', 'n4'] });
     cluster.passes = ({ to, message }) => !(to === 'n2' && (message.t === 'proposal' || message.t === 'bundles'));
     cluster.propose('n1', 'a');
@@ -209,7 +209,7 @@ describe('a decision may come late', () => {
     expect(cluster.values('n2')).toEqual(['a']);
   });
 
-  it('a proposal names its bundles; what did not come from its origin in time is asked from the proposer', () => {
+  it('bundles of a proposal that do not arrive from their origin in time are fetched from the proposer', () => {
     const cluster = new Cluster(4, { puppets: ['n4'] });
     cluster.passes = ({ to, message }) => !(to === 'n3' && message.t === 'bundles');
     cluster.propose('n1', 'a'.repeat(5000));
@@ -224,7 +224,7 @@ describe('a decision may come late', () => {
     expect(cluster.values('n3')).toHaveLength(1);
   });
 
-  it('a node that slept through many heights is shown all of them', () => {
+  it('a node that missed many heights receives all of them', () => {
     const cluster = new Cluster(FOUR);
     cluster.crash('n4');
     for (let k = 0; k < 20; k++) {

@@ -142,7 +142,7 @@ describe('untrusted bytes', () => {
     describeMessage,
   ];
 
-  it('never throws: noise', () => {
+  it('never throws on random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (noise) => {
         for (const decode of decoders) decode(noise);
@@ -151,7 +151,7 @@ describe('untrusted bytes', () => {
     );
   });
 
-  it('never throws, and what is accepted has the one form: real messages with small changes', () => {
+  it('never throws on mutated messages, and accepts only canonical encodings', () => {
     const change = fc.record({ at: fc.nat(), byte: fc.nat(255), cut: fc.boolean() });
     fc.assert(
       fc.property(message, change, (one, { at, byte, cut }) => {
@@ -166,7 +166,7 @@ describe('untrusted bytes', () => {
     );
   });
 
-  it('never throws: every byte of a small message set to every value', () => {
+  it('never throws on any single-byte change to a small message', () => {
     const one: Vote = { type: 'prevote', height: 300, round: 3, id: new Uint8Array(32), polRound: 1 };
     const votes = [{ voter: 'a', vote: one, signature: new Uint8Array(1) }];
     const bytes = encodeMessage({ t: 'votes', votes }, table);

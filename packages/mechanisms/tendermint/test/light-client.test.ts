@@ -70,7 +70,7 @@ function follow(light: LightClient, target: number, now = 0): { asked: number[];
 }
 
 describe('a light client', () => {
-  it('skips to a far header when those it trusts have signed it', () => {
+  it('skips to a distant header that its trusted validators have signed', () => {
     const light = client();
     expect(blocks.length).toBeGreaterThanOrEqual(24);
     expect(follow(light, 24)).toEqual({ asked: [24], verdict: 'trusted' });
@@ -86,7 +86,7 @@ describe('a light client', () => {
     expect(asked).toEqual([24, 12]);
   });
 
-  it('goes header by header where it must, and knows the next validators', () => {
+  it('verifies adjacent headers sequentially, using the next validator set', () => {
     const light = client();
     for (let height = 1; height <= 12; height++) expect(follow(light, height).asked).toEqual([height]);
     expect(new Set(blocks.map(({ validators }) => validators.length))).toEqual(new Set([7, 6, 5, 4]));
@@ -124,7 +124,7 @@ describe('a light client', () => {
     expect(light.wanted()).toBeNull();
   });
 
-  it('refuses another chain, an expired trust, and headers that go back', () => {
+  it('rejects another chain, an expired trusting period and non-monotonic headers', () => {
     const elsewhere = client({
       chain: { epoch: 2, members: cluster.members, rules: { validatorPeriod: 4 } },
     });
@@ -138,7 +138,7 @@ describe('a light client', () => {
     expect(light.offer(blocks[11]!)).toHaveProperty('refused');
   });
 
-  it('refuses a set of its own making, even signed by all of it (phantoms, F4)', () => {
+  it('rejects a fabricated validator set, even if all of it signed (phantom validators, F4)', () => {
     const phantoms = [
       { id: 'n5', weight: 1 },
       { id: 'n6', weight: 1 },
@@ -150,13 +150,13 @@ describe('a light client', () => {
     expect(light.height).toBe(12);
   });
 
-  it('options that make no sense throw', () => {
+  it('throws on invalid options', () => {
     expect(() => client({ trustLevel: { numerator: 1, denominator: 4 } })).toThrow(RangeError);
     expect(() => client({ trustLevel: { numerator: 2, denominator: 2 } })).toThrow(RangeError);
     expect(() => client({ trusted: { ...blocks[0]!, validators: [] } })).toThrow(RangeError);
   });
 
-  it('blocks travel encoded, and bounded', () => {
+  it('encodes and decodes blocks within a size limit', () => {
     for (const block of blocks) {
       const bytes = encodeLightBlock(block, cluster.members);
       expect(decodeLightBlock(bytes, cluster.members)).toEqual(block);
@@ -174,7 +174,7 @@ function forge(validators: LightBlock['validators'], signers: readonly string[],
 }
 
 describe('two clients that received conflicting blocks', () => {
-  it('prove the guilt of who signed both in one round, and name who else signed', () => {
+  it('produce evidence against validators that signed both in one round, and list the other signers', () => {
     const { commit, ...rest } = blocks[19]!;
     const ours = { ...rest, commit: { ...commit, votes: commit.votes.slice(1) } };
     const forged = forge(ours.validators, ['n1', 'n2', 'n3', 'n4']);
@@ -185,7 +185,7 @@ describe('two clients that received conflicting blocks', () => {
     expect(divergence(ours, ours)).toEqual({ proven: [], suspects: [] });
   });
 
-  it('find lunatics where a header contradicts the parent it names (F5)', () => {
+  it('detect a lunatic attack when a header contradicts its parent (F5)', () => {
     const parent = blocks[18]!;
     const wrong = makeBlock({ ...blocks[19]!.header, time: parent.header.time }, [], []);
     const commit = cluster.certificate(['n1', 'n2', 'n3'], 'precommit', 9, wrong, -1, 20);

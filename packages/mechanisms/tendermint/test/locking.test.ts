@@ -39,7 +39,7 @@ function contradictions({ sent }: Cluster, id: NodeId): string[] {
 }
 
 describe('locks', () => {
-  it('a proof of lock locks: the same node prevotes nothing else without a newer one (lines 22 to 26)', () => {
+  it('a locked node prevotes no other value without a newer proof of lock (lines 22 to 26)', () => {
     const s = stage();
     winsLock(s, 0, s.a);
     expect(s.said()).toEqual(['prevote 0 a', 'precommit 0 a']);
@@ -110,7 +110,7 @@ describe('locks', () => {
     },
   );
 
-  it('a claimed proof of lock without its 2f+1 prevotes is none', () => {
+  it('a proof of lock without 2f+1 prevotes is ignored', () => {
     const s = stage();
     winsLock(s, 0, s.a);
     fails(s, 0);
@@ -121,7 +121,7 @@ describe('locks', () => {
     expect(s.said().some((text) => text.startsWith('prevote 2 b'))).toBe(false);
   });
 
-  it('prevotes that name different proofs do not add up', () => {
+  it('prevotes that reference different proofs of lock are counted separately', () => {
     const s = stage();
     s.cluster.say('n1', s.cluster.votes(PLAYED, 'prevote', 0, null));
     fails(s, 0);
@@ -170,7 +170,7 @@ describe('locks', () => {
 });
 
 describe('the hidden lock (a faulty voter shows its prevote to one node only)', () => {
-  it('is decided all the same: the lock is shown before the next round ends', () => {
+  it('does not prevent a decision, because the proof of lock is sent before the next round ends', () => {
     const cluster = new Cluster(4, { puppets: ['n4'] });
     // only n1 gets the third prevote
     cluster.passes = ({ from, to, message }) =>

@@ -13,7 +13,7 @@ function alone() {
 }
 
 describe('last sign state', () => {
-  it('admits what comes later, by height, round and step, and nothing else', () => {
+  it('allows signing only at a later height, round or step', () => {
     const state = new SignState();
     state.mark(3, 1, 'prevote');
     const admitted = [
@@ -29,7 +29,7 @@ describe('last sign state', () => {
     expect(() => state.mark(3, 1, 'prevote')).toThrow(RangeError);
   });
 
-  it('a vote leaves only when its entry is on disk, and does not count before either', () => {
+  it('a vote is neither sent nor counted before it is durable', () => {
     const { cluster, a, said } = alone();
     cluster.flushes = () => false;
     cluster.say('n1', cluster.proposal('n1', 0, a));
@@ -71,7 +71,7 @@ describe('last sign state', () => {
     expect(said()).toEqual(['prevote 0 b']);
   });
 
-  it('a lock survives: after a restart another value is refused, the locked one proposed with its proof', () => {
+  it('after a restart, a locked node rejects other values and proposes the locked one with its proof', () => {
     const { cluster, a, b, said } = alone();
     cluster.say('n1', cluster.proposal('n1', 0, a));
     cluster.say('n1', cluster.votes(['n1', 'n2'], 'prevote', 0, a));
@@ -104,7 +104,7 @@ describe('last sign state', () => {
     expect(new Set(proposed).size).toBe(1);
   });
 
-  it('a damaged image is refused: a node must not guess what it signed', () => {
+  it('a corrupt durable image is rejected', () => {
     const { cluster, a } = alone();
     cluster.say('n1', cluster.proposal('n1', 0, a));
     cluster.say('n1', cluster.votes(['n1', 'n2'], 'prevote', 0, a));
@@ -146,7 +146,7 @@ describe('a whole cluster that loses power', () => {
 });
 
 describe('a snapshot', () => {
-  it('is made the same by all, however far each has come since without another decision', () => {
+  it('is identical on all nodes, even if they have since advanced through empty heights', () => {
     const cluster = new Cluster(4);
     cluster.propose('n1', 'x');
     cluster.settle();

@@ -28,7 +28,7 @@ describe('proposers by accumulated priority', () => {
     return Array.from({ length: count }, () => rotation.next(validators));
   };
 
-  it('equal weights take turns in the order of their ids', () => {
+  it('equal weights rotate in ID order', () => {
     expect(turns({ a: 1, b: 1, c: 1 }, 7)).toEqual(['a', 'b', 'c', 'a', 'b', 'c', 'a']);
   });
 
@@ -43,7 +43,7 @@ describe('proposers by accumulated priority', () => {
     }
   });
 
-  it('nobody proposes long in a row: the heavy one is interrupted', () => {
+  it('a heavy validator is interleaved with the others', () => {
     expect(turns({ a: 3, b: 1 }, 8).join('')).toBe('aabaaaba');
   });
 
@@ -67,7 +67,7 @@ describe('proposers by accumulated priority', () => {
       expect(Math.abs(priority)).toBeLessThanOrEqual(2 * validators.total);
   });
 
-  it('rounds may be asked for in any order, and far apart', () => {
+  it('rounds can be queried in any order, including distant ones', () => {
     const validators = table({ a: 3, b: 2, c: 1 });
     const rotation = new ProposerRotation();
     rotation.follow(validators);
@@ -90,7 +90,7 @@ describe('votes of a height', () => {
   const add = (votes: HeightVotes, voters: string, one: Vote, current = 0) =>
     voters.split('').flatMap((voter) => votes.add(voter, one, SIGNATURE, current));
 
-  it('count each voter once, for its first vote; a second is evidence, once', () => {
+  it('count only the first vote of each voter, and report a conflicting one once', () => {
     const votes = votesOf({ a: 1, b: 1, c: 1, d: 1 });
     add(votes, 'aaab', vote('prevote', 0, 1));
     expect(add(votes, 'c', vote('prevote', 0, 2))).toEqual([]);
@@ -119,7 +119,7 @@ describe('votes of a height', () => {
     expect(votes.commit).toBeNull();
   });
 
-  it('know when a round cannot be won any more', () => {
+  it('detect when a round can no longer reach a quorum', () => {
     const votes = votesOf({ a: 2, b: 2, c: 1, d: 1 });
     expect(votes.isOpen('prevote', 0)).toBe(true);
     add(votes, 'a', vote('prevote', 0, 0));
@@ -131,7 +131,7 @@ describe('votes of a height', () => {
     expect(votes.isOpen('prevote', 1)).toBe(false);
   });
 
-  it('of rounds far ahead only the newest two of each voter are kept', () => {
+  it('keep only the latest two far-future rounds per voter', () => {
     const votes = votesOf({ a: 1, b: 1, c: 1, d: 1 });
     for (let round = 1; round <= 500; round++) add(votes, 'a', vote('prevote', round, 1));
     expect([...votes.all()].map(({ vote: { round } }) => round)).toEqual([499, 500]);
@@ -139,7 +139,7 @@ describe('votes of a height', () => {
     expect(votes.commit?.round).toBe(499);
   });
 
-  it('of rounds long past nothing is kept but what they proved', () => {
+  it('keep only the certificates of old rounds', () => {
     const votes = votesOf({ a: 1, b: 1, c: 1, d: 1 });
     add(votes, 'abc', vote('prevote', 0, 1));
     for (let round = 1; round <= 300; round++) add(votes, 'a', vote('prevote', round, 0), round);
@@ -182,7 +182,7 @@ describe('the chain', () => {
     expect(new Set([genesis, ...others].map(({ key }) => key)).size).toBe(4);
   });
 
-  it('announces its validators one height ahead, and changes them at a boundary only', () => {
+  it('announces its validators one height ahead, and changes them only at a period boundary', () => {
     let chain = grow(genesis, [guilty('d')]);
     const sizes: string[] = [];
     for (let height = 2; height <= 7; height++) {
@@ -201,7 +201,7 @@ describe('the chain', () => {
     expect(chain.exceedsFaultBound()).toBe(true);
   });
 
-  it('refuses blocks that do not follow, and evidence that is none or old', () => {
+  it('rejects blocks that do not extend it, and invalid or stale evidence', () => {
     const place = genesis.nextHeaderBase(1);
     const wrong = [
       makeBlock({ ...place, height: 2 }, [], []),
@@ -219,7 +219,7 @@ describe('the chain', () => {
     expect(after.blockProblem(makeBlock(after.nextHeaderBase(2), [], [guilty('d', 3)]))).not.toBeNull();
   });
 
-  it('is the same after encoding, rotation and all', () => {
+  it('round-trips, including the proposer rotation', () => {
     let chain = grow(genesis, [guilty('b')]);
     for (let height = 2; height <= 6; height++) chain = grow(chain);
     const copy = genesis.decode(chain.encode())!;
@@ -234,7 +234,7 @@ describe('the chain', () => {
 describe('proposer-based timestamps', () => {
   const limits = { precision: 10, messageDelay: 100 };
 
-  it('refuse only what is certainly wrong', () => {
+  it('are rejected only if they are certainly untimely', () => {
     const at = { earliest: 1000, latest: 1020 };
     const timely = [900 - 10, 1030, 1010].map((time) => isTimely(time, 0, at, limits));
     expect(timely).toEqual([true, true, true]);
@@ -253,7 +253,7 @@ describe('proposer-based timestamps', () => {
     expect(clock.read(150)).toEqual({ earliest: 5050, latest: 5060 });
   });
 
-  it('a block from the future is not prevoted, and blocks carry the time where clocks do', () => {
+  it('a block from the future gets no prevote, and blocks carry timestamps if clocks are available', () => {
     const now = 1_700_000_000_000_000;
     const cluster = new Cluster(4, { config: { precisionMs: 5, messageDelayMs: 50 }, puppets: ['n1'] });
     cluster.wall = () => ({ earliest: now + cluster.now - 1000, latest: now + cluster.now + 1000 });
@@ -275,7 +275,7 @@ describe('proposer-based timestamps', () => {
 });
 
 describe('the buffer of future messages', () => {
-  it('is bounded per peer, and given out for its height alone', () => {
+  it('is bounded per peer, and releases messages only at their height', () => {
     const mail = new FutureMessages();
     for (let k = 0; k < 100; k++) mail.keep('a', 2, new Uint8Array([k]), 1);
     mail.keep('b', 3, new Uint8Array([1]), 1);
@@ -295,14 +295,14 @@ describe('the buffer of future messages', () => {
 });
 
 describe('configuration', () => {
-  it('has defaults that fit, and timeouts that grow up to their cap', () => {
+  it('has valid defaults, and timeouts that grow up to their cap', () => {
     expect(checkConfig({})).toEqual([]);
     const config = mergeConfig({ timeoutMaxMs: 2000 });
     expect([0, 1, 2, 9].map((round) => timeoutPropose(config, round))).toEqual([1e6, 1.5e6, 2e6, 2e6]);
     expect([0, 1, 99].map((round) => timeoutVote(config, round))).toEqual([5e5, 7.5e5, 2e6]);
   });
 
-  it('names the key, the range and the reason', () => {
+  it('reports the key, the allowed range and the reason for an invalid setting', () => {
     expect(checkConfig({ timeoutVoteMs: 0 })).toEqual([
       {
         key: 'timeoutVoteMs',

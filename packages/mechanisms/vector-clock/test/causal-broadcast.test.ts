@@ -30,7 +30,7 @@ const moves = fc.array(
 );
 
 describe('causal broadcast', () => {
-  it('delivers causes first and each event once, under any loss, repetition and order', () => {
+  it('delivers each event once and after its causes, despite loss, duplication and reordering', () => {
     fc.assert(
       fc.property(moves, (schedule: readonly Move[]) => {
         const nodes = nodesOf(4);
@@ -71,7 +71,7 @@ describe('causal broadcast', () => {
     );
   });
 
-  it('repairs everything that one member lacks from any other, however small the batches', () => {
+  it('repairs all missing events from any member, with any batch size', () => {
     fc.assert(
       fc.property(moves, (schedule: readonly Move[]) => {
         const nodes = nodesOf(4);
@@ -93,7 +93,7 @@ describe('causal broadcast', () => {
     );
   });
 
-  it('holds back a bounded number of early events and gets the others by repair', () => {
+  it('buffers a bounded number of early events, and recovers the rest by repair', () => {
     const nodes = nodesOf(2, { ...LIMITS, maxPendingEvents: 3 });
     const events = Array.from({ length: 6 }, () => emit(nodes, 0));
     for (const event of events.slice(1)) expect(nodes[1]!.receive(event)).toEqual([]);
@@ -104,7 +104,7 @@ describe('causal broadcast', () => {
     expect([rest, complete]).toEqual([events.slice(4), true]);
   });
 
-  it('forgets an event only when every member has it and the application was given it', () => {
+  it('discards an event only after every member has it and it was delivered locally', () => {
     const nodes = nodesOf(3);
     const event = emit(nodes, 0);
     nodes[0]!.acknowledge(1, eventVector(event));
@@ -115,7 +115,7 @@ describe('causal broadcast', () => {
     expect(nodes[0]!.counters['unstable']).toBe(0);
   });
 
-  it('does not take a member for informed because others are', () => {
+  it('does not infer that a member has an event from the acknowledgements of others', () => {
     const nodes = nodesOf(3);
     const event = emit(nodes, 0);
     nodes[1]!.receive(event);

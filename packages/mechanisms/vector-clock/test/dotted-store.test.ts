@@ -18,7 +18,7 @@ const put = (author: number, counter: number, context: Vector): CausalEvent => (
 const dots = (store: DottedStore): string[] => store.read('k').map(({ author, counter }) => `${author}.${counter}`);
 
 describe('siblings', () => {
-  it('do not explode when two clients write in turn through one node with old contexts (Riak before 2.0)', () => {
+  it('stay bounded when two clients alternate writes with stale contexts through one node (Riak before 2.0)', () => {
     const store = new DottedStore();
     let [mine, theirs]: [Vector, Vector] = [zeroVector(1), zeroVector(1)];
     for (let i = 1; i <= 50; i += 2) {
@@ -30,7 +30,7 @@ describe('siblings', () => {
     }
   });
 
-  it('are exactly the values that no other put has seen, in whatever causal order the puts came', () => {
+  it('are exactly the values that no other put has observed, in any causal delivery order', () => {
     // Three nodes write; each context is some node's knowledge at some time.
     const history = fc.array(fc.record({ author: fc.nat(2), seen: fc.nat(2), all: fc.boolean() }), { maxLength: 25 });
     fc.assert(
@@ -58,7 +58,7 @@ describe('siblings', () => {
     );
   });
 
-  it('survive encoding, and damage is noticed', () => {
+  it('round-trip, and corrupt encodings are rejected', () => {
     const siblings = new DottedStore().apply(put(1, 4, [0, 3]));
     expect(decodeSiblings(encodeSiblings(siblings), 2)).toEqual(siblings);
     expect(decodeSiblings(encodeSiblings(siblings), 1)).toBeNull();

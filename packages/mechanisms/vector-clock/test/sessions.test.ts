@@ -62,7 +62,7 @@ const values = (outcome: Outcome<'causal'> | undefined): string[] => {
   return outcome.values.map((value) => text.decode(value));
 };
 
-describe('a session that moves', () => {
+describe('a session that moves between nodes', () => {
   it('reads its own writes', () => {
     const c = cluster();
     const client = new Client(c);
@@ -96,7 +96,7 @@ describe('a session that moves', () => {
     for (const id of c.ids) expect(values(c.read(id, 'k'))).toEqual(['second']);
   });
 
-  it('writes after what it has read', () => {
+  it('has writes that follow its reads', () => {
     const c = cluster();
     c.propose('a', put('question', '?'));
     const client = new Client(c);
@@ -108,7 +108,7 @@ describe('a session that moves', () => {
     for (const id of c.ids) expect(c.delivered.get(id)!.map(({ key }) => key)).toEqual(['question', 'answer']);
   });
 
-  it('replaces nothing that it has not read, although it comes after it', () => {
+  it('does not overwrite a causally earlier value that it has not read', () => {
     const c = cluster();
     c.propose('a', put('k', 'theirs'));
     const client = new Client(c);
@@ -148,7 +148,7 @@ describe('a session that moves', () => {
     expect(c.node('c').status().detail['waiting']).toBe(1_024);
   });
 
-  it('may wait as a read while the epoch ends, not as a put', () => {
+  it('may wait on a read but not on a put while the epoch ends', () => {
     const c = cluster();
     const client = new Client(c);
     client.put('a', put('k', 'mine'));
@@ -170,7 +170,7 @@ function initOf(self: string, ids: readonly string[]): MechanismInit {
 }
 
 describe('the next epoch', () => {
-  it('begins with other members, vectors from zero, and what every member had at the end', () => {
+  it('starts with new members, zeroed vectors and the sealed state', () => {
     const c = cluster();
     c.propose('a', put('k', 'one', {}));
     c.propose('b', put('k', 'two', {}));
@@ -195,7 +195,7 @@ describe('the next epoch', () => {
     expect(values(next.read('d', 'k'))).toEqual(['merged']);
   });
 
-  it('is not begun with bytes that are no sealed state', () => {
+  it('rejects a malformed sealed state', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         expect(plugin.heritage!.image({ kind: 'own', state: bytes }, initOf('a', ['a']))).toBeNull();

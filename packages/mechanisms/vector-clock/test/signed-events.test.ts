@@ -66,7 +66,7 @@ describe('signed events', () => {
     expect(shown(cluster, 'c', 'k')).toEqual(['good']);
   });
 
-  it('do not count what their relay says of others', () => {
+  it('do not trust what a relay claims about other members', () => {
     const cluster = start();
     cluster.passes = ({ to }) => to !== 'c';
     cluster.propose('a', put('k', 'kept for c'));
@@ -81,7 +81,7 @@ describe('signed events', () => {
     expect(shown(cluster, 'c', 'k')).toEqual(['kept for c']);
   });
 
-  it('are proof against an author that gives one dot to two of them', () => {
+  it('are evidence against an author that uses one dot twice', () => {
     const cluster = start();
     cluster.passes = () => false;
     cluster.propose('a', put('k', 'one'));
@@ -100,7 +100,7 @@ describe('signed events', () => {
     expect(member.hear(two).evidence).toMatchObject([{ culprit: 'a', kind: 'equivocation', provable: true }]);
   });
 
-  it('are signed after a restart where a crash came before the signature', () => {
+  it('are signed after a crash that preceded the signature', () => {
     const members = THREE.map((id) => ({ id, weight: 1 }));
     const init = { self: 'a', members, epoch: 1, seed: 1, now: 0, config, applied: 0 };
     const propose = { t: 'propose', ticket: 1, op: put('k', 'v'), session: 0, sequence: 0 } as const;

@@ -39,7 +39,7 @@ describe('causal broadcast', () => {
     expect(order(c, 'c')).toEqual(['first', 'reply']);
   });
 
-  it('delivers each author in order and once, whatever the network does', () => {
+  it('delivers the events of each author once and in order, despite network faults', () => {
     const c = cluster(2);
     for (let i = 1; i <= 4; i++) c.propose('a', put('x', `${i}`));
     const flights = c.drop().filter((flight) => plugin.describeMessage(flight.bytes).startsWith('events'));
@@ -92,7 +92,7 @@ describe('a put', () => {
     for (const id of c.ids) expect(values(c.read(id, 'k'))).toEqual(['merged']);
   });
 
-  it('without a context replaces what its node shows, and nothing that it does not', () => {
+  it('without a context replaces exactly the values visible at its node', () => {
     const c = cluster(2);
     c.propose('a', put('k', 'one'));
     c.propose('a', put('k', 'two'));
@@ -101,7 +101,7 @@ describe('a put', () => {
     expect(values(c.read('a', 'k'))).toEqual(['two', 'unseen']);
   });
 
-  it('waits at another node until what its client has seen is there too', () => {
+  it('waits at another node until the causal dependencies of its client arrive', () => {
     const c = cluster(2);
     c.propose('a', put('k', 'first'));
     const seen = context(c.read('a', 'k'));
@@ -113,7 +113,7 @@ describe('a put', () => {
     expect(values(c.read('b', 'k'))).toEqual(['second']);
   });
 
-  it('is refused when that does not come in time, and has no effect later', () => {
+  it('is rejected if its dependencies do not arrive in time, and has no later effect', () => {
     const c = cluster(2, { contextWaitMs: 500 });
     c.propose('a', put('k', 'first'));
     const seen = context(c.read('a', 'k'));
@@ -124,7 +124,7 @@ describe('a put', () => {
     expect(values(c.read('b', 'k'))).toEqual(['first']);
   });
 
-  it('is refused with a reason where it cannot be honoured', () => {
+  it('is rejected with a reason if it is invalid', () => {
     const c = cluster(2, { maxUnstableEvents: 16, maxSiblings: 1 });
     const outcome = (op: CausalOp) => c.outcomes.get(c.propose('a', op));
     expect(outcome(put('é'.repeat(121), 'v'))).toMatchObject({ reason: 'too-large', retryable: false });
@@ -142,7 +142,7 @@ describe('a put', () => {
     expect(outcome(put('l', 'v'))).toMatchObject({ reason: 'sealed' });
   });
 
-  it('travels with the others of its batch', () => {
+  it('is sent in one message with the rest of its batch', () => {
     const c = cluster(2);
     c.run();
     const propose = (ticket: number) =>
@@ -153,7 +153,7 @@ describe('a put', () => {
     expect(c.delivered.get('b')!.map((decision) => decision.key)).toEqual(['k901', 'k902', 'k903']);
   });
 
-  it('is answered as the first time also after the end of the epoch was decided', () => {
+  it('that is retried after the stop sign gets its original outcome', () => {
     const c = cluster(2);
     const first = c.propose('a', put('k', 'v'), 9, 1);
     c.stop('a');
@@ -161,7 +161,7 @@ describe('a put', () => {
     expect(c.outcomes.get(again)).toEqual(c.outcomes.get(first));
   });
 
-  it('that waits is not made twice when its session asks again meanwhile', () => {
+  it('that is waiting is not duplicated by a session retry', () => {
     const c = cluster(2);
     c.propose('a', put('k', 'first'));
     const seen = context(c.read('a', 'k'));
@@ -174,7 +174,7 @@ describe('a put', () => {
     expect(order(c, 'b')).toEqual(['first', 'second']);
   });
 
-  it('is answered, not repeated, when its session asks again', () => {
+  it('is not applied again on a session retry', () => {
     const c = cluster(2);
     const first = c.propose('a', put('k', 'v', {}), 9, 1);
     c.propose('a', put('k', 'w', {}), 9, 2);
@@ -189,7 +189,7 @@ describe('a put', () => {
 });
 
 describe('durability', () => {
-  it('neither answers nor sends nor shows a put that the disk may still lose', () => {
+  it('does not acknowledge, send or expose a put before it is durable', () => {
     const c = cluster();
     c.manualDisk.add('a');
     const ticket = c.propose('a', put('k', 'v'));
@@ -214,7 +214,7 @@ describe('durability', () => {
 });
 
 describe('the durable image', () => {
-  it('gives the application again what a crash may have kept from it', () => {
+  it('redelivers events whose delivery a crash may have interrupted', () => {
     const c = cluster(2);
     c.manualDisk.add('b');
     c.propose('a', put('k', 'v'));
@@ -230,7 +230,7 @@ describe('the durable image', () => {
     expect(order(c, 'b')).toEqual(['v']);
   });
 
-  it('is refused when it belongs elsewhere or is damaged', () => {
+  it('is rejected if it is foreign or corrupt', () => {
     const c = cluster(2);
     c.propose('a', put('k', 'v'), 3, 1);
     const image = c.images.get('a')!;
@@ -268,7 +268,7 @@ describe('stop', () => {
     expect(first!.position.context).toEqual({ a: 1, b: 1 });
   });
 
-  it('waits for the promise of every member, also over crashes', () => {
+  it('waits for every member to freeze, even across crashes', () => {
     const c = cluster(3);
     const ticket = c.stop('a');
     c.elapse(5_000_000, (flight) => flight.from !== 'c' && flight.to !== 'c');

@@ -46,7 +46,7 @@ describe('messages', () => {
     expect(decodeMessage(encodeMessage(5, events({ author: 2, past: [0, 0, 2] })), 5, 2)).toBeNull();
   });
 
-  it('with an event that no author writes are refused', () => {
+  it('with an event that no correct author could create are rejected', () => {
     const refused = (changes: Partial<CausalEvent>) => decodeMessage(encodeMessage(5, events(changes)), 5, 2);
     expect(refused({ context: [5, 1] })).toBeNull(); // its client has seen what its author had not
     expect(refused({ past: [4, 3] })).toBeNull(); // its own predecessor does not fit its number

@@ -172,7 +172,7 @@ it('counts a connected member as behind while it cannot enter the epoch that the
   });
 });
 
-it('follows the leader in judging the quorum when a follower reaches only the leader', async () => {
+it('uses the quorum status of the leader when a follower reaches only the leader', async () => {
   const nodes = [...NODES, 'e'];
   await inWorld({ mechanisms: ['raft'], nodes, reporting: true }, async (world) => {
     expect(await commits(world.node('a'))).toBe(true);

@@ -197,7 +197,7 @@ describe('a sequence of agreements', () => {
     expect(answers(done)).toEqual([[7, 'committed']]);
   });
 
-  it('joins an agreement started by peers after a pause, with its last reading or the origin', () => {
+  it('joins an agreement that peers started, after a delay, with its last reading or the origin', () => {
     const bench = new Bench();
     bench.step({ t: 'time' });
     expect(statementsOf(bench.says('b', 1, 0, [1, 9]))).toEqual([[1, 100]]);
@@ -239,7 +239,7 @@ describe('a sequence of agreements', () => {
     ]);
   });
 
-  it('reads after what the step has brought', () => {
+  it('serves a read after the other inputs of the same step', () => {
     const bench = new Bench();
     expect(bench.step(READ).resolve).toMatchObject([{ outcome: { values: [], position: { round: 0 } } }]);
     bench.propose(7);
@@ -341,7 +341,7 @@ describe('after a restart', () => {
     expect(bench.restart().deliver).toMatchObject([{ position: { round: 1 }, value: Uint8Array.of(7) }]);
   });
 
-  it('refuses an image that is damaged, has a hole, or is of another member or configuration', () => {
+  it('rejects a durable image that is corrupt, has a gap, or belongs to another member or configuration', () => {
     const bench = new Bench();
     bench.propose(7);
     bench.says('b', 1, 0, [1, 9]);
@@ -381,20 +381,20 @@ describe('a lagging member', () => {
     expect(done.deliver).toMatchObject([{ position: { round: 20 } }]);
   });
 
-  it('does not skip what can still be finished', () => {
+  it('does not skip an agreement that can still be completed', () => {
     const bench = new Bench();
     for (const peer of ['b', 'c', 'd']) bench.stands(peer, 2, { oldest: 1 });
     expect(bench.series.status().detail['last']).toBe(0);
   });
 
-  it('is told that it lags', () => {
+  it('is notified that it lags', () => {
     const bench = new Bench();
     for (let round = 1; round <= 5; round++) bench.agreement(round);
     bench.now += settings.retransmitMs * MS;
     expect(sent(bench.stands('d', 0)).map(({ to, message }) => [to, message.kind])).toEqual([['d', 'status']]);
   });
 
-  it('forgets all but the last few', () => {
+  it('retains only the most recent agreements', () => {
     const bench = new Bench();
     for (let round = 1; round <= 8; round++) bench.agreement(round);
     bench.flush();
@@ -432,7 +432,7 @@ describe('the end of the epoch', () => {
     expect(bench.restart().sealed).toMatchObject({ sign });
   });
 
-  it('needs more than f who ask for it', () => {
+  it('needs stop requests from more than f members', () => {
     const bench = new Bench();
     const says = (first: number, slot: number) => {
       for (const peer of ['b', 'c', 'd']) bench.says(peer, 0, first, [3, slot, 2, 1, 5]);

@@ -22,7 +22,7 @@ function requests(fx: EffectsBuilder<'total-order'>): readonly CryptoRequest[] {
 }
 
 describe('Authenticator', () => {
-  it('sends the envelope once the signature is there, gated as asked', () => {
+  it('sends the envelope once it is signed, with the requested durability gate', () => {
     const { auth, fx } = setUp();
     const gate = fx.persist([]);
     auth.send(fx, 'all', payload, { after: gate, lane: 'bulk' });
@@ -34,7 +34,7 @@ describe('Authenticator', () => {
     expect(auth.signed(fx, token, signature)).toBeNull();
   });
 
-  it('hands a payload on only after verification', () => {
+  it('delivers a payload only after verification', () => {
     const { auth, fx } = setUp();
     expect(auth.receive(fx, 'b', envelopeFrom('b'))).toBeNull();
     const [request] = requests(fx);
@@ -63,7 +63,7 @@ describe('Authenticator', () => {
     expect(auth.dropped).toBe(5);
   });
 
-  it('a bad signature is not remembered as good', () => {
+  it('does not cache a bad signature as valid', () => {
     const { auth, fx } = setUp();
     auth.receive(fx, 'b', envelopeFrom('b'));
     auth.verified(requests(fx)[0]!.token, false);
@@ -107,7 +107,7 @@ describe('Authenticator', () => {
     expect(auth.verified(requests(fx)[0]!.token, false)).toMatchObject({ valid: false });
   });
 
-  it('remembers a bounded number of statements', () => {
+  it('caches a bounded number of statements', () => {
     const { auth, fx } = setUp({ cache: 1 });
     for (const n of [1, 2]) {
       auth.receive(fx, 'b', envelopeFrom('b', Uint8Array.of(n)));
@@ -117,7 +117,7 @@ describe('Authenticator', () => {
     expect(auth.receive(fx, 'b', envelopeFrom('b', Uint8Array.of(1)))).toBeNull();
   });
 
-  it('clones without sharing, and shows all of its state', () => {
+  it('has independent clones, and a fingerprint that covers all state', () => {
     const { auth, fx } = setUp();
     const print = (a: typeof auth) => {
       const writer = new StateWriter();

@@ -42,7 +42,7 @@ describe('Prng', () => {
 });
 
 describe('WeightTable', () => {
-  it('is strict at every threshold', () => {
+  it('requires strictly more than each threshold', () => {
     const six = new WeightTable(['a', 'b', 'c', 'd', 'e', 'f'].map((id) => member(id)));
     expect([six.isMajority(3), six.isMajority(4)]).toEqual([false, true]);
     expect([six.isByzantineQuorum(4), six.isByzantineQuorum(5)]).toEqual([false, true]);
@@ -50,7 +50,7 @@ describe('WeightTable', () => {
     expect([six.exceeds(3, 1, 2), six.exceeds(4, 1, 2)]).toEqual([false, true]);
   });
 
-  it('is exact just below the largest total', () => {
+  it('is exact just below the maximum total weight', () => {
     const W = 2 ** 40 - 1; // divisible by 3
     const table = new WeightTable([member('a', (2 * W) / 3), member('b', W / 3)]);
     expect(table.hasByzantineQuorum(['a'])).toBe(false);
@@ -65,7 +65,7 @@ describe('WeightTable', () => {
     expect(table.hasMajority(new Set(['a']))).toBe(true);
   });
 
-  it('refuses weights that would not be exact, and unclear members', () => {
+  it('rejects inexact weights and invalid member lists', () => {
     for (const members of [
       [],
       [member('a', 0)],
@@ -79,7 +79,7 @@ describe('WeightTable', () => {
 });
 
 describe('EffectsBuilder', () => {
-  it('gives out increasing tokens over steps and clones, and empties at take', () => {
+  it('issues increasing tokens across steps and clones, and is empty after take()', () => {
     const fx = new EffectsBuilder<'total-order'>();
     const first = fx.persist([{ op: 'delete', key: 'k' }]);
     fx.send('all', Uint8Array.of(1), { after: first });
@@ -91,7 +91,7 @@ describe('EffectsBuilder', () => {
     expect(fx.verify('a', Uint8Array.of(), Uint8Array.of())).toBe(2);
   });
 
-  it('holds a mechanism to one outcome per ticket', () => {
+  it('enforces one outcome per ticket', () => {
     const fx = new EffectsBuilder<'total-order'>();
     fx.open(5);
     expect(() => fx.open(5)).toThrow(RangeError);
@@ -104,7 +104,7 @@ describe('EffectsBuilder', () => {
     expect(copy.openTickets).toEqual([5]);
   });
 
-  it('makes a message wait for what is not durable yet, and for nothing else', () => {
+  it('gates a message only on writes that are not durable yet', () => {
     const fx = new EffectsBuilder();
     const [first, second] = [fx.persist([]), fx.persist([])];
     fx.noteDurable(first);
@@ -116,7 +116,7 @@ describe('EffectsBuilder', () => {
     expect([fx.durable, copy.durable]).toEqual([second, first]);
   });
 
-  it('refuses a gate on a token that was never given out', () => {
+  it('rejects a gate on a token that was never issued', () => {
     expect(() => new EffectsBuilder().send('all', Uint8Array.of(), { after: 1 })).toThrow(RangeError);
   });
 });
@@ -124,7 +124,7 @@ describe('EffectsBuilder', () => {
 describe('StateWriter', () => {
   const digest = (data: Parameters<StateWriter['data']>[0]) => toHex(new StateWriter().data(data).digest());
 
-  it('gives equal bytes for equal state, in whatever order it was filled', () => {
+  it('produces equal bytes for equal state, regardless of insertion order', () => {
     const one = new Map([
       ['b', { x: 1, y: new Set([2, 1, 10]) }],
       ['a', { x: 2, y: new Set<number>() }],
@@ -136,7 +136,7 @@ describe('StateWriter', () => {
     expect(digest(one)).toBe(digest(two));
   });
 
-  it('tells apart what differs', () => {
+  it('produces different bytes for different state', () => {
     const values = [
       null,
       undefined,
@@ -169,7 +169,7 @@ describe('sha256', () => {
     expect(toHex(sha256(million))).toBe('cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0');
   });
 
-  it('agrees with two other implementations about every length around its blocks and chunks, and about any bytes', () => {
+  it('matches two other implementations at block and chunk boundaries, and on random input', () => {
     const lengths = [...Array(300).keys(), ...Array.from({ length: 300 }, (_, i) => 3_950 + i), 8_192, 8_193];
     for (const length of lengths) {
       const bytes = Uint8Array.from({ length }, (_, i) => (i * 131 + length) & 255);
@@ -185,7 +185,7 @@ describe('sha256', () => {
     );
   });
 
-  it('takes a part of the bytes, and what a writer holds, without a copy', () => {
+  it('hashes a byte range or the contents of a writer without copying', () => {
     const bytes = Uint8Array.from({ length: 700 }, (_, i) => i & 255);
     for (const length of [0, 5, 64, 200, 700]) {
       const digest = toHex(sha256(bytes.subarray(0, length)));

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { ByteReader, ByteWriter, decodeUtf8, encodeUtf8 } from '../src/index.ts';
 
 describe('byte codec', () => {
-  it('writes many numbers at once as it writes each', () => {
+  it('encodes numbers in bulk exactly as it does individually', () => {
     const edge = fc.tuple(fc.nat(52), fc.nat(2)).map(([bits, above]) => 2 ** bits - 1 + above);
     fc.assert(
       fc.property(fc.array(fc.oneof(edge, fc.maxSafeNat())), (values) => {
@@ -13,7 +13,7 @@ describe('byte codec', () => {
     );
   });
 
-  it('reads back what was written', () => {
+  it('round-trips', () => {
     const bytes = new ByteWriter(1)
       .u8(255)
       .bool(true)
@@ -40,7 +40,7 @@ describe('byte codec', () => {
     expect(reader.done()).toBe(true);
   });
 
-  it('latches the first bad read and gives nothing afterwards', () => {
+  it('stays failed after the first invalid read', () => {
     const reader = new ByteReader(Uint8Array.of(9, 1, 7));
     expect(reader.u32()).toBe(0);
     expect(reader.ok).toBe(false);
@@ -52,9 +52,9 @@ describe('byte codec', () => {
     ['trailing bytes', [1, 0], (r: ByteReader) => r.u8()],
     ['overlong varint', [0x80, 0x00], (r: ByteReader) => r.varint()],
     ['varint beyond 2^53', [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x1f], (r: ByteReader) => r.varint()],
-    ['varint that never ends', [0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01], (r: ByteReader) => r.varint()],
+    ['unterminated varint', [0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01], (r: ByteReader) => r.varint()],
     ['varint over its limit', [11], (r: ByteReader) => r.varint(10)],
-    ['boolean 2', [2], (r: ByteReader) => r.bool()],
+    ['non-canonical boolean', [2], (r: ByteReader) => r.bool()],
     ['bytes over their limit', [3, 1, 2, 3], (r: ByteReader) => r.bytes(2)],
     ['bytes shorter than their length', [3, 1, 2], (r: ByteReader) => r.bytes(9)],
     ['bad UTF-8', [1, 0xff], (r: ByteReader) => r.string(9)],
@@ -77,7 +77,7 @@ describe('byte codec', () => {
     );
   });
 
-  it.each([10, 2_000_000])('%i bytes that are finished stay as they were when the writer goes on', (size) => {
+  it.each([10, 2_000_000])('%i finished bytes are not modified by later writes', (size) => {
     const writer = new ByteWriter().raw(new Uint8Array(size).fill(1));
     const finished = writer.finish();
     const both = writer.raw(Uint8Array.of(2)).finish();
@@ -85,7 +85,7 @@ describe('byte codec', () => {
     expect(finished.every((byte) => byte === 1)).toBe(true);
   });
 
-  it('throws on values that do not fit, since they are our own', () => {
+  it('throws when asked to write an out-of-range value', () => {
     for (const write of [
       (w: ByteWriter) => w.u8(256),
       (w: ByteWriter) => w.u16(-1),

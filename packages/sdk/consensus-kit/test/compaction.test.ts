@@ -52,7 +52,7 @@ function transfer(from: Compaction, to: Compaction, spoil: (piece: Chunk) => Chu
 }
 
 describe('the transfer of a snapshot', () => {
-  it('brings all partitions to one that has nothing', () => {
+  it('transfers all partitions to an empty node', () => {
     const [ahead, behind] = [compaction('n1'), compaction('n4')];
     settle(ahead, snapshot(8, [1, 2, 3, 4]));
     expect(transfer(ahead, behind)).toEqual([0, 1, 2, 3, 4].map((place) => place * PARTITION));
@@ -62,7 +62,7 @@ describe('the transfer of a snapshot', () => {
     expect(transfer(behind, compaction('n3')).length).toBe(5); // and it can pass it on
   });
 
-  it('leaves out the partitions that the last snapshot has already', () => {
+  it('skips partitions that the previous snapshot already contains', () => {
     const [ahead, behind] = [compaction('n1'), compaction('n4')];
     settle(ahead, snapshot(16, [1, 2, 9, 4]));
     settle(behind, snapshot(8, [1, 2, 3, 4]));
@@ -86,7 +86,7 @@ describe('the transfer of a snapshot', () => {
     expect(Buffer.compare(behind.takeDownload()!.snapshot.state, snapshot(8, [1, 2, 3, 4]).state)).toBe(0);
   });
 
-  it('takes no digests that are not under the signed root, and no second source before its time', () => {
+  it('rejects digests outside the signed root, and does not switch sources before the timeout', () => {
     const [ahead, behind] = [compaction('n1'), compaction('n4')];
     settle(ahead, snapshot(8, [1, 2, 3, 4]));
     const offer = ahead.offer(0)!;
@@ -102,8 +102,8 @@ describe('the transfer of a snapshot', () => {
 describe('a peer that stalls a download', () => {
   it.each([
     ['repeats its offer', []],
-    ['sends bad pieces, too', [new Uint8Array(PARTITION)]],
-  ])('loses its turn to those who speak less often, also where two do so: it %s', (_how, pieces) => {
+    ['also sends corrupt chunks', [new Uint8Array(PARTITION)]],
+  ])('is replaced by a peer that offers less often, even if two peers collude: it %s', (_how, pieces) => {
     const [ahead, behind] = [compaction('n3'), compaction('n4')];
     settle(ahead, snapshot(8, [1, 2, 3, 4]));
     const offer = ahead.offer(0)!;

@@ -173,7 +173,7 @@ describe('elementary functions against the oracle', () => {
     }
   });
 
-  it('knows the ends of its domains', () => {
+  it('handles the boundaries of each domain', () => {
     expect([own.exp(-800), own.exp(710.5), own.exp(Number.NaN), own.exp(0)]).toEqual([0, Infinity, Number.NaN, 1]);
     expect(own.exp(-745)).toBe(5e-324);
     expect([own.expm1(0), own.expm1(-1e9), own.expm1(800)]).toEqual([0, -1, Infinity]);
@@ -212,7 +212,7 @@ describe('elementary functions against the oracle', () => {
     ]).toEqual([5, 5e-200, 0]);
   });
 
-  it('gives the same bits everywhere', () => {
+  it('gives bit-identical results on every platform', () => {
     const hash = createHash('sha256');
     const bytes = new DataView(new ArrayBuffer(8));
     for (const { f, low, high } of CASES)
@@ -224,7 +224,7 @@ describe('elementary functions against the oracle', () => {
   });
 });
 
-describe('what members compare', () => {
+describe('values that members compare', () => {
   /** What ECMA-262 leaves to the engine, and the power operator, which is the same. */
   const LOOSE = /Math\.(a?(sin|cos|tan)h?|atan2|exp|expm1|log|log1p|log10|log2|pow|cbrt|hypot|random)\b|[\w)\]]\s*\*\*/;
 
@@ -232,7 +232,7 @@ describe('what members compare', () => {
     'packages/sdk/consensus-kit/src/numeric',
     'packages/mechanisms/geometric-consensus/src',
     'packages/mechanisms/riemannian-barycenter/src',
-  ])('in %s is computed by nothing that an engine may round as it likes', (folder) => {
+  ])('in %s use no operation whose rounding depends on the JavaScript engine', (folder) => {
     const root = new URL(`../../../../${folder}/`, import.meta.url);
     const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
     const hits = files.flatMap((file) => {

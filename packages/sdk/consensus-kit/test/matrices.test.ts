@@ -22,7 +22,7 @@ const sized = fc.integer({ min: 1, max: 6 }).chain((n) => fc.tuple(fc.constant(n
 const far = (a: Matrix, b: Matrix): number => Math.max(...a.map((value, i) => Math.abs(value - b[i]!)));
 
 describe('symmetric matrices', () => {
-  it('are their eigenvectors times their eigenvalues, and those are orthonormal', () => {
+  it('are reconstructed from their eigenvalues and orthonormal eigenvectors', () => {
     fc.assert(
       fc.property(sized, ([n, m]) => {
         const a = symmetrised(m, n);
@@ -38,13 +38,13 @@ describe('symmetric matrices', () => {
     );
   });
 
-  it('have small eigenvalues as exact as large ones where they are positive definite', () => {
+  it('that are positive definite have small eigenvalues with full relative accuracy', () => {
     const { values } = spectrum([1e12, 1e3, 1e3, 1], 2);
     const [least, greatest] = [...values].sort((a, b) => a - b);
     expect(least).toBeCloseTo((1e12 - 1e6) / greatest!, 12);
   });
 
-  it('come back from exponential and logarithm', () => {
+  it('round-trip through the exponential and the logarithm', () => {
     fc.assert(
       fc.property(sized, ([n, m]) => {
         const a = symmetrised(m, n).map((value) => value / 4);
@@ -55,7 +55,7 @@ describe('symmetric matrices', () => {
     );
   });
 
-  it('that are positive definite are L L^T, others are refused', () => {
+  it('have a Cholesky factorization if positive definite, and are rejected otherwise', () => {
     fc.assert(
       fc.property(sized, ([n, m]) => {
         const a = multiply(m, transpose(m, n), n).map((value, i) => value + identity(n)[i]!);
@@ -77,7 +77,7 @@ describe('symmetric matrices', () => {
 });
 
 describe('rotations', () => {
-  it('are found near matrices that are slightly off, and only there', () => {
+  it('are recovered from nearly orthogonal matrices only', () => {
     fc.assert(
       fc.property(square(3), (m) => {
         const near = identity(3).map((value, i) => value + m[i]! / 100);

@@ -67,7 +67,7 @@ describe('certificates of single operations', () => {
     );
   });
 
-  it('cost a large batch about as much as hashing it, not that for each operation', () => {
+  it('hash a batch once, not once per operation', () => {
     const operations = Array.from({ length: 1024 }, (_, i) => append(`value ${i}`));
     let reads = 0;
     const counted = operations.map((operation) => ({
@@ -86,12 +86,12 @@ describe('certificates of single operations', () => {
     expect(reads).toBeLessThanOrEqual(readsToHash);
   });
 
-  it('are empty where there is no proof, and prove nothing', async () => {
+  it('are empty and invalid without a proof', async () => {
     expect(certifierOf(new Uint8Array(0), batch('a', 1, [append('x')]))(0)).toEqual(new Uint8Array(0));
     expect(await believed(new Uint8Array(0), bytes('x'))).toBe(false);
   });
 
-  it('whatever the bytes are, nothing throws', async () => {
+  it('never throw on arbitrary bytes', async () => {
     await fc.assert(
       fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), async (any) => {
         expect(await believed(any, any)).toBe(false);
@@ -101,7 +101,7 @@ describe('certificates of single operations', () => {
 });
 
 describe('signed batches', () => {
-  it('read back as they were written, with the same id', () => {
+  it('round-trip with the same ID', () => {
     const original = batch('a', 7, [append('x', 3, 9), { ...append(''), kind: 'read' }]);
     const writer = new ByteWriter();
     writeSignedBatch(writer, original);
@@ -113,9 +113,9 @@ describe('signed batches', () => {
 
   it.each([
     ['a value above the limit', [append('x'.repeat(101))], 1, 'a'],
-    ['more than a batch may hold', Array.from({ length: 20 }, () => append('x'.repeat(90))), 1, 'a'],
+    ['more than the batch size limit', Array.from({ length: 20 }, () => append('x'.repeat(90))), 1, 'a'],
     ['no operation', [], 1, 'a'],
-    ['number zero', [append('x')], 0, 'a'],
+    ['batch number zero', [append('x')], 0, 'a'],
     ['no origin', [append('x')], 1, ''],
   ])('refuses %s', (_what, operations, number, origin) => {
     const writer = new ByteWriter();
@@ -135,7 +135,7 @@ describe('the ledger', () => {
     expect(ledger.index).toBe(2);
   });
 
-  it('refuses a replay from beyond the window, and takes what is late within it', () => {
+  it('rejects a replay from outside the window, and accepts a late batch within it', () => {
     const ledger = new Ledger({ epoch: 1 });
     const early = batch('a', 1, [append('early')]);
     const late = batch('a', 2, [append('late')]);
@@ -154,7 +154,7 @@ describe('the ledger', () => {
     expect(ledger.apply(batch('b', 5, [append('other origin')], 1)).length).toBe(1);
   });
 
-  it('recognises a client retry through another origin, but not another value under its name', () => {
+  it('deduplicates a client retry through another origin, but not a different value with the same sequence number', () => {
     const ledger = new Ledger({ epoch: 1 });
     ledger.apply(batch('a', 1, [append('x', 4, 1)]));
     expect(ledger.apply(batch('b', 1, [append('x', 4, 1)]))[0]).toMatchObject({ result: 'duplicate', index: 1 });
@@ -173,7 +173,7 @@ describe('the ledger', () => {
     expect(ledger.index).toBe(1);
   });
 
-  it('refuses a stop sign into the past', () => {
+  it('rejects a stop sign for an earlier epoch', () => {
     const ledger = new Ledger({ epoch: 3 });
     const value = encodeStopSign({ nextEpoch: 3, metadata: bytes('') });
     const [result] = ledger.apply(batch('a', 1, [{ kind: 'stop', session: 0, sequence: 0, value }]));
@@ -181,7 +181,7 @@ describe('the ledger', () => {
     expect(ledger.sealed).toBeNull();
   });
 
-  it('waits for enough origins with one and the same sign where that is asked for', () => {
+  it('waits for enough origins to request the same stop sign, if configured', () => {
     const ledger = new Ledger({ epoch: 1, mayStop: (origins) => origins.size >= 2 });
     const stop = (nextEpoch: number): Operation => ({
       kind: 'stop',
@@ -197,7 +197,7 @@ describe('the ledger', () => {
     expect(ledger.sealed?.nextEpoch).toBe(2);
   });
 
-  it('reads back from its canonical encoding and goes on alike', () => {
+  it('round-trips through its canonical encoding with identical behaviour', () => {
     const ledger = new Ledger({ epoch: 1, mayStop: (origins) => origins.size >= 2 });
     ledger.apply(batch('b', 3, [append('x', 4, 1)]));
     ledger.apply(batch('a', 9, [append('y')]));
@@ -220,7 +220,7 @@ describe('the pool', () => {
     expect(pool.add(batch('honest', 1, [append('y')]), ledger)).toBe(true);
   });
 
-  it('serves origins in turn, each in its order, and stays within the limits', () => {
+  it('serves origins round-robin, each in order, within the limits', () => {
     const pool = new SignedBatchPool();
     const ledger = new Ledger({ epoch: 1 });
     for (const number of [3, 1, 2]) pool.add(batch('a', number, [append('x')]), ledger);
@@ -249,7 +249,7 @@ describe('the pool', () => {
     expect(before.some(({ key }) => pool.has(key))).toBe(false);
   });
 
-  it('vouches for a batch that it holds only under the signature that it was verified with', () => {
+  it('treats a stored batch as verified only with the signature that was verified', () => {
     const pool = new SignedBatchPool();
     const known = batch('a', 1, [append('x')]);
     const spoiled = { ...known, signature: new Uint8Array([99]) };
@@ -258,7 +258,7 @@ describe('the pool', () => {
     expect(pool.unverified([known, spoiled])).toMatchObject([{ signer: 'a', signature: spoiled.signature }]);
   });
 
-  it('forgets what is decided and refuses it afterwards', () => {
+  it('discards decided batches and rejects them afterwards', () => {
     const pool = new SignedBatchPool();
     const ledger = new Ledger({ epoch: 1 });
     const one = batch('a', 1, [append('x')]);
@@ -311,7 +311,7 @@ describe('the request tracker', () => {
     return { fx, authenticator, ledger, subject, outcomes, propose, batches };
   }
 
-  it('puts what waits into one batch and answers each ticket with its own index', () => {
+  it('batches waiting operations and resolves each ticket with its own index', () => {
     const { fx, ledger, subject, outcomes, propose, batches } = tracker();
     propose(1, 'x');
     propose(2, 'y');
@@ -324,7 +324,7 @@ describe('the request tracker', () => {
     expect(subject.pending).toBe(0);
   });
 
-  it('rejects what is too large, too much, unsupported or invalid', () => {
+  it('rejects oversized, excess, unsupported and invalid operations', () => {
     const { fx, ledger, subject, outcomes, propose } = tracker();
     propose(1, 'x'.repeat(101));
     for (const ticket of [2, 3, 4, 5, 6]) propose(ticket, 'x');
@@ -351,7 +351,7 @@ describe('the request tracker', () => {
       expect(answers.get(ticket)).toMatchObject({ kind: 'committed', position: { index: 1 } });
   });
 
-  it('answers when the operation was decided through somebody else', () => {
+  it('resolves a ticket whose operation was decided through another member', () => {
     const { fx, ledger, subject, outcomes, propose, batches } = tracker();
     propose(1, 'x', 5, 1);
     const [own] = batches();
@@ -377,7 +377,7 @@ describe('the request tracker', () => {
     expect(subject.nextDeadline()).toBeNull();
   });
 
-  it('rejects everything open when the epoch is sealed, but still knows what was decided before', () => {
+  it('rejects pending tickets when the epoch is sealed, but still deduplicates decided operations', () => {
     const { fx, ledger, subject, outcomes, propose } = tracker();
     const before = batch('b', 1, [append('x', 5, 1)]);
     const value = encodeStopSign({ nextEpoch: 2, metadata: bytes('') });
@@ -393,7 +393,7 @@ describe('the request tracker', () => {
     expect(answers.get(3)).toMatchObject({ kind: 'committed', position: { index: 1 } });
   });
 
-  it('after an installed snapshot: what it contains is committed or unknown, the rest stays open', () => {
+  it('resolves tickets that an installed snapshot covers as committed or unknown, and keeps the rest pending', () => {
     const { fx, subject, outcomes, propose, batches } = tracker();
     propose(1, 'x', 5, 1);
     propose(2, 'y');
@@ -422,7 +422,7 @@ describe('the request tracker', () => {
     expect(outcomes().get(41)).toBeUndefined();
   });
 
-  it('signs no more than the pools can hold, and the rest after a decision', () => {
+  it('signs only as many batches as the pools can hold, and the rest after a decision', () => {
     const limits = { maxValueBytes: 2 ** 20, maxBundleBytes: 2 ** 20 + 280 };
     const { fx, ledger, subject, outcomes, propose, batches } = tracker({ limits, maxPending: 100 });
     const pool = new SignedBatchPool();
@@ -438,7 +438,7 @@ describe('the request tracker', () => {
     expect(committed.size).toBe(12);
   });
 
-  it('clones stand alone', () => {
+  it('has independent clones', () => {
     const { fx, ledger, subject, propose, batches } = tracker();
     propose(1, 'x', 5, 1);
     const [one] = batches();
@@ -461,7 +461,7 @@ describe('bounds per peer', () => {
     expect(inbox.enter('a', 'third', 100)).not.toBeNull();
   });
 
-  it('a budget serves one answer per window in any case, then only what fits', () => {
+  it('a budget allows one reply per window of any size, and further replies only if they fit', () => {
     const budget = new ServingBudget(1000, 100);
     expect(budget.spend('a', 500, 0)).toBe(true);
     expect(budget.spend('a', 1, 999)).toBe(false);
@@ -492,7 +492,7 @@ describe('bounds per peer', () => {
   });
 });
 
-it('a batch that was read keeps nothing of the message that it came in', () => {
+it('a decoded batch does not retain the buffer of its message', () => {
   const sent = batch('a', 1, [append('x'.repeat(90)), append(''), append('y'.repeat(80))]);
   const writer = new ByteWriter();
   writeSignedBatch(writer, sent);

@@ -78,7 +78,7 @@ describe('reliable broadcast', () => {
     expect(() => new ReliableBroadcast({ n: 6, f: 2, self: 0 }, 6, accepts)).toThrow(RangeError);
   });
 
-  it('echoes only what it accepts, from the owner, and the first of it', () => {
+  it('echoes only the first valid value from the sender', () => {
     const member = new ReliableBroadcast({ n: 4, f: 1, self: 0 }, 8, accepts);
     expect(member.hear(1, { step: 'send', slot: 1, payload: text('\0') })).toBe(false);
     expect(member.hear(2, { step: 'send', slot: 1, payload: text('x') })).toBe(false);
@@ -89,7 +89,7 @@ describe('reliable broadcast', () => {
     expect(member.takeContradicting()).toEqual([1]);
   });
 
-  it('is ready on enough echoes or on f + 1 ready, and delivers on 2f + 1', () => {
+  it('sends READY after enough ECHOs or f + 1 READYs, and delivers after 2f + 1', () => {
     const member = new ReliableBroadcast({ n: 4, f: 1, self: 0 }, 4, accepts);
     const say = (from: number, step: 'echo' | 'ready') => member.hear(from, { step, slot: 3, payload: text('v') });
     say(1, 'echo');
@@ -118,14 +118,14 @@ describe('reliable broadcast', () => {
     expect(member.takeStatements()).toEqual([]);
   });
 
-  it('tells long payloads apart', () => {
+  it('distinguishes long payloads', () => {
     const member = new ReliableBroadcast({ n: 4, f: 1, self: 0 }, 4, accepts);
     const long = (last: number) => new Uint8Array(5000).fill(7).with(4999, last);
     for (const from of [1, 2, 3]) member.hear(from, { step: 'ready', slot: 0, payload: long(from) });
     expect(member.delivered(0)).toBeNull();
   });
 
-  it('is copied whole', () => {
+  it('has complete clones', () => {
     const member = new ReliableBroadcast({ n: 4, f: 1, self: 0 }, 4, accepts);
     const digest = (one: ReliableBroadcast) => {
       const state = new StateWriter();

@@ -11,7 +11,7 @@ const operation = fc.record({
   forgets: fc.boolean(),
 });
 
-it('finds the newest place of each operation within the window, as a plain list does', () => {
+it('finds the latest index of each operation within the window, matching a list model', () => {
   const run = fc.property(fc.array(operation, { maxLength: 400 }), (operations) => {
     let sessions = new Sessions();
     const all: [session: number, sequence: number, decision: number][] = [];
@@ -35,7 +35,7 @@ it('finds the newest place of each operation within the window, as a plain list 
   fc.assert(run, { numRuns: 200 });
 });
 
-it('writes what was remembered as of an earlier decision', () => {
+it('serializes the session table as of an earlier decision', () => {
   const sessions = new Sessions();
   for (let n = 1; n <= SESSION_WINDOW + 100; n++) sessions.remember(1, n, n);
   const writer = new ByteWriter();

@@ -56,7 +56,7 @@ describe('the threat level', () => {
     expect(manager.evaluateThreatLevel(1)).toBe('elevated');
   });
 
-  it('rises at once and goes down one step at a time, after the window and a cool-down', () => {
+  it('rises immediately, and falls one level at a time after the window and a cool-down', () => {
     const manager = managerOf(7, { windowEpochs: 3, cooldownEpochs: 2 });
     manager.evaluateThreatLevel(10);
     manager.reportDetection('n000', 'x');
@@ -66,7 +66,7 @@ describe('the threat level', () => {
     expect(manager.stats().levelChanges).toBe(3);
   });
 
-  it('begins its cool-down anew with each new evidence', () => {
+  it('restarts its cool-down on new evidence', () => {
     const manager = managerOf(20, { windowEpochs: 1, cooldownEpochs: 3 });
     const evaluate = (epoch: number, isGuilty = false): ThreatLevel => {
       manager.evaluateThreatLevel(epoch);
@@ -92,7 +92,7 @@ describe('the threat level', () => {
     expect(manager.evaluateThreatLevel(21)).toBe('normal');
   });
 
-  it('refuses epochs that go back, and numbers that mean nothing', () => {
+  it('rejects decreasing epochs and invalid numbers', () => {
     const manager = managerOf(4);
     manager.evaluateThreatLevel(5);
     expect(() => manager.evaluateThreatLevel(4)).toThrow(RangeError);
@@ -132,7 +132,7 @@ describe('the quorum', () => {
     }
   });
 
-  it('of any two levels meets in more than a third of the weight: an honest member is in both', () => {
+  it('of any two levels intersects in more than a third of the weight', () => {
     const levels = fc.constantFrom(...THREAT_LEVELS);
     const weights = fc.array(fc.integer({ min: 1, max: 1000 }), { minLength: 4, maxLength: 20 });
     fc.assert(
@@ -165,7 +165,7 @@ describe('the quorum', () => {
 });
 
 describe('persistence and metrics', () => {
-  it('is restored exactly, and from nothing but its own encoding', () => {
+  it('round-trips its state, and rejects other encodings', () => {
     const manager = managerOf(7, { cooldownEpochs: 3 });
     manager.reportDetection('n000', 'x');
     manager.reportDetection('n001', 'y');
@@ -198,7 +198,7 @@ describe('persistence and metrics', () => {
     expect(managerOf(7).restore(state(['a', 1], ['b', 0]))).toBe(false);
   });
 
-  it('counts under the names of the metrics', () => {
+  it('reports its counters under the documented metric names', () => {
     const manager = managerOf(100);
     for (const { id } of members(100).slice(0, 15)) manager.reportDetection(id, 'x');
     manager.evaluateThreatLevel(1);
@@ -211,7 +211,7 @@ describe('persistence and metrics', () => {
     });
   });
 
-  it('are independent in a clone', () => {
+  it('has independent clones', () => {
     const manager = managerOf(7);
     const copy = manager.clone();
     copy.reportDetection('n000', 'x');
@@ -224,7 +224,7 @@ describe('persistence and metrics', () => {
     { elevatedRate: 200_000 },
     { cooldownEpochs: 0 },
     { fallbackAfter: Number.POSITIVE_INFINITY },
-  ])('is refused with the configuration %o', (config) => {
+  ])('rejects the configuration %o', (config) => {
     expect(() => managerOf(4, config)).toThrow(RangeError);
   });
 });

@@ -71,7 +71,7 @@ describe('Sybil', () => {
     expect(shareOfAttacker(200, { scoresPer: 'member' })).toBeGreaterThan(1 / 3);
   });
 
-  it('is bounded in identities by the minimum stake', () => {
+  it('has its number of identities bounded by the minimum stake', () => {
     const joined = (minimumStake: bigint): number => {
       const system = new WeightedVotingSystem({ minimumStake });
       let left = 200_000n;
@@ -88,7 +88,7 @@ describe('Sybil', () => {
     record('Sybil', 'identities that a stake of 200,000 buys', String(joined(1n)), String(joined(1000n)));
   });
 
-  it('is bounded by the cap, where it does not split: no identity exceeds 15 %', () => {
+  it('is limited to 15 % per identity by the cap', () => {
     const whale = (cap: number): number => {
       const system = new WeightedVotingSystem({ minimumStake: 1n, cap });
       for (let i = 0; i < 9; i++) system.registerNode(`n${i}`, 100n);
@@ -138,7 +138,7 @@ describe('long range', () => {
       .length;
   }
 
-  it('never replaces what is final, from wherever it starts', () => {
+  it('never replaces finalized blocks, wherever it branches off', () => {
     for (const from of [0, 25, 49]) {
       record(
         'long range',
@@ -154,7 +154,7 @@ describe('long range', () => {
 });
 
 describe('eclipse', () => {
-  it('shows its victim no quorum, however long it waits and at whatever level', () => {
+  it('never gives its victim a quorum, at any time or threat level', () => {
     let [fooled, decided] = [0, 0];
     for (let seed = 0; seed < 1000; seed++) {
       const random = new Prng(seed);
@@ -184,7 +184,7 @@ describe('eclipse', () => {
 });
 
 describe('equivocation', () => {
-  it('costs every equivocator its vote, and no honest member anything', () => {
+  it('removes the vote of every equivocator, and penalizes no honest member', () => {
     const ids = Array.from({ length: 10 }, (_, i) => `n${i}`);
     const members = new WeightTable(ids.map((id) => ({ id, weight: 1 })));
     const traitors = ['n7', 'n8', 'n9'];
@@ -266,7 +266,7 @@ describe('grinding', () => {
   /** A fair draw exceeds this fraction of slots with probability 10^-6. */
   const bound = 0.1 + 4.753 * Math.sqrt((0.1 * 0.9) / (EPOCHS * PLACES));
 
-  it('aside, the draw is in exact proportion to weight', () => {
+  it('is absent in the baseline, where the draw is proportional to weight', () => {
     const uneven = new WeightTable([1, 2, 3, 5, 8, 13, 21, 34, 55, 89].map((weight, i) => ({ id: `n${i}`, weight })));
     const counts = new Map(uneven.ids.map((id) => [id, 0]));
     const seed = seedFrom(1);
@@ -321,7 +321,7 @@ describe('grinding', () => {
     expect(Math.abs(defended - 0.1)).toBeLessThan(bound - 0.1);
   });
 
-  it('by withholding secrets gets a choice among 2^k seeds at most, and is named', () => {
+  it('by withholding k secrets chooses among at most 2^k seeds, and is detected', () => {
     for (const k of [1, 2]) {
       let named = true;
       const led = share((epoch) => {
@@ -348,7 +348,7 @@ describe('grinding', () => {
     }
   });
 
-  it('with a secret that does not fit its commitment is withholding it', () => {
+  it('with a secret that does not match its commitment counts as withholding', () => {
     const [secret, other] = [seedFrom(4), seedFrom(5)];
     const contribution = { nodeId: 'a', commitment: commitmentTo('a', secret), secret };
     const without = nextSeed(seedFrom(6), 1).seed;
@@ -361,7 +361,7 @@ describe('grinding', () => {
     expect(nextSeed(seedFrom(6), 1, [{ ...contribution, nodeId: 'b' }]).withheld).toEqual(['b']);
   });
 
-  it("of one's own weight at registration gains nothing when the seed is made of secrets shown later", () => {
+  it('of the stake at registration gains nothing if the seed comes from secrets revealed later', () => {
     const weights = Array.from({ length: 32 }, (_, i) => 100 + i - 16);
     const tables = weights.map((weight) => new WeightTable([{ id: 'attacker', weight }, ...table.members.slice(1)]));
     const measure = (isKnown: boolean): number => {

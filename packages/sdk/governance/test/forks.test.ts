@@ -23,7 +23,7 @@ function vertexOf(step: string): Vertex {
 }
 
 describe('a fork', () => {
-  it('is two vertices on one parent, noticed where the branches part', () => {
+  it('is detected when two vertices have the same parent', () => {
     const detector = chain();
     grow(detector, 'root>a1', 'a1>a2', 'a2>a3');
     expect(detector.forks()).toEqual([]);
@@ -44,7 +44,7 @@ describe('a fork', () => {
     expect(detector.getCanonical(2)).toBe('a2');
   });
 
-  it('can be reported by whoever saw both sides', () => {
+  it('can be reported by any observer of both branches', () => {
     const detector = chain();
     grow(detector, 'root>r1');
     const [first, second] = [vertexOf('r1>x2'), vertexOf('r1>y2')];
@@ -67,7 +67,7 @@ describe('a fork', () => {
     expect(winner('root>ma1', 'root>mb1', 'root>mc1', 'mc1>mc2', 'mc1>mcc2:5', 'ma1>ma2:2')).toBe('mcc2');
   });
 
-  it('may be decided by votes that come later', () => {
+  it('can be resolved by later votes', () => {
     const detector = chain();
     grow(detector, 'root>va1:3', 'root>vb1:3');
     expect(detector.resolveFork(1)!.winner).toBe('va1');
@@ -83,7 +83,7 @@ describe('a fork', () => {
     expect([detector.support('nobody', 1), detector.support('vb1', 2 ** 32)]).toEqual([false, false]);
   });
 
-  it('is followed only when reconciled, by taking back and applying the rest of two chains', () => {
+  it('switches the canonical chain only on reconciliation, by rolling back one branch and applying the other', () => {
     const detector = chain();
     grow(detector, 'root>p1', 'p1>p2', 'p2>p3', 'p1>q2', 'q2>q3', 'q3>q4');
     expect(detector.resolveFork(2)).toMatchObject({ status: 'resolved', winner: 'q4' });
@@ -98,7 +98,7 @@ describe('a fork', () => {
     expect([detector.resolveFork(7), detector.reconcileChain(7), detector.getFork(7)]).toEqual([null, null, null]);
   });
 
-  it('within a branch is a fork of its own once that branch is followed', () => {
+  it('within a branch becomes a separate fork once that branch is canonical', () => {
     const detector = chain();
     grow(detector, 'root>s1', 'root>t1', 't1>t2', 't2>t3', 't2>u3', 'u3>u4');
     expect(detector.forks().map(({ sequence }) => sequence)).toEqual([1]);
@@ -147,7 +147,7 @@ function settled(vertices: readonly Vertex[]): ForkDetector {
 }
 
 describe('the canonical chain', () => {
-  it('does not depend on the order in which vertices came', () => {
+  it('does not depend on the arrival order of vertices', () => {
     fc.assert(
       fc.property(tree, fc.array(fc.nat(), { minLength: 25, maxLength: 25 }), (shape, keys) => {
         const vertices = verticesOf(shape);
@@ -159,7 +159,7 @@ describe('the canonical chain', () => {
     );
   });
 
-  it('is the best chain of all, by an independent count', () => {
+  it('matches the best chain found by a reference implementation', () => {
     fc.assert(
       fc.property(tree, (shape) => {
         const vertices = verticesOf(shape);
@@ -180,7 +180,7 @@ describe('the canonical chain', () => {
     );
   });
 
-  it('can be rebuilt by its replays', () => {
+  it('can be reconstructed from the reported rollbacks and replays', () => {
     fc.assert(
       fc.property(tree, (shape) => {
         const detector = chain({ limits: { maxBranches: 64 } });
@@ -212,7 +212,7 @@ describe('the finalized prefix', () => {
     expect([1, 2, 3, 4].map((s) => detector.getCanonical(s))).toEqual(['f1', 'f2', 'f3', null]);
   });
 
-  it('is reported as a failed fork when contradicted, and as nothing when repeated', () => {
+  it('reports a conflicting finalization as a failed fork, and ignores a repeated one', () => {
     const detector = chain();
     grow(detector, 'root>c1', 'c1>c2', 'c2>c3');
     detector.finalize('c2');
@@ -230,7 +230,7 @@ describe('the finalized prefix', () => {
     expect([detector.getCanonical(0), detector.getCanonical(1)]).toEqual(['root', 'c1']);
   });
 
-  it('brings back whoever was following another branch', () => {
+  it('moves a node from another branch to the finalized one', () => {
     const detector = chain();
     grow(detector, 'root>i1', 'root>j1', 'j1>j2', 'j1>jj2:9');
     expect(detector.finalize('j1')).toEqual({ rollback: ['i1'], apply: ['j1', 'jj2'] });
@@ -238,7 +238,7 @@ describe('the finalized prefix', () => {
     expect(() => detector.finalize('i1')).toThrow(RangeError);
   });
 
-  it('is remembered for a bounded time; before that, a vertex is just too old', () => {
+  it('is retained for a bounded history, and earlier vertices are rejected as too old', () => {
     const detector = chain({ limits: { finalMemory: 2 } });
     grow(detector, 'root>k1', 'k1>k2', 'k2>k3', 'k3>k4');
     detector.finalize('k4');
@@ -251,7 +251,7 @@ describe('the finalized prefix', () => {
 });
 
 describe('limits', () => {
-  it('refuse what is malformed, out of order or too much', () => {
+  it('reject malformed, out-of-order and excess vertices', () => {
     const detector = chain({ limits: { maxVertices: 4, maxBranches: 2 } });
     const good = { hash: 'm1', parent: 'root', sequence: 1, author: 'a', weight: 1 };
     const bad = [
@@ -274,7 +274,7 @@ describe('limits', () => {
     expect(() => chain({ limits: { maxVertices: 0 } })).toThrow(RangeError);
   });
 
-  it('do not let one author fill a parent: two of its vertices prove the fork', () => {
+  it('allow one author at most two children per parent, which suffice to prove the fork', () => {
     const detector = chain({ limits: { maxBranches: 4 } });
     const by = (author: string, i: number): Vertex => ({
       hash: `${author}${i}`,
@@ -292,7 +292,7 @@ describe('limits', () => {
     expect(detector.addVertex(by('honest', 0)).kind).toBe('forked');
   });
 
-  it('cleanup forgets the losing branches of what is reconciled, and nothing else', () => {
+  it('cleanup removes only the losing branches of reconciled forks', () => {
     const detector = chain();
     grow(detector, 'root>o1', 'root>oo1', 'o1>o2', 'o2>o3', 'o1>oo2');
     detector.reconcileChain(1);
@@ -346,7 +346,7 @@ describe('a DAG', () => {
 });
 
 describe('persistence and metrics', () => {
-  it('is restored exactly, and from nothing but its own encoding', () => {
+  it('round-trips its state, and rejects other encodings', () => {
     fc.assert(
       fc.property(tree, fc.nat(), fc.boolean(), (shape, final, settle) => {
         const vertices = verticesOf(shape);
@@ -365,7 +365,7 @@ describe('persistence and metrics', () => {
     );
   });
 
-  it('is refused when damaged, without a throw', () => {
+  it('rejects corrupt state without throwing', () => {
     const detector = chain();
     grow(detector, 'root>y1', 'y1>y2', 'root>yy1');
     detector.resolveFork(1);
@@ -390,7 +390,7 @@ describe('persistence and metrics', () => {
     expect(restores('\x01\0\0')).toBe(false); // no chain at all
   });
 
-  it('remembers what is final in order, or not at all', () => {
+  it('rejects a finalized history that is out of order', () => {
     const detector = chain();
     grow(detector, 'root>e1', 'e1>e2');
     detector.finalize('e2');
@@ -400,7 +400,7 @@ describe('persistence and metrics', () => {
     for (const sequence of [0, 2]) expect(chain().restore(bytes.with(at, sequence))).toBe(false);
   });
 
-  it('keeps a bounded number of failed forks, one per place', () => {
+  it('keeps a bounded number of failed forks, one per position', () => {
     const detector = chain({ limits: { finalMemory: 1000 } });
     for (let i = 1; i <= 300; i++)
       detector.addVertex({
@@ -419,7 +419,7 @@ describe('persistence and metrics', () => {
     expect(detector.forks()).toHaveLength(256);
   });
 
-  it('are independent in a clone', () => {
+  it('has independent clones', () => {
     const detector = chain();
     grow(detector, 'root>z1', 'root>zz1', 'zz1>zz2');
     const copy = detector.clone();
@@ -432,7 +432,7 @@ describe('persistence and metrics', () => {
     expect(detector.encode()).toEqual(before);
   });
 
-  it('counts under the names of the metrics', () => {
+  it('reports its counters under the documented metric names', () => {
     let seconds = 0;
     const detector = chain({ stopwatch: () => (seconds += 1) });
     grow(detector, 'root>n1', 'n1>n2', 'root>nn1', 'n1>nn2');

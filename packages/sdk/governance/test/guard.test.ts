@@ -62,7 +62,7 @@ describe('equivocation', () => {
     expect(guard.takeReports()).toEqual([]);
   });
 
-  it('is not a repetition, another slot, or a pair that the rule allows', () => {
+  it('excludes duplicates, different slots and pairs that the rule allows', () => {
     const guard = guardOf();
     guard.witness(0, 'n1', 5, signAs('n1', vote(5, 'a')));
     expect(guard.witness(0, 'n1', 5, signAs('n1', vote(5, 'a')))).toBeNull();
@@ -82,7 +82,7 @@ describe('equivocation', () => {
     expect(guard.witness(0, 'n1', 5, signAs('n1', vote(5, 'b')))).toBeNull();
   });
 
-  it('is proven a bounded number of times: more of the same says nothing new', () => {
+  it('yields a bounded number of proofs per member', () => {
     const guard = guardOf();
     for (let height = 0; height < 50; height++) {
       guard.witness(0, 'n1', height, signAs('n1', vote(height, 'a')));
@@ -92,7 +92,7 @@ describe('equivocation', () => {
     expect(guard.takeReports()).toHaveLength(8);
   });
 
-  it('is looked for among a bounded number of statements per member, so that one member cannot push out another', () => {
+  it('is tracked in a bounded window per member, so that one member cannot evict the statements of another', () => {
     const guard = guardOf(4, { statementsPerMember: 3 });
     guard.witness(0, 'n2', 1, signAs('n2', vote(1, 'a')));
     for (let height = 1; height <= 4; height++) guard.witness(0, 'n1', height, signAs('n1', vote(height, 'a')));
@@ -102,8 +102,8 @@ describe('equivocation', () => {
   });
 });
 
-describe("this node's own view", () => {
-  it('slows, de-prioritises and quarantines as suspicion grows, and forgives with time', () => {
+describe('local suspicion', () => {
+  it('throttles, deprioritizes and quarantines as suspicion grows, and decays over time', () => {
     const guard = guardOf(4, { halfLifeMs: 1000, quarantineMs: 1000 });
     const seen = [guard.standingOf(0, 'n1')];
     for (let i = 0; i < 12; i++) {
@@ -118,7 +118,7 @@ describe("this node's own view", () => {
     expect(guard.penaltyOf(60 * SECOND, 'n1')).toBe(0);
   });
 
-  it('doubles the next quarantine', () => {
+  it('doubles the duration of each further quarantine', () => {
     const guard = guardOf(4, { quarantineMs: 1000 });
     guard.suspect(0, 'n1', 'malformed', 20);
     guard.suspect(2 * SECOND, 'n1', 'malformed', 20);
@@ -127,7 +127,7 @@ describe("this node's own view", () => {
   });
 
   it.each(['silence', 'replay', 'stale', 'wrong-epoch', 'flood'] as const satisfies readonly Suspicion[])(
-    'never quarantines for %s: an honest peer behind a bad network does that, too',
+    'never quarantines for %s, which a bad network can also cause',
     (what) => {
       const guard = guardOf();
       guard.suspect(0, 'n1', what, 10_000);
@@ -142,7 +142,7 @@ describe("this node's own view", () => {
     expect(guard.standingOf(0, 'n3')).toBe('deprioritised');
   });
 
-  it('reads all of a trusted peer, puts off a suspect, and reads little of a quarantined one, but never nothing', () => {
+  it('admits all messages of a trusted peer, defers those of a suspect, and samples those of a quarantined peer', () => {
     const guard = guardOf(4, { slowedPerSecond: 10, quarantinedPerSecond: 2 });
     expect(guard.admit(0, 'n1')).toBe('process');
     expect(guard.admit(0, 'stranger')).toBe('drop');
@@ -178,14 +178,14 @@ describe("this node's own view", () => {
     expect(fingerprint(guard)).toBe(before);
   });
 
-  it('is forgotten when an operator releases the peer', () => {
+  it('is cleared when an operator releases the peer', () => {
     const guard = guardOf();
     guard.suspect(0, 'n1', 'malformed', 100);
     guard.release(1, 'n1');
     expect([guard.standingOf(1, 'n1'), guard.penaltyOf(1, 'n1')]).toEqual(['trusted', 0]);
   });
 
-  it('is not changed by looking', () => {
+  it('is not modified by queries', () => {
     const guard = guardOf();
     guard.suspect(0, 'n1', 'malformed', 4);
     const before = fingerprint(guard);
@@ -199,7 +199,7 @@ describe("this node's own view", () => {
 });
 
 describe('silence', () => {
-  it('is charged when an expected message does not come, and only then', () => {
+  it('is penalized only when an expected message does not arrive', () => {
     const guard = guardOf(4, { silenceMs: 1000 });
     guard.expect(0, 'stranger');
     guard.expect(0, 'n0');
@@ -228,7 +228,7 @@ describe('replays', () => {
     fc.nat(3 * NONCE_WINDOW),
   );
 
-  it('lets each nonce of an epoch through once, in any order within the window', () => {
+  it('accepts each nonce of an epoch once, in any order within the window', () => {
     fc.assert(
       fc.property(fc.array(nonce, { maxLength: 200 }), (nonces) => {
         const guard = guardOf();
@@ -255,7 +255,7 @@ describe('replays', () => {
     expect(guard.penaltyOf(0, 'n1')).toBeGreaterThan(0);
   });
 
-  it('knows the messages of an epoch that has ended as such', () => {
+  it('recognizes messages of an ended epoch', () => {
     const guard = guardOf();
     guard.isFresh(0, 'n1', { epoch: 1, nonce: 7, age: null });
     guard.endEpoch(1);
@@ -265,7 +265,7 @@ describe('replays', () => {
 });
 
 describe('accusations', () => {
-  it('are believed only after both signatures were checked', () => {
+  it('are accepted only after both signatures are verified', () => {
     const guard = guardOf();
     const inquiry = guard.accuse(0, 'n2', encodeEvidence(realEvidence('n1')))!;
     expect(inquiry.statements).toHaveLength(2);
@@ -275,7 +275,7 @@ describe('accusations', () => {
     expect(guard.provenEvidence()).toHaveLength(1);
   });
 
-  it('with a forged signature fall back on the accuser', () => {
+  it('with a forged signature penalize the accuser', () => {
     const guard = guardOf();
     const inquiry = guard.accuse(0, 'n2', encodeEvidence(forgedEvidence('n1', 'n2')))!;
     expect(guard.answer(0, inquiry.id, check(inquiry))).toBeNull();
@@ -292,7 +292,7 @@ describe('accusations', () => {
     expect(guard.penaltyOf(0, 'n2')).toBe(0);
   });
 
-  it('are asked once, answered once, and only a few at a time', () => {
+  it('are verified and resolved once, with bounded concurrency', () => {
     const guard = guardOf();
     const bytes = encodeEvidence(realEvidence('n1'));
     const inquiry = guard.accuse(0, 'n2', bytes)!;
@@ -305,7 +305,7 @@ describe('accusations', () => {
     expect(guard.accuse(0, 'n3', encodeEvidence(realEvidence('n3', 99)))).not.toBeNull();
   });
 
-  it('in any bytes never throw, and never touch anybody but their sender', () => {
+  it('with arbitrary bytes never throw, and penalize only their sender', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         const guard = guardOf();
@@ -317,7 +317,7 @@ describe('accusations', () => {
     );
   });
 
-  it('have one encoding', () => {
+  it('have a canonical encoding', () => {
     const evidence = realEvidence('n1');
     const bytes = encodeEvidence(evidence);
     expect(decodeEvidence(bytes, doubleVote, MAX_PAYLOAD)).toEqual(evidence);
@@ -336,7 +336,7 @@ describe('accusations', () => {
 });
 
 describe('committed evidence', () => {
-  it('takes a vote away, but only at the end of the epoch', () => {
+  it('removes a vote only at the end of the epoch', () => {
     const guard = guardOf();
     const inquiry = guard.decide(0, 10, 'n2', encodeEvidence(realEvidence('n1')))!;
     guard.answer(0, inquiry.id, check(inquiry));
@@ -353,7 +353,7 @@ describe('committed evidence', () => {
     expect(guard.votingMembers()).toHaveLength(4);
   });
 
-  it('does not let an epoch end before all was checked, else nodes would differ', () => {
+  it('delays the end of the epoch until all of it is verified, so that nodes agree', () => {
     const guard = guardOf();
     const inquiry = guard.decide(0, 10, 'n2', encodeEvidence(realEvidence('n1')))!;
     expect(guard.mayEndEpoch).toBe(false);
@@ -362,7 +362,7 @@ describe('committed evidence', () => {
     expect(guard.mayEndEpoch).toBe(true);
   });
 
-  it('comes out the same, whoever knew what before and in whatever order answers come', () => {
+  it('gives the same result regardless of prior knowledge and verification order', () => {
     const real = encodeEvidence(realEvidence('n1'));
     const forged = encodeEvidence(forgedEvidence('n3', 'n2'));
     const decided = (order: readonly number[], knewBefore: boolean): ByzantineGuard => {
@@ -391,7 +391,7 @@ describe('committed evidence', () => {
     }
   });
 
-  it('cannot be crowded out: a culprit that accuses itself with forgeries is convicted by the next one all the same', () => {
+  it('cannot be crowded out by a culprit that submits forgeries against itself', () => {
     const guard = guardOf();
     let index = 1;
     for (let height = 0; height < 50; height++) {
@@ -419,7 +419,7 @@ describe('committed evidence', () => {
     expect(guard.endEpoch(0)).toEqual([]);
   });
 
-  it('is handed on in snapshots, and what was not checked by then is asked anew', () => {
+  it('is included in snapshots, and pending verifications restart after installation', () => {
     const guard = guardOf();
     const first = guard.decide(0, 1, 'n2', encodeEvidence(realEvidence('n1')))!;
     guard.answer(0, first.id, true);
@@ -435,7 +435,7 @@ describe('committed evidence', () => {
     expect(copy.endEpoch(0)).toMatchObject([{ member: 'n2' }]);
   });
 
-  it('is restored from nothing but its own encoding', () => {
+  it('round-trips, and other encodings are rejected', () => {
     const guard = guardOf(7);
     for (const culprit of ['n5', 'n6']) {
       const inquiry = guard.decide(0, 1, 'n3', encodeEvidence(realEvidence(culprit)))!;
@@ -484,7 +484,7 @@ describe('a fault proven by the mechanism itself', () => {
     expect(guard.auditTrail()).toMatchObject([{ member: 'n2', kind: 'convicted', detail: 'amnesia', proof }]);
   });
 
-  it('keeps no proof that is too large for the trail to be taken over', () => {
+  it('omits a proof that would make the audit trail too large to import', () => {
     const guard = guardOf();
     guard.convict(SECOND, { member: 'n2', offence: 'amnesia', epoch: 1, index: 7 }, new Uint8Array(100_000));
     expect(guardOf().restoreAudit(guard.exportAudit())).toBe(true);
@@ -492,7 +492,7 @@ describe('a fault proven by the mechanism itself', () => {
 });
 
 describe('false accusation by f nodes', () => {
-  it('changes nothing for the accused: no standing, no penalty, no vote', () => {
+  it('does not affect the standing or the vote of the accused', () => {
     const liars = ['n4', 'n5'];
     const suspicions: readonly Suspicion[] = ['malformed', 'bad-signature', 'flood', 'silence'];
     const lie = fc.record({
@@ -531,7 +531,7 @@ describe('false accusation by f nodes', () => {
 });
 
 describe('the audit trail', () => {
-  it('tells what was seen and done, with proof, and can be exported and taken over', () => {
+  it('records observations and actions with proof, and can be exported and imported', () => {
     const guard = guardOf();
     guard.suspect(1, 'n2', 'bad-signature');
     guard.suspect(2, 'n2', 'bad-signature');
@@ -546,7 +546,7 @@ describe('the audit trail', () => {
     expect(copy.auditTrail()).toEqual(trail);
   });
 
-  it('is bounded per member: noise about one pushes out nothing about another, and proofs go last', () => {
+  it('is bounded per member, and evicts proofs last', () => {
     const guard = guardOf(4, { entriesPerMember: 4, halfLifeMs: 100, quarantineMs: 10 });
     guard.suspect(0, 'n2', 'flood');
     guard.witness(0, 'n1', 5, signAs('n1', vote(5, 'a')));
@@ -558,7 +558,7 @@ describe('the audit trail', () => {
     expect(trail.some((entry) => entry.member === 'n2')).toBe(true);
   });
 
-  it('takes over nothing but its own encoding', () => {
+  it('imports only its own encoding', () => {
     const guard = guardOf();
     guard.suspect(1, 'n2', 'bad-signature');
     const bytes = guard.exportAudit();
@@ -583,8 +583,8 @@ describe('the audit trail', () => {
   });
 });
 
-describe('copies', () => {
-  it('do not share state', () => {
+describe('clones and configuration', () => {
+  it('clones do not share state', () => {
     const guard = guardOf();
     guard.suspect(0, 'n1', 'malformed', 3);
     guard.isFresh(0, 'n1', { epoch: 1, nonce: 3, age: null });
@@ -601,7 +601,7 @@ describe('copies', () => {
     expect(fingerprint(copy)).not.toBe(before);
   });
 
-  it('of a bad configuration are refused with the key', () => {
+  it('an invalid configuration is rejected with its key', () => {
     expect(() => guardOf(4, { slowAt: 0 })).toThrow(/slowAt/);
     expect(() => guardOf(4, { slowAt: 300 })).toThrow(/slowAt <= deprioritiseAt <= quarantineAt/);
     expect(() => guardOf(4, { sloAt: 3 } as never)).toThrow(/sloAt/);

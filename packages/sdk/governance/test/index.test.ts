@@ -36,7 +36,7 @@ describe('metrics', () => {
     for (const { help } of all) expect(help).toMatch(/^.{10,}\.$/);
   });
 
-  it('without a stopwatch have no durations, and nothing else is missing', () => {
+  it('omit only the durations if there is no stopwatch', () => {
     const system = new WeightedVotingSystem();
     system.registerNode('a', 5000n);
     system.calculateWeights();

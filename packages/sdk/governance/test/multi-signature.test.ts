@@ -72,8 +72,8 @@ function verdict(manager: MultiSignatureManager, aggregated: AggregatedSignature
   return outcome!.valid;
 }
 
-describe('collecting', () => {
-  it('is complete with t signers that weigh more than two thirds', () => {
+describe('signature collection', () => {
+  it('completes with t signers that hold more than two thirds of the weight', () => {
     const manager = managerOf({ threshold: 3 });
     expect(manager.openAggregation(HASH)).toBe(true);
     expect(add(manager, 'a')).toMatchObject({ ready: false });
@@ -102,7 +102,7 @@ describe('collecting', () => {
     expect(partials.map(({ signer }) => signer)).toEqual(['c', 'd']);
   });
 
-  it('counts a signer once, and only for a message that is being collected for', () => {
+  it('counts a signer once, and only for an open collection', () => {
     const manager = managerOf();
     expect(add(manager, 'a')).toBe('not-collecting');
     manager.openAggregation(HASH);
@@ -117,7 +117,7 @@ describe('collecting', () => {
     expect(add(manager, 'd', 'c')).toMatchObject({ signer: 'd', valid: true }); // and the sender may go on
   });
 
-  it('counts the weight of a signer once, also when two senders pass it on at the same time', () => {
+  it('counts a signer once, even if two senders relay its signature concurrently', () => {
     const manager = managerOf({ threshold: 2 });
     manager.openAggregation(HASH);
     const twice = ['d', 'e'].map((from) => manager.addPartialSignature(HASH, partialOf(manager, 'a'), from));
@@ -126,7 +126,7 @@ describe('collecting', () => {
     expect(add(manager, 'c')).toMatchObject({ ready: false }); // three of five, whatever came twice
   });
 
-  it("rejects a bad partial at its sender's cost: the member whose name it bears still signs", () => {
+  it('penalizes the sender of a bad partial signature, and still accepts the genuine one', () => {
     const manager = managerOf();
     manager.openAggregation(HASH);
     const forged = { signer: 'a', signature: new Uint8Array(32) };
@@ -137,7 +137,7 @@ describe('collecting', () => {
     expect(manager.metrics().find(({ name }) => name === 'multisig_signatures_rejected_total')?.value).toBe(1);
   });
 
-  it('refuses a partial of another length before anybody verifies it', () => {
+  it('rejects a partial signature of the wrong length without verifying it', () => {
     const manager = managerOf();
     manager.openAggregation(HASH);
     expect(manager.addPartialSignature(HASH, { signer: 'a', signature: new Uint8Array(31) })).toBe('bad-length');
@@ -153,7 +153,7 @@ describe('collecting', () => {
     expect(manager.openAggregation(OTHER)).toBe(true);
   });
 
-  it('of one message is worth nothing for another, another purpose or another committee', () => {
+  it('binds signatures to one message, purpose and committee', () => {
     const manager = managerOf();
     const signed = (other: MultiSignatureManager, hash = HASH): string =>
       manager.bytesToSign(hash).join() === other.bytesToSign(HASH).join() ? 'same' : 'other';
@@ -166,7 +166,7 @@ describe('collecting', () => {
 });
 
 describe('keys', () => {
-  it('are one per member and one member each', () => {
+  it('map one-to-one to members', () => {
     const members = new WeightTable([
       { id: 'a', weight: 1 },
       { id: 'b', weight: 1 },
@@ -201,16 +201,16 @@ describe('keys', () => {
   });
 });
 
-describe('verifying', () => {
+describe('verification', () => {
   const manager = managerOf();
   const good = aggregateOf(manager, ['a', 'b', 'c', 'd']);
   const altered = (change: Partial<AggregatedSignature>): AggregatedSignature => ({ ...good, ...change });
 
-  it('accepts what was collected, on any node of the committee', () => {
+  it('accepts a collected aggregate on any node of the committee', () => {
     expect(verdict(managerOf(), good)).toBe(true);
   });
 
-  it('asks for nothing when no cryptography is needed to see the flaw', () => {
+  it('rejects a structurally invalid aggregate without verifying signatures', () => {
     const [a, b, c, d] = good.partials as [never, never, never, never];
     expect(verdict(manager, altered({ committee: new Uint8Array(32) }))).toBe('other-committee');
     expect(verdict(manager, altered({ partials: [a, b, c] }))).toBe('too-light');
@@ -224,12 +224,12 @@ describe('verifying', () => {
     expect(verdict(manager, altered({ partials: [a, b, c, short] }))).toBe('bad-length');
   });
 
-  it('weighs by its own table, not by what the aggregate claims', () => {
+  it('uses its own weight table, not the weight that the aggregate claims', () => {
     const claimed = { ...good, partials: good.partials.slice(0, 3), weight: 5, totalWeight: 5 };
     expect(manager.verifyAggregatedSignature(claimed)).toBe('too-light');
   });
 
-  it('fails with any one bad signature, wherever it stands', () => {
+  it('fails with one bad signature at any position', () => {
     for (const at of [0, 1, 2, 3]) {
       const partials = good.partials.map((p, i) => (i === at ? { ...p, signature: new Uint8Array(32) } : p));
       expect(verdict(manager, altered({ partials }))).toBe(false);
@@ -237,13 +237,13 @@ describe('verifying', () => {
     expect(verdict(manager, altered({ messageHash: OTHER }))).toBe(false);
   });
 
-  it('says so once, with the first bad answer, and is done with it', () => {
+  it('reports failure once, at the first bad signature', () => {
     const asked = manager.verifyAggregatedSignature(good);
     const answers = requestsOf(asked).map(({ id }, i) => manager.answerVerification(id, i !== 1));
     expect(answers.map((answer) => answer?.valid ?? null)).toEqual([null, false, null, null]);
   });
 
-  it('verifies a bounded number at a time', () => {
+  it('bounds the number of concurrent verifications', () => {
     const small = managerOf({ maxOpen: 1 });
     const asked = small.verifyAggregatedSignature(good);
     expect(small.verifyAggregatedSignature(good)).toBe('busy');
@@ -252,17 +252,17 @@ describe('verifying', () => {
   });
 });
 
-describe('the bytes of an aggregate', () => {
+describe('the encoding of an aggregate', () => {
   const manager = managerOf();
   const good = aggregateOf(manager, ['a', 'c', 'd', 'e']);
   const bytes = manager.encodeAggregated(good);
 
-  it('are signatures, a bit per member, two digests and two bytes', () => {
+  it('consists of the signatures, a bit per member, two digests and two bytes', () => {
     expect(bytes).toHaveLength(4 * 32 + 1 + 32 + 33 + 1);
     expect(manager.decodeAggregated(bytes)).toEqual(good);
   });
 
-  it('have one reading, and anything else is refused without a throw', () => {
+  it('is canonical, and other bytes are rejected without throwing', () => {
     fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), fc.uint8Array(), (at, flip, any) => {
         const damaged = bytes.slice();
@@ -282,7 +282,7 @@ describe('the bytes of an aggregate', () => {
 });
 
 describe('persistence and metrics', () => {
-  it('is restored exactly, and from nothing but its own encoding', () => {
+  it('round-trips its state, and rejects other encodings', () => {
     const manager = managerOf();
     manager.openAggregation(HASH);
     for (const signer of ['a', 'b', 'c']) add(manager, signer);
@@ -309,7 +309,7 @@ describe('persistence and metrics', () => {
     );
   });
 
-  it('counts under the names of the metrics', () => {
+  it('reports its counters under the documented metric names', () => {
     let seconds = 0;
     const manager = managerOf({}, undefined, () => (seconds += 1));
     aggregateOf(manager, ['a', 'b', 'c', 'd']);
@@ -323,7 +323,7 @@ describe('persistence and metrics', () => {
   });
 
   it.each([{ threshold: 0 }, { threshold: 6 }, { domain: '' }, { weight: { numerator: 3, denominator: 3 } }])(
-    'is refused with the configuration %o',
+    'rejects the configuration %o',
     (config) => {
       expect(() => managerOf(config)).toThrow(RangeError);
     },
@@ -331,7 +331,7 @@ describe('persistence and metrics', () => {
 });
 
 describe('ML-DSA-87', () => {
-  it('is collected, carried and verified: 3 of 4 are three signatures of 4,627 bytes and little more', async () => {
+  it('collects, encodes and verifies a 3-of-4 aggregate of three 4,627-byte signatures with little overhead', async () => {
     const ids = ['a', 'b', 'c', 'd'];
     const keys = new Map(ids.map((id) => [id, newMlDsaKey()]));
     const members = new WeightTable(ids.map((id) => ({ id, weight: 25 })));

@@ -22,7 +22,7 @@ function fingerprint(what: { writeTo(state: StateWriter): void }): string {
 }
 
 describe('decay', () => {
-  it('halves exactly once per half-life, never rises, and never goes below nothing', () => {
+  it('halves exactly once per half-life, never rises and never goes below zero', () => {
     expect([0, 10, 20, 30].map((elapsed) => decayed(800, elapsed, 10))).toEqual([800, 400, 200, 100]);
     expect([0, 5, 10].map((elapsed) => decayed(800, elapsed, 10))).toEqual([800, 600, 400]);
     fc.assert(
@@ -45,7 +45,7 @@ describe('decay', () => {
 describe('reputation', () => {
   const events = fc.constantFrom(...(Object.keys(REPUTATION_EVENTS) as ReputationEvent[]));
 
-  it('gains a share of the gap to the top, and loses a share of what is there', () => {
+  it('gains a share of its distance to the maximum, and loses a share of its current value', () => {
     const tracker = new ReputationTracker();
     tracker.track('a');
     expect(tracker.scoreOf('a')).toBe(500_000);
@@ -55,7 +55,7 @@ describe('reputation', () => {
     expect([tracker.record('nobody', 'vote-missed'), tracker.scoreOf('nobody')]).toEqual([null, null]);
   });
 
-  it('drifts back to neutral, half the way per half-life from above, four times slower from below', () => {
+  it('decays to neutral with one half-life from above, and four times slower from below', () => {
     const tracker = new ReputationTracker({ halfLifeEpochs: 8, gainPerEpoch: WHOLE });
     for (const id of ['good', 'bad']) tracker.track(id);
     for (let i = 0; i < 500; i++) tracker.record('good', 'proposal-decided');
@@ -83,7 +83,7 @@ describe('reputation', () => {
     expect(tracker.record('a', 'vote-included')).toBe(low);
   });
 
-  it('stays within bounds, is the same for the same events, and survives a crash at any time', () => {
+  it('is bounded, deterministic and recoverable after a crash at any point', () => {
     const steps = fc.array(
       fc.record({ who: fc.constantFrom('a', 'b', 'c'), what: events, epochs: fc.nat(20), crash: fc.boolean() }),
       { maxLength: 60 },
@@ -112,7 +112,7 @@ describe('reputation', () => {
     );
   });
 
-  it('refuses a damaged record, loudly', () => {
+  it('throws on a corrupt record', () => {
     const image = new Map<string, Uint8Array>([['reputation/a', Uint8Array.of(9, 9)]]);
     expect(() => new ReputationTracker().restore(image)).toThrow(/reputation\/a/);
     const other = new ReputationTracker();
@@ -125,7 +125,7 @@ describe('reputation', () => {
     expect(other.scores()).toEqual([]);
   });
 
-  it('keeps a bounded number of members, forgets on demand, and copies do not share', () => {
+  it('bounds the number of members, removes them on request and has independent clones', () => {
     const tracker = new ReputationTracker({ maxMembers: 1 });
     expect([tracker.track('a'), tracker.track('a'), tracker.track('b')]).toEqual([true, true, false]);
     const copy = tracker.clone();
@@ -166,7 +166,7 @@ describe('stake', () => {
     ]);
   });
 
-  it('leaves at least the minimum, or nothing, and is paid out after the wait', () => {
+  it('keeps the minimum or is withdrawn in full, and is paid out after the unbonding period', () => {
     const stakes = new StakeManager({ unbondingEpochs: 3 });
     stakes.register('a', 5000n);
     stakes.beginEpoch(1);
@@ -180,7 +180,7 @@ describe('stake', () => {
     expect([stakes.members(), stakes.register('a', 1000n)]).toEqual([[], 'registered']);
   });
 
-  it('is slashed where it is leaving, too: withdrawing first does not help', () => {
+  it('is slashed while unbonding too', () => {
     const stakes = new StakeManager();
     stakes.register('a', 10_000n);
     stakes.beginEpoch(1);
@@ -208,7 +208,7 @@ describe('stake', () => {
     ]);
   });
 
-  it('neither appears nor vanishes: what came in is here, was paid out or was taken', () => {
+  it('is conserved: deposits equal the balance plus payouts plus slashes', () => {
     const amount = fc.bigInt({ min: 0n, max: 3000n });
     const step = fc.oneof(
       fc.record({ kind: fc.constant('deposit' as const), amount }),
@@ -241,7 +241,7 @@ describe('stake', () => {
     );
   });
 
-  it('remembers after a crash which epoch it is, also when nothing else changed', () => {
+  it('persists the current epoch even if nothing else changed', () => {
     const [stakes, image] = [new StakeManager({ unbondingEpochs: 3 }), new Map<string, Uint8Array>()];
     stakes.register('a', 5000n);
     for (const epoch of [1, 2, 3]) {
@@ -267,7 +267,7 @@ describe('stake', () => {
     expect(stakes.bondedOf('a')).toBe(50_000n - 256n);
   });
 
-  it('refuses a damaged record, loudly, and epochs that go back', () => {
+  it('throws on a corrupt record and on decreasing epochs', () => {
     const stakes = new StakeManager();
     expect(() => stakes.restore(new Map([['stake/a', Uint8Array.of(1, 2, 3)]]))).toThrow(/stake\/a/);
     expect(() => stakes.restore(new Map([['stake/', Uint8Array.of(0x80)]]))).toThrow(/damaged/);

@@ -37,7 +37,7 @@ describe('weights', () => {
     const weight = (scoresPer: WeightConfig['scoresPer'], change: Partial<Facts>): number =>
       weightsOf(systemOf([{ ...plain, ...change }, ...rest], { cap: WHOLE, scoresPer }))[0]!;
 
-    it('where members have equal stakes', () => {
+    it('with equal stakes', () => {
       for (const scoresPer of ['member', 'stake'] as const) {
         expect(weight(scoresPer, {})).toBe(50_000);
         expect(weight(scoresPer, { reputation: 900_000 })).toBe(Math.floor((400_000 * 9) / 28) + 30_000);
@@ -47,7 +47,7 @@ describe('weights', () => {
       }
     });
 
-    it('where stakes differ: scores count per stake, or per member', () => {
+    it('with unequal stakes, where scores count per stake or per member', () => {
       expect(weight('member', { stake: 19n })).toBe(400_000 / 2 + 30_000);
       expect(weight('stake', { stake: 19n })).toBe(500_000);
       const reputed = weight('stake', { stake: 2n, reputation: 900_000 });
@@ -55,7 +55,7 @@ describe('weights', () => {
     });
   });
 
-  it('sum to one whole exactly and stay within the cap, which is 15 % or 1/n', () => {
+  it('sum to exactly one and respect the cap of 15 % or 1/n', () => {
     fc.assert(
       fc.property(members, fc.constantFrom<WeightConfig['scoresPer'][]>('member', 'stake'), (all, scoresPer) => {
         const weights = weightsOf(systemOf(all, { scoresPer }));
@@ -66,7 +66,7 @@ describe('weights', () => {
   });
 
   it.each([1, 2, 3, 4, 5, 6])(
-    'are equal, up to one millionth, among %i members: fifteen percent each is too little',
+    'are equal to within one millionth among %i members, for which a 15 % cap is infeasible',
     (n) => {
       fc.assert(
         fc.property(fc.array(member, { minLength: n, maxLength: n }), (all) => {
@@ -79,7 +79,7 @@ describe('weights', () => {
     },
   );
 
-  it('rank as their facts do: more stake and equal scores never weigh less', () => {
+  it('are monotonic in stake when scores are equal', () => {
     fc.assert(
       fc.property(members, fc.nat(), (all, at) => {
         const lesser = all[at % all.length]!;
@@ -92,7 +92,7 @@ describe('weights', () => {
     );
   });
 
-  it('do not fall when a member gains, up to the rounding of one millionth', () => {
+  it('do not fall when the inputs of a member improve, up to a rounding error of one millionth', () => {
     fc.assert(
       fc.property(members, fc.nat(), member, (all, at, more) => {
         const i = at % all.length;
@@ -109,14 +109,14 @@ describe('weights', () => {
     );
   });
 
-  it('where nobody has any reputation or uptime are the stakes alone', () => {
+  it('are proportional to stake if all reputations and uptimes are zero', () => {
     const all = [1n, 2n, 3n, 4n, 5n, 6n, 7n, 8n].map((stake) => ({ stake, reputation: 0, uptime: 0 }));
     expect(weightsOf(systemOf(all, { cap: WHOLE }))).toEqual(
       [1, 2, 3, 4, 5, 6, 7, 8].map((stake) => Math.round((stake * WHOLE) / 36)),
     );
   });
 
-  it('give odd millionths to those with the largest remainder, and among equals to the lowest id', () => {
+  it('are rounded by the largest remainder method, with ties going to the lowest ID', () => {
     const equal = Array.from({ length: 7 }, () => ({ stake: 5n, reputation: 5, uptime: 5 }));
     expect(weightsOf(systemOf(equal))).toEqual([142_858, ...Array<number>(6).fill(142_857)]);
   });
@@ -151,7 +151,7 @@ describe('weights', () => {
     );
   });
 
-  it('change only when they are calculated anew', () => {
+  it('change only when they are recalculated', () => {
     const system = systemOf(Array.from({ length: 10 }, () => ({ stake: 100n, reputation: WHOLE, uptime: WHOLE })));
     system.calculateWeights();
     const before = system.weightTable();
@@ -191,7 +191,7 @@ describe('registration and slashing', () => {
     expect(() => system.slashStake('a', WHOLE + 1)).toThrow(RangeError);
   });
 
-  it('has weights of nobody where nobody is eligible', () => {
+  it('has an empty weight table if no member is eligible', () => {
     const system = new WeightedVotingSystem();
     expect(system.calculateWeights()).toEqual([]);
     expect(system.weightTable()).toBeNull();
@@ -209,7 +209,7 @@ describe('registration and slashing', () => {
     expect(() => new WeightedVotingSystem(config)).toThrow(message);
   });
 
-  it('refuses scores that are no parts per million', () => {
+  it('rejects scores that are not valid parts per million', () => {
     const system = systemOf([{ stake: 1n, reputation: 0, uptime: 0 }]);
     for (const bad of [-1, 0.5, WHOLE + 1, Number.NaN, Number.POSITIVE_INFINITY]) {
       expect(() => system.updateReputation(idOf(0), bad)).toThrow(RangeError);
@@ -227,7 +227,7 @@ describe('votes', () => {
     ...Array.from({ length: no }, (_, i) => ({ nodeId: idOf(9 - i), choice: 'no' as const })),
   ];
 
-  it('accept with strictly more than two thirds of all weight', () => {
+  it('pass with strictly more than two thirds of the total weight', () => {
     expect(ten.calculateVoteResult(cast(6)).outcome).toBe('open');
     expect(ten.calculateVoteResult(cast(7)).outcome).toBe('accepted');
     expect(ten.calculateVoteResult(cast(6, 3)).outcome).toBe('open');
@@ -247,7 +247,7 @@ describe('votes', () => {
     );
   });
 
-  it('count each member once, and not at all who votes two ways or has no vote', () => {
+  it('count each member once, and exclude equivocators and members without a vote', () => {
     const result = ten.calculateVoteResult([
       ...cast(6),
       ...cast(6),
@@ -261,7 +261,7 @@ describe('votes', () => {
     expect(result.abstain).toBe(weightOf(8));
   });
 
-  it('of two accepted results share more than a third of the weight', () => {
+  it('of two accepted results overlap in more than a third of the weight', () => {
     const side = fc.array(fc.boolean(), { minLength: 40, maxLength: 40 });
     fc.assert(
       fc.property(members, side, side, (all, left, right) => {
@@ -279,7 +279,7 @@ describe('votes', () => {
 });
 
 describe('persistence and metrics', () => {
-  it('is restored exactly, and from nothing but its own encoding', () => {
+  it('round-trips its state, and rejects other encodings', () => {
     fc.assert(
       fc.property(members, (all) => {
         const system = systemOf(all);
@@ -307,7 +307,7 @@ describe('persistence and metrics', () => {
     );
   });
 
-  it('is refused when damaged in a way that changes a sum', () => {
+  it('rejects corrupt state whose totals are inconsistent', () => {
     const system = systemOf([1n, 2n, 3n].map((stake) => ({ stake, reputation: 5, uptime: 5 })));
     system.calculateWeights();
     const bytes = system.encode();
@@ -354,7 +354,7 @@ describe('persistence and metrics', () => {
     ).toBe(false);
   });
 
-  it('counts under the names of the metrics', () => {
+  it('reports its counters under the documented metric names', () => {
     let seconds = 0;
     const system = new WeightedVotingSystem({}, { stopwatch: () => (seconds += 0.5) });
     system.registerNode('a', 5000n);

@@ -231,7 +231,7 @@ describe('round trips are exact', () => {
 });
 
 describe('encodings are canonical', () => {
-  it('`__proto__` is no key: an object with it does not arrive', () => {
+  it('`__proto__` is rejected as an object key', () => {
     const value = JSON.parse('{"__proto__":{"polluted":true}}') as Record<string, never>;
     expect(() => decodeValue(encoded((w) => encodeValue(w, value)))).toThrow(RangeError);
   });
@@ -306,25 +306,22 @@ describe('bounds', () => {
     expect(() => writer.bytes(new Uint8Array(40))).toThrow(RangeError);
   });
 
-  it.each([10, 5_000_000])(
-    '%i bytes that were taken stay as they were, and the writer goes on without them',
-    (size) => {
-      const writer = new AbiWriter(8 * MAX, 16);
-      writer.bytes(new Uint8Array(size).fill(1));
-      const taken = writer.take();
-      const copy = taken.slice();
-      writer.bytes(new Uint8Array(size).fill(2));
-      expect(Buffer.compare(taken, copy)).toBe(0);
-      expect(writer.length).toBe(copy.length);
-      // A reply goes to another thread with the writer's own buffer.
-      structuredClone(writer.buffer, { transfer: [writer.buffer] });
-      writer.reset();
-      writer.byte(3);
-      expect(writer.written()).toEqual(Uint8Array.of(3));
-    },
-  );
+  it.each([10, 5_000_000])('%i bytes taken from a writer are not modified by later writes', (size) => {
+    const writer = new AbiWriter(8 * MAX, 16);
+    writer.bytes(new Uint8Array(size).fill(1));
+    const taken = writer.take();
+    const copy = taken.slice();
+    writer.bytes(new Uint8Array(size).fill(2));
+    expect(Buffer.compare(taken, copy)).toBe(0);
+    expect(writer.length).toBe(copy.length);
+    // A reply goes to another thread with the writer's own buffer.
+    structuredClone(writer.buffer, { transfer: [writer.buffer] });
+    writer.reset();
+    writer.byte(3);
+    expect(writer.written()).toEqual(Uint8Array.of(3));
+  });
 
-  it('nesting is limited on both sides', () => {
+  it('nesting depth is limited when encoding and decoding', () => {
     let deep: unknown = 0;
     for (let i = 0; i < 40; i++) deep = [deep];
     expect(() => encoded((w) => encodeValue(w, deep))).toThrow(RangeError);
@@ -332,7 +329,7 @@ describe('bounds', () => {
     expect(() => decodeValue(bytes)).toThrow(RangeError);
   });
 
-  it('a durable key is at most 256 long', () => {
+  it('the length of a durable key is limited to 256', () => {
     const effects = (length: number): Effects => ({
       ...noEffects(),
       persist: [{ token: 1, sync: true, writes: [{ op: 'delete', key: 'k'.repeat(length) }] }],
@@ -353,7 +350,7 @@ describe('strictness', () => {
     expect(() => encoded((w) => encodeInputs(w, { now: 0, inputs: [{ t: 'durable', token }] }))).toThrow(RangeError);
   });
 
-  it('text with a lone surrogate is refused, so is UTF-8 in another than the shortest form', () => {
+  it('rejects lone surrogates and overlong UTF-8', () => {
     expect(() => encoded((w) => w.text('a\ud800'))).toThrow(RangeError);
     expect(() => encoded((w) => w.text('\udc00a'))).toThrow(RangeError);
     for (const bad of [
@@ -380,7 +377,7 @@ describe('strictness', () => {
     );
   });
 
-  it('decoded inputs share nothing with the buffer they came in', () => {
+  it('decoded inputs do not alias their source buffer', () => {
     const bytes = encoded((w) =>
       encodeInputs(w, { now: 1, inputs: [{ t: 'message', from: 'a', bytes: Uint8Array.of(1, 2, 3) }] }),
     );

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { afterIn, extended, NEW_SESSION, type Position } from '../src/index.ts';
 
-it('a session token begins anew with each epoch, whose start includes all that was before', () => {
+it('a session token resets with each epoch, whose initial state includes all earlier writes', () => {
   const at = (epoch: number, counter: number): Position<'causal'> => ({
     class: 'causal',
     epoch,

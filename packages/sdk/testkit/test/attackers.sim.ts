@@ -24,7 +24,7 @@ describe('Byzantine attackers are effective', () => {
   });
 });
 
-describe('attackers that only withhold, delay, repeat or babble', () => {
+describe('attackers that only withhold, delay, replay or send garbage', () => {
   it.each([
     'silent',
     'delaying',
@@ -41,7 +41,7 @@ describe('attackers that only withhold, delay, repeat or babble', () => {
   });
 });
 
-it.each(NAMES)('%s differs from an honest node in what it does', (name) => {
+it.each(NAMES)('%s behaves differently from an honest node', (name) => {
   const base = { plugin: toySynod(), nodes: 4, seed: 1, faults: 'none', duration: 700_000 } as const;
   const attacked = runSimulation({ ...base, attackers: [ATTACKERS[name]] });
   expect(attacked.hash).not.toBe(runSimulation(base).hash);
@@ -85,7 +85,7 @@ function signing() {
   };
 }
 
-it('mutating asks for good signatures under its lies', () => {
+it('the mutating attacker signs its altered messages validly', () => {
   const { plugin, message } = signing();
   const node = ATTACKERS.mutating.wrap(plugin).create(init, new Map());
   const asked = Array.from({ length: 200 }, (_, i) => node.step(i, [{ t: 'time' }]).crypto[0] as CryptoRequest);
@@ -94,7 +94,7 @@ it('mutating asks for good signatures under its lies', () => {
   expect(lies.every((request) => request.message.length === message.length)).toBe(true);
 });
 
-it('twins tell their halves apart: no peer hears both within one split', () => {
+it('twins split their peers, so that no peer hears both during one split', () => {
   const node = ATTACKERS.equivocating.wrap(toySynod()).create(init, new Map());
   const first = node.step(30_000, [{ t: 'time' }]);
   const heard = new Map<string, number>();
@@ -107,7 +107,7 @@ it('twins tell their halves apart: no peer hears both within one split', () => {
   ).toEqual([['0/'], ['1/']]);
 });
 
-it('twins that do not hide are heard by all', () => {
+it('twins without a split are heard by all peers', () => {
   const node = ATTACKERS['double-voting'].wrap(toySynod()).create(init, new Map());
   const first = node.step(30_000, [{ t: 'time' }]);
   const said = (to: string) => first.send.filter((send) => send.to === to).length;
@@ -139,7 +139,7 @@ function numbersSaid(name: AttackerName, what: 'time' | 'steps', every: number):
   ).flat();
 }
 
-it('forking goes back to an earlier state, and its tokens go on', () => {
+it('the forking attacker reverts to an earlier state and keeps issuing new tokens', () => {
   const said = numbersSaid('forking', 'steps', 10_000);
   expect(said.some((steps, i) => i > 0 && steps <= said[i - 1]!)).toBe(true);
   const node = ATTACKERS.forking.wrap(saying('steps')).create(init, new Map());
@@ -147,7 +147,7 @@ it('forking goes back to an earlier state, and its tokens go on', () => {
   expect(tokens.every((token, i) => i === 0 || token > tokens[i - 1]!)).toBe(true);
 });
 
-it('future-round and increasing-view live ahead of the true time, and never go back', () => {
+it('the future-round and increasing-view attackers run ahead of real time, monotonically', () => {
   for (const name of ['future-round', 'increasing-view'] as const) {
     const said = numbersSaid(name, 'time', 10_000);
     expect(said.every((time, i) => time >= i * 10_000 && (i === 0 || time >= said[i - 1]!))).toBe(true);
@@ -157,7 +157,7 @@ it('future-round and increasing-view live ahead of the true time, and never go b
   expect(fast.nextDeadline()).toBeLessThan(400);
 });
 
-it('withholding has spells in which nobody, or one friend only, hears anything', () => {
+it('the withholding attacker has periods in which it sends to at most one peer', () => {
   const plugin = { ...saying('steps') };
   const node = ATTACKERS.withholding.wrap(plugin).create(init, new Map());
   const counts = Array.from({ length: 300 }, (_, i) => node.step(i * 10_000, [{ t: 'time' }]).send.length);
@@ -165,7 +165,7 @@ it('withholding has spells in which nobody, or one friend only, hears anything',
   expect(Math.max(...counts)).toBeGreaterThan(5);
 });
 
-it('oversized says what is too long, or claims to be', () => {
+it('the oversized attacker sends messages that are too long or claim to be', () => {
   const node = ATTACKERS.oversized.wrap(saying('steps')).create(init, new Map());
   const said = Array.from({ length: 400 }, (_, i) => node.step(i * 10_000, [{ t: 'time' }]).send).flat();
   expect(said.some(({ bytes }) => bytes.length === 1 << 20)).toBe(true);

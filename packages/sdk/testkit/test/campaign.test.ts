@@ -25,15 +25,15 @@ function withFaults(numerator: number, denominator: number, minNodes: number): M
 
 const sizeOf = ({ nodes, members }: CampaignRun['options']) => nodes ?? members!.length;
 
-describe('what a seed stands for', () => {
+describe('the scenario of a seed', () => {
   const runs = Array.from({ length: 200 }, (_, i) => campaignRun(options, i + 1));
 
-  it('is drawn from the seed alone', () => {
+  it('depends only on the seed', () => {
     const plain = (seed: number) => JSON.stringify(campaignRun(options, seed));
     expect(plain(7)).toBe(plain(7));
   });
 
-  it('takes in every size and mix, and no attackers where none are declared', () => {
+  it('covers every size and fault mix, with attackers only for Byzantine mechanisms', () => {
     expect(new Set(runs.map((one) => sizeOf(one.options)))).toEqual(new Set([3, 5]));
     expect(new Set(runs.map(({ mix }) => mix))).toEqual(new Set(['swarm', 'bad network', 'restarts', 'no faults']));
     expect(runs.filter(({ options: run }) => run.attackers !== undefined)).toEqual([]);
@@ -49,7 +49,7 @@ describe('what a seed stands for', () => {
     }
   });
 
-  it('gives some seeds unequal weights, where there are weights, and any attackers are within the bound by weight', () => {
+  it('sometimes has unequal weights if they are supported, and keeps attackers within the weight bound', () => {
     const plugin = withFaults(1, 3, 4);
     const { capabilities } = plugin.descriptor;
     const descriptor = { ...plugin.descriptor, capabilities: { ...capabilities, weights: true } };
@@ -66,7 +66,7 @@ describe('what a seed stands for', () => {
     }
   });
 
-  it('lets some seeds draw a variant that their size allows, and leaves the others as they are', () => {
+  it('sometimes uses a variant that is valid for its size, and is otherwise unchanged', () => {
     const validateConfig = ({ mode }: Readonly<Record<string, unknown>>, nodes: number) =>
       mode === 'five' && nodes < 5 ? [{ key: 'mode', allowed: '', reason: '' }] : [];
     const plugin = { ...options.plugin, validateConfig };
@@ -83,13 +83,16 @@ describe('what a seed stands for', () => {
     [1, 3, 4, 2, 7],
     [1, 5, 4, 1, 6],
     [1, 3, 9, 1, 9],
-  ])('needs, below %i of %i and with at least %i nodes, for %i faulty ones %i in all', (n, d, least, f, size) => {
-    expect(sizeWithFaulty({ plugin: withFaults(n, d, least) }, f)).toBe(size);
-  });
+  ])(
+    'with a fault bound below %i/%i and at least %i nodes, %i faulty nodes need %i nodes in total',
+    (n, d, least, f, size) => {
+      expect(sizeWithFaulty({ plugin: withFaults(n, d, least) }, f)).toBe(size);
+    },
+  );
 });
 
-describe('which faults can happen', () => {
-  it('are all, but for a lost disk where nobody may be lost', () => {
+describe('the possible faults', () => {
+  it('include every kind, except disk loss if no node may be lost', () => {
     const least = { numerator: 0, denominator: 1 };
     const { descriptor } = options.plugin;
     const plugin = {
@@ -104,7 +107,7 @@ describe('which faults can happen', () => {
 });
 
 describe('a campaign', () => {
-  it('adds up to the same in one part or in several', () => {
+  it('gives the same totals whether it runs in one part or several', () => {
     const parts = [runCampaign(options, 1, 2), runCampaign(options, 3, 1), runCampaign(options, 4, 2)];
     const whole = runCampaign(options, 1, 5);
     expect(parts.reduce((sum, part) => addTotals(sum, part))).toEqual(whole);
@@ -112,7 +115,7 @@ describe('a campaign', () => {
     expect(whole.events).toBeGreaterThan(5000);
   });
 
-  it('ends at the first broken promise, and names it', () => {
+  it('stops at the first violation and reports it', () => {
     const totals = runCampaign({ ...options, plugin: toySynod('delivers-twice') }, 1, 20);
     expect(totals.broken).toMatchObject({ seed: totals.seeds, violation: { check: 'order' } });
     expect(totals.seeds).toBeLessThan(20);
@@ -120,7 +123,7 @@ describe('a campaign', () => {
 });
 
 describe('coverage', () => {
-  it('counts the runs that met a situation, and names what was never met', () => {
+  it('counts the runs that reached each goal, and lists the goals never reached', () => {
     const sometimes = [
       { name: 'a second round', seen: (node: { status: { term: number } | null }) => (node.status?.term ?? 0) > 1 },
       { name: 'a blue moon', seen: () => false },
@@ -131,7 +134,7 @@ describe('coverage', () => {
     expect(unmet({ ...options, sometimes }, totals)).not.toContain('a second round');
   });
 
-  it('wants what the capabilities promise, and every kind of fault', () => {
+  it('requires the goals that the capabilities imply, and every kind of fault', () => {
     const none: CampaignTotals = { ...runCampaign(options, 1, 1), faults: {}, coverage: {} };
     const { descriptor } = options.plugin;
     const capabilities = { ...descriptor.capabilities, leader: true, snapshot: 'log', stop: 'stop-sign' } as const;

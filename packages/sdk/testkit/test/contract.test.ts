@@ -59,7 +59,7 @@ const instead =
   });
 const isStop = (inputs: readonly Input<G>[]) => inputs.some((input) => input.t === 'stop');
 
-describe('a driver holds a mechanism to its contract', () => {
+describe('the driver reports contract violations', () => {
   it.each<[string, ViolationKind, RegExp, Spoil]>([
     [
       'throwing',
@@ -103,7 +103,7 @@ describe('a driver holds a mechanism to its contract', () => {
       }),
     ],
     [
-      'a gate on nothing',
+      'a gate on an unknown token',
       'contract',
       /made a message wait for token 12345/,
       (effects) => ({
@@ -139,7 +139,7 @@ describe('a driver holds a mechanism to its contract', () => {
       }),
     ],
     [
-      'an answer to nobody',
+      'an outcome for an unknown ticket',
       'ticket',
       /ticket 424242, which is not pending/,
       (effects) => ({
@@ -148,19 +148,19 @@ describe('a driver holds a mechanism to its contract', () => {
       }),
     ],
     [
-      'values for a proposal',
+      'a values outcome for a proposal',
       'contract',
       /answered proposal \d+ with values/,
       instead({ kind: 'values', position, values: [] }, 'committed'),
     ],
     [
-      'committed for a read',
+      'a committed outcome for a read',
       'contract',
       /answered read \d+ with committed/,
       instead({ kind: 'committed', position }, 'values'),
     ],
     [
-      'unsupported for what is on offer',
+      'an unsupported outcome for a declared capability',
       'contract',
       /as unsupported, although/,
       instead({ kind: 'rejected', reason: 'unsupported', retryable: false, hint: null }, 'committed'),
@@ -175,7 +175,7 @@ describe('a driver holds a mechanism to its contract', () => {
     expect(violationOf(spoiled(spoil))).toMatchObject({ kind, message: expect.stringMatching(message) });
   });
 
-  it('a deadline that is no number', () => {
+  it('a deadline that is not a number', () => {
     const plugin = spoiled(
       (effects) => effects,
       () => 1.5,
@@ -186,7 +186,7 @@ describe('a driver holds a mechanism to its contract', () => {
     });
   });
 
-  it('a flood', () => {
+  it('an unbounded message flood', () => {
     const echo: Spoil = (effects) => ({ ...effects, send: [{ to: 'all', bytes: new Uint8Array(1), lane: 'control' }] });
     expect(violationOf(spoiled(echo), { maxEvents: 20_000 })).toMatchObject({
       kind: 'liveness',
@@ -194,7 +194,7 @@ describe('a driver holds a mechanism to its contract', () => {
     });
   });
 
-  it('no recovery', () => {
+  it('no recovery after the faults end', () => {
     const deaf = spoiled((effects) => ({ ...effects, send: [] }));
     expect(violationOf(deaf)).toMatchObject({
       kind: 'liveness',
@@ -225,7 +225,7 @@ describe('sealing', () => {
   };
   const KEEP = (effects: Effects<G>) => effects;
 
-  it('is accepted when every node seals the same', () => {
+  it('is accepted when all nodes seal identically', () => {
     expect(
       violationOf(
         withSeal(() => sealed()),
@@ -235,9 +235,14 @@ describe('sealing', () => {
   });
 
   it.each<[string, ViolationKind, RegExp, MechanismPlugin<G>]>([
-    ['different signs', 'agreement', /different stop signs/, withSeal((self) => sealed(self === 'n1' ? [1] : [2]))],
     [
-      'different places',
+      'different stop signs',
+      'agreement',
+      /different stop signs/,
+      withSeal((self) => sealed(self === 'n1' ? [1] : [2])),
+    ],
+    [
+      'different final positions',
       'agreement',
       /sealed at .*"n\d" at/,
       withSeal((self) => sealed([7, 7, 7], self === 'n1' ? 1 : 2)),
@@ -252,7 +257,7 @@ describe('sealing', () => {
       ),
     ],
     [
-      'values as the answer to a stop',
+      'a values outcome for a stop request',
       'contract',
       /answered a stop request with values/,
       spoiled((effects, inputs) =>
@@ -265,7 +270,7 @@ describe('sealing', () => {
       ),
     ],
     [
-      'a delivery afterwards',
+      'a delivery after the seal',
       'order',
       /delivered a decision after it had sealed/,
       withSeal(
@@ -291,7 +296,7 @@ describe('sealing', () => {
     expect(violationOf(plugin, { seal: true })).toMatchObject({ kind, message: expect.stringMatching(message) });
   });
 
-  it('is refused: nobody seals', () => {
+  it('is refused: no node seals', () => {
     expect(violationOf(toySynod(), { seal: true })).toMatchObject({
       kind: 'liveness',
       message: expect.stringMatching(/sealing.*did not seal/),

@@ -26,14 +26,14 @@ function wordy(
 }
 
 describe('declared cost', () => {
-  it('is kept by the toy, which asks everybody twice and tells everybody', () => {
+  it('is met by the toy protocol, which uses two request rounds and one broadcast', () => {
     expect(costProblem({ duration: 1_000_000, plugin: wordy((effects) => effects), costSlack: 3 }, 3)).toBeNull();
   });
 
   /** What the toy takes for garbage. */
   const noise = (length: number) => ({ to: 'all', bytes: new Uint8Array(length), lane: 'bulk' }) as const;
 
-  it('is broken by more messages per decision than it says', () => {
+  it('is violated by more messages per decision than declared', () => {
     const plugin = wordy((effects, peers) => {
       const more = effects.deliver.flatMap(() => Array.from({ length: peers * peers }, () => noise(1)));
       return { ...effects, send: [...effects.send, ...more] };
@@ -43,7 +43,7 @@ describe('declared cost', () => {
     );
   });
 
-  it('is broken by messages that grow with n', () => {
+  it('is violated by message sizes that grow with n', () => {
     const plugin = wordy((effects, peers) => {
       const more = effects.deliver.map(() => noise(200 * peers));
       return { ...effects, send: [...effects.send, ...more] };

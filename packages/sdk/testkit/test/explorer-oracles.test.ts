@@ -43,7 +43,7 @@ describe('causal', () => {
     expect(oracle.check('n1', 0, event('n1', 1, {}, 1))).toBe(0);
   });
 
-  it('reads show what nobody replaced, and nothing else', () => {
+  it('requires reads to return exactly the values that are not overwritten', () => {
     const oracle = begun();
     oracle.check('n1', 0, event('n2', 1, { n1: 1 }, 2));
     const read = (...tickets: number[]) => {
@@ -64,14 +64,14 @@ describe('convergent', () => {
   };
   const fresh = () => new ConvergentPathOracle((n) => convergentOp(['publish'], n));
 
-  it('equal frontiers have equal roots', () => {
+  it('requires equal roots for equal frontiers', () => {
     const compare = (one: Position<'convergent'>, other: Position<'convergent'>) => () =>
       fresh().compare(new Map(Object.entries({ n1: one, n2: other })));
     expect(compare(position('a', 1), position('b', 2))).not.toThrow();
     expect(compare(position('a', 1), position('b', 1))).toThrow('hold the same updates n1:1');
   });
 
-  it('equal states are read alike, and nothing is delivered twice', () => {
+  it('requires equal reads for equal states, and no duplicate delivery', () => {
     const oracle = fresh();
     const read = (value: number) => {
       const { ticket } = oracle.read() as { readonly ticket: number };
@@ -95,7 +95,7 @@ describe('approximate', () => {
     return delivering<'approximate'>({ class: 'approximate', epoch: 1, round, epsilon: 1 }, bytes);
   };
 
-  it('outputs are close, between the readings, and never go back', () => {
+  it('requires outputs that are close, within the range of the readings and in agreement order', () => {
     const oracle = new ApproximatePathOracle(space, 2);
     oracle.propose(0);
     oracle.check('n1', 0, output(1, 0));

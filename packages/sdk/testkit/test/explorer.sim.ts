@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { explore } from '../src/consensus.ts';
 import { toySynod } from './fixtures/toy-synod.ts';
 
-it('a small world of the correct toy, completely', () => {
+it('explores a small scenario of the correct toy protocol exhaustively', () => {
   const report = explore({ plugin: toySynod(), nodes: 3, proposers: [0, 1], budget: { proposals: 1, timeouts: 0 } });
   expect(report).toMatchObject({ complete: true, violation: null });
   expect(report.states).toBeGreaterThan(5000);
@@ -13,7 +13,7 @@ it.each(['ignores-accepted-value', 'accepts-below-promise'] as const)('needs an 
   expect(report.violation?.kind).toBe('agreement');
 });
 
-it('links that keep their order make the same world smaller, and hide no bug that needs no overtaking', () => {
+it('FIFO links reduce the state space and still expose bugs that need no reordering', () => {
   const world = { nodes: 3, proposers: [0, 1], budget: { proposals: 1, timeouts: 0 } };
   const [any, links] = (['any', 'links'] as const).map((order) => explore({ ...world, plugin: toySynod(), order }));
   expect(links).toMatchObject({ complete: true, violation: null });

@@ -17,7 +17,7 @@ function wayTo(
 }
 
 describe('the explorer', () => {
-  it('finds a planted bug by a shortest way', () => {
+  it('finds a planted bug by a shortest path', () => {
     const plugin = toySynod('commit-without-quorum');
     const { violation } = explore({ plugin, nodes: 3, proposers: [0, 1], budget: { proposals: 2, timeouts: 0 } });
     expect(violation?.kind).toBe('agreement');
@@ -26,12 +26,12 @@ describe('the explorer', () => {
     expect(violation!.path.length).toBeLessThan(12);
   });
 
-  it('holds states to rules of the mechanism', () => {
+  it('checks the invariants of the mechanism in every state', () => {
     const way = wayTo({ timeouts: 0 }, (node) => node.status?.detail['pending'] !== 0);
     expect(way).toEqual(['start', 'a client proposes to node n1']);
   });
 
-  it('branches on crashes, losses and time-outs as far as the budget goes', () => {
+  it('branches on crashes, losses and timeouts within the budget', () => {
     expect(wayTo({ crashes: 1, timeouts: 0 }, (node) => node.incarnation > 1)).toEqual(['start', 'node n1 crashes']);
     expect(wayTo({ timeouts: 1, proposals: 0 }, (node) => node.mechanism!.nextDeadline()! > 30_000)).toHaveLength(2);
     const lossless = explore({ plugin: toySynod(), nodes: 2, proposers: [0], budget: { timeouts: 0 } });
@@ -40,7 +40,7 @@ describe('the explorer', () => {
     expect(lossy.states).toBeGreaterThan(lossless.states);
   });
 
-  it('searches worlds whose heartbeats arrive at once, until a node is muted', () => {
+  it('delivers heartbeats immediately, if configured, until a node is muted', () => {
     const heard = (atOnce: string[], mutes: number) =>
       explore({ plugin: toySynod(), nodes: 2, proposers: [0], atOnce, budget: { timeouts: 0, mutes } });
     const [branching, prompt] = [heard([], 0), heard(['Prepare'], 0)];
@@ -56,7 +56,7 @@ describe('the explorer', () => {
     expect((all.states - 1) / 3).toBe(one.states - 1);
   });
 
-  it('lets a member lie, which what only bears crashes does not survive', () => {
+  it('finds that a Byzantine member breaks a protocol that tolerates only crashes', () => {
     const search = (lies: number) =>
       explore({ plugin: toySynod(), nodes: 3, proposers: [0], order: 'prompt', budget: { timeouts: 0, lies } });
     expect(search(0)).toMatchObject({ complete: true, violation: null });
@@ -67,7 +67,7 @@ describe('the explorer', () => {
     ).toHaveLength(1);
   });
 
-  it('lets nothing become durable by itself while a crash may still come', () => {
+  it('makes no write durable implicitly while a crash is still possible', () => {
     const decided = (node: NodeView, all: readonly NodeView[]) =>
       node.status?.position != null && all.every(({ incarnation }) => incarnation === 1);
     expect(
@@ -76,7 +76,7 @@ describe('the explorer', () => {
     expect(wayTo({ timeouts: 0 }, decided).some((action) => action.endsWith('flushes'))).toBe(false);
   });
 
-  it('finds what needs one late message, and nothing where all are prompt', () => {
+  it('finds a bug that needs one late message, and none without late messages', () => {
     const world = { plugin: toySynod('commit-without-quorum'), nodes: 3, order: 'prompt', proposers: [0, 1] } as const;
     const prompt = explore({ ...world, budget: { proposals: 2, timeouts: 0 } });
     expect(prompt).toMatchObject({ complete: true, granted: 2, violation: null });
@@ -85,7 +85,7 @@ describe('the explorer', () => {
     expect(violation!.path.filter((action) => action.startsWith('delay a message'))).toHaveLength(1);
   });
 
-  it('stops at its limit and says that it has not seen everything', () => {
+  it('stops at its state limit and reports an incomplete search', () => {
     const report = explore({ plugin: toySynod(), nodes: 3, maxStates: 100 });
     expect(report).toMatchObject({ states: 100, complete: false, violation: null });
   });

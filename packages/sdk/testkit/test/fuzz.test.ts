@@ -20,18 +20,18 @@ function withStep(change: (step: Step) => Step): MechanismPlugin<'total-order'> 
   return { ...toy, create: (init, image) => wrap(toy.create(init, image)) };
 }
 
-describe('a long feed of bad messages', () => {
-  it('leaves the toy as it should', () => {
+describe('the fuzzer', () => {
+  it('finds no problem in the correct toy protocol', () => {
     expect(fuzz({ plugin: toySynod() }, 1000, 1, NO_TIME_LIMIT)).toMatchObject({ inputs: 1000, problem: null });
   });
 
-  it('finds what throws', () => {
+  it('reports an exception', () => {
     expect(fuzz({ plugin: toySynod('throws-on-garbage') }, 3000, 1, NO_TIME_LIMIT).problem).toMatch(
       /^Message 0x[0-9a-f]* from node "\w+" caused an exception: /,
     );
   });
 
-  it('finds what keeps messages without a bound', () => {
+  it('reports unbounded memory growth', () => {
     const kept: Uint8Array[] = [];
     const limits = { ...NO_TIME_LIMIT, growth: 8 << 20 };
     const hoard = withStep((step) => (now, inputs) => {
@@ -43,7 +43,7 @@ describe('a long feed of bad messages', () => {
     );
   });
 
-  it('finds what takes long', () => {
+  it('reports a step that exceeds the CPU time limit', () => {
     let calls = 0;
     let user = 0;
     const cpuClock = vi

@@ -36,14 +36,14 @@ describe('a golden script', () => {
     expect(script).toMatch(/\nn2: [^\n]+\n$/);
   });
 
-  it('comes out the same when it is run again, and new commands need no output yet', () => {
+  it('is unchanged by a rerun, and accepts new commands without output', () => {
     expect(replayScript(script, 'toy.txt', options)).toBe(script);
     const longer = replayScript(`${script}\npending\n`, 'toy.txt', options);
     expect(longer.startsWith(script.trimEnd())).toBe(true);
     expect(replayScript(longer, 'toy.txt', options)).toBe(longer);
   });
 
-  it('comes out different when the mechanism does something else', () => {
+  it('changes when the behaviour of the mechanism changes', () => {
     expect(replayScript(script, 'toy.txt', { plugin: toySynod('acknowledges-early') })).not.toBe(script);
   });
 
@@ -55,11 +55,11 @@ describe('a golden script', () => {
     ['propose n1 "a', 'toy.txt:3: A quotation mark is not closed'],
     ['show some', 'show command takes "all" or "outcomes"'],
     ['cluster n1 n2 n3 colour=red', 'has no nodes or an invalid configuration'],
-  ])('says where it cannot be run: %s', (command, message) => {
+  ])('reports the location of an error: %s', (command, message) => {
     expect(() => replay('cluster n1 n2 n3', '', command)).toThrow(message);
   });
 
-  it('begins with a cluster', () => {
+  it('must begin with a cluster command', () => {
     expect(() => replay('propose n1 "a"')).toThrow('must begin with a cluster command');
   });
 });
@@ -67,7 +67,7 @@ describe('a golden script', () => {
 describe('commands', () => {
   const asked = ['propose n1 "a"', 'advance 20ms'];
 
-  it('deliver one message, or all; drop; list what is under way', () => {
+  it('deliver one or all messages, drop messages and list those in flight', () => {
     const waiting = last(...asked, 'pending')
       .trimEnd()
       .split('\n');
@@ -79,7 +79,7 @@ describe('commands', () => {
     expect(last('deliver n1->n2')).toBe('nothing is under way there');
   });
 
-  it('cut and heal; what was under way across the cut is lost', () => {
+  it('partition and heal the network, losing messages in flight across the partition', () => {
     const [from] = last(...asked, 'pending').split(' ');
     const others = ['n1', 'n2', 'n3'].filter((id) => id !== from);
     expect(last(...asked, `partition ${from} | ${others.join(' ')}`, 'pending')).not.toContain(`${from} ->`);
@@ -87,14 +87,14 @@ describe('commands', () => {
     expect(last(`partition n1`, 'heal', 'propose n1 "a"', 'run 100ms')).not.toMatch(/\(cut: /);
   });
 
-  it('cut one link; heal brings it back', () => {
+  it('cut and heal a single link', () => {
     const cut = last('cut n1 n3', ...asked, 'run 100ms');
     expect(cut).toMatch(/n1 -> (all|n3): .*\(cut: n3\)/);
     expect(cut).not.toMatch(/\(cut: [^)]*n2/);
     expect(last('cut n1 n3', 'heal', ...asked, 'run 100ms')).not.toContain('(cut:');
   });
 
-  it('crash and restart from what was flushed; hold a disk back', () => {
+  it('crash a node, restart it from flushed state and stall a disk', () => {
     expect(last('crash n1', 'status n1')).toBe('n1: down');
     expect(last('propose n1 "a"', 'run 100ms', 'crash n1', 'restart n1')).toMatch(
       /^n1 starts from \d+ records, applied 1/,
@@ -104,19 +104,19 @@ describe('commands', () => {
     expect(last('hold-disk n1', 'propose n2 "a"', 'run 60ms', 'sync n1')).toMatch(/n1 -> n2: Promise/);
   });
 
-  it('show only what application and clients see', () => {
+  it('can restrict the output to what the application and clients see', () => {
     const outcomes = last('show outcomes', 'propose n2 "a"', 'run 100ms');
     expect(outcomes).toContain('n3 delivers 1 "a"');
     expect(outcomes).not.toMatch(/->|writes|gets from/);
   });
 
-  it('read, suspect, stop: each is an input of its own', () => {
+  it('send read, suspect and stop as separate inputs', () => {
     expect(last('read n1')).toMatch(/^n1 is asked #1: read linearizable/);
     expect(last('suspect n1 n2')).toBe('n1 suspects n2: phi 12');
     expect(last('stop n1')).toMatch(/^n1 is asked #1: end the epoch/);
   });
 
-  it('a script that never ends is a mistake', () => {
+  it('a script that does not terminate is an error', () => {
     expect(() => replay('cluster n1 n2 n3', 'run 1000s')).toThrow('more than 2000 events');
   });
 });

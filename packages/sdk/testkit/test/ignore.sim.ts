@@ -16,9 +16,9 @@ function caught(bug: Bug): SimulationOptions<'total-order'> & { seed: number } {
   throw new Error(`${bug} was not seen`);
 }
 
-describe('a check that is switched off', () => {
+describe('a disabled check', () => {
   it.each(BUGS.filter((bug) => !UNSEEN_IN_RUNS.includes(bug) && !TRAPPED.includes(bug)))(
-    'finds nothing, and the run goes on: %s',
+    'reports no violation and lets the run continue: %s',
     (bug) => {
       const options = caught(bug);
       const { check } = runSimulation(options).violation!;
@@ -29,7 +29,7 @@ describe('a check that is switched off', () => {
     },
   );
 
-  it('may be one invariant by its name, and the others stay', () => {
+  it('can be a single named invariant, leaving the others enabled', () => {
     const never = (name: string): Invariant => ({ name, start: () => () => 'no' });
     const options = { plugin: toySynod(), nodes: 3, seed: 1, invariants: [never('first'), never('second')] };
     expect(runSimulation(options).violation).toMatchObject({ check: 'invariant: first', message: 'first: no' });
@@ -38,7 +38,7 @@ describe('a check that is switched off', () => {
     expect(runSimulation({ ...options, ignore: both }).violation).toBeNull();
   });
 
-  it('stays off for that run only', () => {
+  it('is disabled for that run only', () => {
     const options = caught('delivers-twice');
     runSimulation({ ...options, ignore: VIOLATION_KINDS });
     expect(runSimulation(options).violation?.check).toBe('order');

@@ -19,11 +19,11 @@ it.each<[string, (disk: MemoryDisk) => void]>([
   ['another name', (one) => one.rename('/a/one', '/a/two')],
   ['another target', (one) => (one.remove('/a/link'), one.makeLink('two', '/a/link'))],
   ['an empty folder', (one) => one.makeDirectory('/b', 0o755)],
-])('a disk in memory has another fingerprint with %s', (_, change) => {
+])('a memory disk has a different fingerprint with %s', (_, change) => {
   expect(disk(change).fingerprint()).not.toBe(disk().fingerprint());
 });
 
-it('a disk in memory has the fingerprint of one that looks the same', async () => {
+it('memory disks with equal contents have equal fingerprints', async () => {
   const synced = disk();
   await synced.sync(['/', '/a', '/a/one']);
   expect(synced.fingerprint()).toBe(disk().clone().fingerprint());

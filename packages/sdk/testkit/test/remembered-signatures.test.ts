@@ -6,7 +6,7 @@ const [mine, other] = [generateKeyPairSync('ed25519'), generateKeyPairSync('ed25
 const read = ({ publicKey }: typeof mine) =>
   createPublicKey({ key: publicKey.export({ format: 'der', type: 'spki' }), format: 'der', type: 'spki' });
 
-it('a signature that was good is not taken for another message, key or signature', () => {
+it('a cached valid signature does not apply to another message, key or signature', () => {
   onTestFinished(rememberSignatures());
   const [text, signature] = [Buffer.from('a'), sign(null, Buffer.from('a'), mine.privateKey)];
   expect(verify(null, text, { key: read(mine) }, signature)).toBe(true);
@@ -15,7 +15,7 @@ it('a signature that was good is not taken for another message, key or signature
   expect(verify(null, text, { key: read(mine) }, signature.reverse())).toBe(false);
 });
 
-it('reads a key once, until it is told to stop', () => {
+it('parses each key once until caching is disabled', () => {
   const stop = rememberSignatures();
   const isSame = read(mine) === read(mine);
   stop();

@@ -37,13 +37,13 @@ describe('faults', () => {
     for (const other of FAULT_KINDS) expect(report.faults[other] > 0, other).toBe(other === kind);
   });
 
-  it('taking one kind away leaves the strikes of the others as they were', () => {
+  it('removing one kind of fault does not change when the others are injected', () => {
     const strikes = (plan: object) =>
       runSimulation({ plugin: toySynod(), nodes: 4, seed: 8, duration: 2_000_000, faults: plan }).faults;
     expect(strikes({ crash: 3, pause: 2 }).pause).toBe(strikes({ pause: 2 }).pause);
   });
 
-  it('a planned fault that never happens rejects the run', () => {
+  it('a planned fault that is never injected fails the run', () => {
     const quiet = { plugin: toySynod(), nodes: 1, seed: 1, faults: { 'partition-symmetric': 1 } };
     const error = failure(() => simulate(quiet));
     expect([error.code, error.message]).toEqual([
@@ -52,7 +52,7 @@ describe('faults', () => {
     ]);
   });
 
-  it('crashes lose unflushed writes, and the toy survives that', () => {
+  it('crashes lose unflushed writes, and the toy protocol tolerates that', () => {
     let lost = 0;
     for (let seed = 1; seed <= 5; seed++)
       lost += simulate({ plugin: toySynod(), nodes: 3, seed, faults: { 'power-cut': 8, 'slow-disk': 4 } }).faults[
@@ -62,11 +62,11 @@ describe('faults', () => {
   });
 });
 
-describe('options that cannot be run', () => {
+describe('invalid options', () => {
   it.each([
     ['neither nodes nor members', {}],
     ['both', { nodes: 3, members: [{ id: 'a', weight: 1 }] }],
-    ['more attackers than honest nodes leave', { nodes: 1, attackers: [{ name: 'x', wrap: (p: never) => p }] }],
+    ['too many attackers for the cluster size', { nodes: 1, attackers: [{ name: 'x', wrap: (p: never) => p }] }],
     ['a configuration that the plugin refuses', { nodes: 3, config: { colour: 'red' } }],
   ])('%s', (_, options) => {
     expect(failure(() => simulate({ plugin: toySynod(), seed: 1, ...options })).code).toBe('HS-2104');
@@ -81,7 +81,7 @@ describe('a violation', () => {
   }
   const broken = findBroken('commit-without-quorum');
 
-  it('is told with its seed, the faults it needs, the last events and the command to replay it', () => {
+  it('is reported with its seed, the faults it needs, the last events and the replay command', () => {
     const trace = failure(() => simulate({ ...broken, replay: (seed) => `replay --seed ${seed}` })).message;
     expect(trace).toMatch(new RegExp(`^Mechanism "toy-synod" failed the agreement check with seed ${broken.seed} at`));
     expect(trace).toMatch(/Faults needed: .*; 3 nodes/);
@@ -90,20 +90,20 @@ describe('a violation', () => {
     expect(trace).toContain(`Replay: replay --seed ${broken.seed}`);
   });
 
-  it('of a promise that was never kept is told with its beginning, however long ago that was', () => {
+  it('of liveness is reported with the event at which it began, however early', () => {
     const trace = failure(() => simulate(findBroken('forgets-outcome'))).message;
     const [, node] = /acknowledged no write: (n\d)/.exec(trace)!;
     expect(trace).toMatch(new RegExp(`client \\d+ asks node ${node}: `));
   });
 
-  it('shrinks to fewer faults that still show it', () => {
+  it('shrinks to fewer kinds of fault that still reproduce it', () => {
     const { violation } = runSimulation(broken);
     const shrunk = shrink(broken, violation!);
     expect(Object.keys(shrunk.faults as FaultPlan).length).toBeLessThan(Object.keys(swarmPlan(broken.seed)).length);
     expect(runSimulation(shrunk).violation?.check).toBe(violation!.check);
   });
 
-  it('shrinks to fewer strikes, nodes, clients and operations, in a bounded number of runs', () => {
+  it('shrinks to fewer injected faults, nodes, clients and operations, in a bounded number of runs', () => {
     let runs = 0;
     const toy = toySynod('delivers-twice');
     const plugin: typeof toy = {
@@ -123,7 +123,7 @@ describe('a violation', () => {
     expect(runs).toBeLessThan(100);
   });
 
-  it('of an own invariant is reported with its name', () => {
+  it('of a custom invariant is reported with its name', () => {
     const never: Invariant = {
       name: 'rounds stay small',
       start: () => (_nodes, changed) =>

@@ -19,10 +19,10 @@ function traceOf(options: Options): string[] {
   return world.trace.lines.map(({ text }) => text);
 }
 
-describe('a disk that reports an error for a flush', () => {
+describe('a failed flush', () => {
   const options = (seed: number): Options => ({ plugin: toySynod(), nodes: 3, seed, faults: { 'sync-error': 4 } });
 
-  it('stops its node at once; it comes back with what the disk then holds', () => {
+  it('stops its node at once, which restarts from what is on disk', () => {
     const trace = traceOf(options(3));
     const failed = trace.findIndex((text) => text.includes('fsync fails'));
     const node = /n\d/.exec(trace[failed]!)![0];
@@ -32,10 +32,10 @@ describe('a disk that reports an error for a flush', () => {
   });
 });
 
-describe('a record that has rotted', () => {
+describe('a corrupt record', () => {
   const rotten: Options = { plugin: toySynod(), nodes: 5, seed: 2, faults: { 'bit-rot': 9, crash: 2 } };
 
-  it('costs its node, and never more nodes than the declared bound allows', () => {
+  it('takes down its node, but never more nodes than the declared fault bound', () => {
     const trace = traceOf(rotten);
     const lost = trace.filter((text) => text.includes('has a corrupt record')).map((text) => /n\d/.exec(text)![0]);
     expect(lost).toHaveLength(2);
@@ -45,15 +45,15 @@ describe('a record that has rotted', () => {
     }
   });
 
-  it('leaves the others with everything that was acknowledged', () => {
+  it('loses no acknowledged write on the other nodes', () => {
     for (let seed = 1; seed <= 10; seed++) simulate({ ...rotten, seed });
   });
 });
 
-describe('the core that comes back first', () => {
+describe('a quorum that recovers before the other nodes', () => {
   const options: Options = { plugin: toySynod(), nodes: 5, seed: 1, duration: 1_000_000, core: true };
 
-  it('serves and holds all while the others are away, then they return', () => {
+  it('serves requests and has all data until the others return', () => {
     const trace = traceOf(options);
     const away = /^nodes kept down until the core recovers: (.*)$/
       .exec(trace.find((text) => text.includes('kept down'))!)![1]!
@@ -68,7 +68,7 @@ describe('the core that comes back first', () => {
     expect(meanwhile.some((text) => text.includes('recovery: core-settling'))).toBe(true);
   });
 
-  it('shows who claims to bear more than it can', () => {
+  it('exposes a mechanism that overstates its fault tolerance', () => {
     const plugin = toySynod();
     const faults = { ...plugin.descriptor.faults, liveness: { numerator: 1, denominator: 1 } };
     const boastful: MechanismPlugin<'total-order'> = { ...plugin, descriptor: { ...plugin.descriptor, faults } };
@@ -83,10 +83,10 @@ describe('the core that comes back first', () => {
   });
 });
 
-describe('a damaged image', () => {
+describe('a corrupt durable image', () => {
   const captured = capture({ plugin: toySynod() }, 3, 11);
 
-  it('is refused by an error that says so', () => {
+  it('may be rejected with an explicit error', () => {
     const refusing: MechanismPlugin<'total-order'> = {
       ...toySynod(),
       create(init, image) {
@@ -100,15 +100,15 @@ describe('a damaged image', () => {
   });
 
   it.each([
-    ['stumbles at its start', stumble, /create failed with TypeError/],
+    ['throws an unrelated error at startup', stumble, /create failed with TypeError/],
     [
-      'refuses a whole image',
+      'rejects an intact image',
       (): never => {
         throw new RangeError('no');
       },
       /threw on an intact image/,
     ],
-  ])('is no excuse for a mechanism that %s', (name, fail, message) => {
+  ])('fails the check for a mechanism that %s', (name, fail, message) => {
     const plugin: MechanismPlugin<'total-order'> = {
       ...toySynod(),
       create(init, image) {
@@ -120,7 +120,7 @@ describe('a damaged image', () => {
     expect(imageProblem(plugin, captured)).toMatch(message);
   });
 
-  it('is no excuse for a mechanism that starts and stumbles later, or delivers with a gap', () => {
+  it('fails the check for a mechanism that starts but later throws or delivers with a gap', () => {
     const wrap = (step: (effects: ReturnType<ReturnType<typeof toySynod>['create']>['step']) => typeof effects) => {
       const plugin: MechanismPlugin<'total-order'> = {
         ...toySynod(),

@@ -119,7 +119,7 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
       await assertCaughtUp(world, 'e', writer);
     }));
 
-  it('a member whose disk fills up during a checkpoint or a transfer says so, and recovers when there is space', () =>
+  it('a member whose disk fills during a checkpoint or a transfer reports it, and recovers when space is freed', () =>
     inWorld(options, async (world) => {
       const writer = new Writer(world);
       const codes = new Set<string>();

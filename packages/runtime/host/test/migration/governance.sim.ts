@@ -84,7 +84,7 @@ it('ends epochs on its own, and lowers the uptime and reputation of a member tha
   });
 });
 
-it('keeps configured weights until it is enabled, and the ledger through a crash-tolerant mechanism', async () => {
+it('keeps configured weights until governance is enabled, and keeps the stake ledger across a crash-tolerant epoch', async () => {
   const member = (id: NodeId) => ({ publicKey: id, weight: id === 'a' ? 100 : 1 });
   await inWorld({ featureVersion: 2, mechanisms: ['pbft', 'raft'], nodes: FOUR, member }, async (world) => {
     const change = async (target: Parameters<World['migrate']>[0]): Promise<void> => {

@@ -46,13 +46,13 @@ const attacked = (() => {
 })();
 
 describe('accountability beyond the fault bound', () => {
-  it('make honest nodes decide differently by working together', () => {
+  it('colluding nodes make honest nodes decide differently', () => {
     expect(attacked.guilty).toHaveLength(2);
     const { forks, problem } = checkAccountability({ plugin: accusing(attacked.guilty) }, [1]);
     expect({ forks, problem }).toEqual({ forks: 1, problem: null });
   });
 
-  it('are wrong when nobody is convicted, or too few, or somebody honest', () => {
+  it('the check fails if too few nodes or an honest node is convicted', () => {
     expect(checkAccountability({ plugin: accusing([]) }, [1]).problem).toMatch(
       /of the 4 nodes were proven faulty: none/,
     );
@@ -67,7 +67,7 @@ describe('accountability beyond the fault bound', () => {
     expect(checkAccountability({ plugin: framed, namesAfterFork: 'none' }, [1]).problem).toMatch(/against the honest/);
   });
 
-  it('split the honest nodes as the cut does', () => {
+  it('colluding nodes split the honest nodes along the partition', () => {
     expect([...honestHalves(['c', 'a', 'b'])]).toEqual([
       ['a', 0],
       ['b', 0],
@@ -76,7 +76,7 @@ describe('accountability beyond the fault bound', () => {
   });
 });
 
-it('what is overlooked is counted', () => {
+it('ignored violations are counted', () => {
   const options = { plugin: toySynod('delivers-twice'), nodes: 3, seed: 2, duration: 500_000 } as const;
   expect(runSimulation({ ...options, ignore: ['order'] }).overlooked['order']).toBeGreaterThan(1);
   expect(runSimulation({ ...options, plugin: toySynod() }).overlooked).toEqual({});

@@ -44,7 +44,7 @@ describe('the oracle of approximate agreement', () => {
   };
   beforeEach(() => start('hull'));
 
-  it('is silent on an honest history, also when a node misses an agreement and repeats its last one after a crash', () => {
+  it('accepts a correct history, even if a node skips an agreement or repeats its last one after a crash', () => {
     const [one, two] = [input('a', 1, 1), input('b', 3, 1)];
     oracle.deliver(w.a, output(1, 2, 1));
     oracle.committed(one, w.a, position(1));
@@ -64,7 +64,7 @@ describe('the oracle of approximate agreement', () => {
     expect(oracle.decisions).toBe(3);
   });
 
-  it('takes the origin for a member whose first reading may not have taken part', () => {
+  it('assumes the origin for a member whose first reading may not have been used', () => {
     input('a', 1, 1);
     oracle.deliver(w.a, output(1, 0.5, 0.5));
     const [one, two] = [input('a', 1, 1), input('b', 3, 1)];
@@ -112,7 +112,7 @@ describe('the oracle of approximate agreement', () => {
         oracle.deliver(w.b, output(1, 0.5, 2.01));
       },
     ],
-    ['an output that is no number', 'validity', () => oracle.deliver(w.a, output(1, Number.NaN, 0))],
+    ['an output that is not a number', 'validity', () => oracle.deliver(w.a, output(1, Number.NaN, 0))],
     ['an output of another dimension', 'validity', () => oracle.deliver(w.a, output(1, 0, 0, 0))],
     [
       'a second output of one node in one agreement',
@@ -125,7 +125,7 @@ describe('the oracle of approximate agreement', () => {
       },
     ],
     [
-      'an agreement twice',
+      'an agreement delivered twice',
       'order',
       () => {
         oracle.deliver(w.a, output(1, 0, 0));
@@ -133,7 +133,7 @@ describe('the oracle of approximate agreement', () => {
       },
     ],
     [
-      'going back after a crash',
+      'an earlier agreement after a crash',
       'order',
       () => {
         oracle.deliver(w.a, output(2, 0, 0));
@@ -143,14 +143,14 @@ describe('the oracle of approximate agreement', () => {
     ],
     ['agreement number zero', 'contract', () => oracle.deliver(w.a, output(0, 0, 0))],
     [
-      'a looser promise than configured',
+      'a larger tolerance than configured',
       'contract',
       () => oracle.deliver(w.a, { ...output(1, 0, 0), position: position(1, 5) }),
     ],
     ['an installed state', 'contract', () => oracle.install(w.a)],
     ['an acknowledgement without output', 'ticket', () => oracle.committed(input('a', 1, 1), w.a, position(1))],
     [
-      'an acknowledgement in an agreement that was over',
+      'an acknowledgement in an agreement that had already ended',
       'ticket',
       () => {
         oracle.deliver(w.a, output(1, 0, 0));
@@ -178,7 +178,7 @@ describe('the oracle of approximate agreement', () => {
       },
     ],
     [
-      'a rejected reading that took part',
+      'a rejected reading that was used',
       'ticket',
       () => {
         const one = input('a', 1, 1);
@@ -189,23 +189,23 @@ describe('the oracle of approximate agreement', () => {
       },
     ],
     [
-      'a read of something else than the last output',
+      'a read that does not return the last output',
       'order',
       () => {
         oracle.deliver(w.a, output(1, 0, 0));
         oracle.values(w.newOperation(oracle, { kind: 'read' }), w.a, position(1), [bytes(0, 1)]);
       },
     ],
-  ])('notices %s', (_what, kind, run) => broken(kind, run));
+  ])('detects %s', (_what, kind, run) => broken(kind, run));
 
-  it('is not made without a space', () => {
+  it('cannot be created without a space', () => {
     const descriptor = { guarantee: 'approximate' } as Parameters<typeof oracleFor<G>>[0];
     expect(() => oracleFor<G>(descriptor, makeWorld<G>().world)).toThrow(/space/);
   });
 });
 
 describe('a space of vectors', () => {
-  it('draws readings that are accepted, but for a few, and lies that are accepted too', () => {
+  it('generates mostly valid readings, and Byzantine readings that pass validation', () => {
     const space = vectorSpace({ ...PLANE, validity: 'box' });
     const random = new Prng(3);
     const drawn = Array.from({ length: 500 }, () => space.accepts(space.draw(random)));
@@ -216,7 +216,7 @@ describe('a space of vectors', () => {
 });
 
 describe('hullDistance', () => {
-  it('knows triangles', () => {
+  it('computes distances to triangles', () => {
     const triangle = [
       [0, 0],
       [4, 0],
@@ -228,7 +228,7 @@ describe('hullDistance', () => {
     expect(hullDistance([[5, 5]], [5, 8])).toBe(3);
   });
 
-  it('finds convex combinations inside, and what is beyond a supporting plane outside', () => {
+  it('places convex combinations inside the hull, and points beyond a supporting plane outside', () => {
     const vectors = (d: number) =>
       fc.array(fc.array(fc.integer({ min: -50, max: 50 }), { minLength: d, maxLength: d }), {
         minLength: 1,

@@ -16,7 +16,7 @@ function written(
 }
 
 describe('the bad patterns of causal memory', () => {
-  it('WriteCOInitRead: a client does not find its own write', () => {
+  it('WriteCOInitRead: a client does not read its own write', () => {
     const memory = new CausalMemory(dotOf);
     expect(memory.read(ALICE, 'k', [])).toBeNull();
     written(memory, ALICE, 'a1');
@@ -25,7 +25,7 @@ describe('the bad patterns of causal memory', () => {
     expect(memory.read(ALICE, 'j', [])).toBeNull();
   });
 
-  it('a read that goes backwards, also over what another client has read', () => {
+  it('a non-monotonic read, including through what another client has read', () => {
     const memory = new CausalMemory(dotOf);
     written(memory, ALICE, 'a1');
     expect(memory.read(BOB, 'k', ['a1'])).toBeNull();
@@ -35,7 +35,7 @@ describe('the bad patterns of causal memory', () => {
     expect(memory.read(ALICE, 'k', ['a1'])).toContain('only values older than');
   });
 
-  it('WriteCORead: a value beside the one that replaced it', () => {
+  it('WriteCORead: a read returns a value together with the one that overwrote it', () => {
     const memory = new CausalMemory(dotOf);
     written(memory, ALICE, 'a1');
     expect(memory.read(BOB, 'k', ['a1'])).toBeNull();
@@ -43,7 +43,7 @@ describe('the bad patterns of causal memory', () => {
     expect(memory.read(ALICE, 'k', ['a1', 'b1'])).toContain('replaced');
   });
 
-  it('leaves siblings in peace: what was written without having been read stays', () => {
+  it('accepts siblings that were written without reading each other', () => {
     const memory = new CausalMemory(dotOf);
     written(memory, ALICE, 'a1');
     written(memory, BOB, 'b1', {});
@@ -55,7 +55,7 @@ describe('the bad patterns of causal memory', () => {
     expect(memory.read(ALICE, 'k', ['a1', 'a3'])).toContain('replaced');
   });
 
-  it('a blind write replaces what its client has seen', () => {
+  it('a blind write overwrites what its client has seen', () => {
     const memory = new CausalMemory(dotOf);
     written(memory, ALICE, 'a1');
     written(memory, ALICE, 'a2');
@@ -63,7 +63,7 @@ describe('the bad patterns of causal memory', () => {
     expect(memory.read(ALICE, 'k', ['a2'])).toBeNull();
   });
 
-  it('asks for nothing that a client cannot know: a write without an answer, or of one without a session', () => {
+  it('does not require visibility of unacknowledged or sessionless writes', () => {
     const memory = new CausalMemory(dotOf);
     memory.asked(ALICE, 'k', 'a1', null);
     expect(memory.read(ALICE, 'k', [])).toBeNull();

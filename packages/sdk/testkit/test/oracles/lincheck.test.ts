@@ -47,48 +47,54 @@ function rows(...lines: string[]): Row[] {
   });
 }
 
-describe('verdicts that are known', () => {
+describe('histories with known verdicts', () => {
   it.each<[string, string[]]>([
     ['nothing', []],
-    ['a read of nothing', ['r null 0-1']],
-    ['one after the other', ['w 1 0-1', 'r 1 2-3', 'c 1>2 4-5', 'r 2 6-7']],
-    ['a read beside a write sees the old', ['w 1 0-1', 'w 2 2-9', 'r 1 3-4']],
-    ['a read beside a write sees the new', ['w 1 0-1', 'w 2 2-9', 'r 2 3-4']],
-    ['a mismatch, since something else was there', ['w 1 0-1', 'c 2>3! 2-3', 'r 1 4-5']],
+    ['a read of an unwritten key', ['r null 0-1']],
+    ['sequential operations', ['w 1 0-1', 'r 1 2-3', 'c 1>2 4-5', 'r 2 6-7']],
+    ['a read concurrent with a write sees the old value', ['w 1 0-1', 'w 2 2-9', 'r 1 3-4']],
+    ['a read concurrent with a write sees the new value', ['w 1 0-1', 'w 2 2-9', 'r 2 3-4']],
+    ['a failed compare-and-swap on a different value', ['w 1 0-1', 'c 2>3! 2-3', 'r 1 4-5']],
     ['an unknown write that happened', ['w 1 0-?', 'r 1 5-6']],
     ['an unknown write that happened late', ['w 1 0-?', 'r null 2-3', 'r 1 5-6']],
     ['an unknown write that never happened', ['w 1 0-?', 'r null 5-6']],
-    ['a mismatch whose only cause is unknown', ['w 1 0-1', 'w 2 0-?', 'c 1>3! 2-3', 'r 2 4-5']],
-    ['a mismatch whose only trace is an unknown write that nobody read', ['w 1 0-1', 'w 2 2-?', 'c 1>3! 3-4']],
-    ['an unknown swap that a read shows', ['w 1 0-1', 'c 1>2 2-?', 'r 2 3-4']],
+    [
+      'a failed compare-and-swap explained only by an unknown operation',
+      ['w 1 0-1', 'w 2 0-?', 'c 1>3! 2-3', 'r 2 4-5'],
+    ],
+    [
+      'a failed compare-and-swap explained only by an unknown write that was never read',
+      ['w 1 0-1', 'w 2 2-?', 'c 1>3! 3-4'],
+    ],
+    ['an unknown compare-and-swap that a read observes', ['w 1 0-1', 'c 1>2 2-?', 'r 2 3-4']],
     ['appends in either order', ['a 1 0-5', 'a 2 0-5', 'r [2,1] 6-7']],
-    ['an append that is not there yet', ['a 1 0-9', 'r [] 1-2', 'r null 1-2', 'r [1] 3-4']],
+    ['an append that is not visible yet', ['a 1 0-9', 'r [] 1-2', 'r null 1-2', 'r [1] 3-4']],
     ['an unknown append', ['a 1 0-1', 'a 2 0-?', 'r [1] 2-3', 'r [1,2] 4-5']],
     ['the same value twice', ['a 1 0-1', 'a 1 2-3', 'r [1,1] 4-5']],
-    ['an empty list is nothing', ['a 1 3-4', 'r [] 0-1']],
+    ['an empty list equals an absent value', ['a 1 3-4', 'r [] 0-1']],
   ])('linearizable: %s', (_, lines) => {
     expect(verdictOf(rows(...lines))).toBe('linearizable');
   });
 
   it.each<[string, string[]]>([
-    ['a value from nowhere', ['r 1 0-1']],
+    ['a value that was never written', ['r 1 0-1']],
     ['a stale read', ['w 1 0-1', 'w 2 2-3', 'r 1 4-5']],
     ['a read from the future', ['r 1 0-1', 'w 1 2-3']],
-    ['new, then old', ['w 1 0-1', 'w 2 2-20', 'r 2 3-4', 'r 1 5-6']],
+    ['a new value followed by the old one', ['w 1 0-1', 'w 2 2-20', 'r 2 3-4', 'r 1 5-6']],
     ['a lost write', ['w 1 0-1', 'r null 2-3']],
-    ['a swap of what is not there', ['w 1 0-1', 'c 2>3 2-3']],
-    ['two swaps of one value', ['w 1 0-1', 'c 1>2 2-5', 'c 1>3 2-5']],
-    ['a mismatch of what is there', ['w 1 0-1', 'c 1>2! 2-3']],
-    ['an unknown write that comes and goes', ['w 1 0-?', 'r 1 2-3', 'r null 4-5']],
+    ['a successful compare-and-swap of an absent value', ['w 1 0-1', 'c 2>3 2-3']],
+    ['two successful compare-and-swaps of one value', ['w 1 0-1', 'c 1>2 2-5', 'c 1>3 2-5']],
+    ['a failed compare-and-swap of the current value', ['w 1 0-1', 'c 1>2! 2-3']],
+    ['an unknown write that appears and disappears', ['w 1 0-?', 'r 1 2-3', 'r null 4-5']],
     ['a lost append', ['a 1 0-1', 'a 2 2-3', 'r [2] 4-5']],
-    ['appends against time', ['a 1 0-1', 'a 2 2-3', 'r [2,1] 4-5']],
+    ['appends that contradict real-time order', ['a 1 0-1', 'a 2 2-3', 'r [2,1] 4-5']],
     ['readers who disagree on the order', ['a 1 0-9', 'a 2 0-9', 'r [1] 1-2', 'r [2,1] 3-4']],
     ['an append seen once, then not', ['a 1 0-?', 'r [1] 1-2', 'r [] 3-4']],
   ])('not linearizable: %s', (_, lines) => {
     expect(verdictOf(rows(...lines))).toBe('not-linearizable');
   });
 
-  it('appends to texts', () => {
+  it('supports appends to strings', () => {
     const append = (value: string, call: number): Row => ({ op: 'append', key: 'k', value, call, return: call + 1 });
     const get = (output: string, call: number): Row => ({ op: 'get', key: 'k', output, call, return: call + 1 });
     expect(verdictOf([append('ab', 0), append('c', 2), get('abc', 4)])).toBe('linearizable');
@@ -103,7 +109,7 @@ describe('verdicts that are known', () => {
     ).toBe('linearizable');
   });
 
-  it('leaves out what certainly did not happen, and reads without an answer', () => {
+  it('ignores failed operations and unanswered reads', () => {
     const failed = { op: 'write', key: 'x', value: 9, call: 0, return: 1, fail: true };
     const lost = { op: 'read', key: 'x', call: 0, info: true };
     expect(parsed([failed, lost])).toEqual([]);
@@ -224,7 +230,7 @@ function correctHistory(random: Prng, size: number, keys: number, clients: numbe
 }
 
 describe('long histories', () => {
-  it('of a correct store are linearizable; one read that is changed to a value gone by then is found', () => {
+  it('of a correct store are linearizable, and one injected stale read is detected', () => {
     for (let seed = 1; seed <= 15; seed++) {
       const random = new Prng(seed);
       const history = correctHistory(random, 400, 4, 6);
@@ -247,7 +253,7 @@ describe('long histories', () => {
     expect(report).toMatchObject({ verdict: 'linearizable', keys: 100 });
   });
 
-  it('end without a verdict when the limits come first', () => {
+  it('end without a verdict when a limit is reached', () => {
     const hard = [
       ...Array.from({ length: 12 }, (_, i): Row => ({ client: i, op: 'write', value: i, call: i, return: 1000 })),
       ...Array.from({ length: 12 }, (_, i): Row => ({ client: 20 + i, op: 'read', output: i, call: i, return: 1000 })),
@@ -267,7 +273,7 @@ describe('long histories', () => {
 });
 
 describe('a counterexample', () => {
-  it('is as small as the failure, and drawn', () => {
+  it('is minimized and rendered as a diagram', () => {
     const noise = correctHistory(new Prng(5), 200, 1, 4).map((row) => ({ ...row, key: 'x' }));
     const [write, stale] = rows('w 7 900000001-900000002', 'r 3 900000003-900000004') as [Row, Row];
     const { counterexample } = checkHistory(parsed([...noise, write, stale]), NEVER);
@@ -276,7 +282,7 @@ describe('a counterexample', () => {
     expect(lines).toContain(202);
   });
 
-  it('shows who did what when, the longest order, and what fits nowhere', () => {
+  it("shows each client's operations, the longest linearization and the operations that do not fit", () => {
     const history = rows('w 1 0-10', 'w 2 12-40', 'r 2 14-20', 'r 1 22-30', 'w 9 5-?');
     const { counterexample } = checkHistory(parsed(history), NEVER);
     expect(drawCounterexample(counterexample!)).toBe(
@@ -295,7 +301,7 @@ describe('a counterexample', () => {
   });
 });
 
-describe('lines that are no operation', () => {
+describe('invalid input is rejected', () => {
   const failure = (line: string): HyperSyncError => {
     try {
       parseHistory(Buffer.from(`{"op":"read","call":0,"return":1}\n\n${line}`));
@@ -325,13 +331,13 @@ describe('lines that are no operation', () => {
     expect([error.code, error.message]).toEqual([code, expect.stringContaining(message)]);
   });
 
-  it('and histories or lines beyond the limits', () => {
+  it('histories or lines that exceed the limits', () => {
     expect(failure(`"${'x'.repeat(LIMITS.historyLineBytes)}"`).code).toBe('HS-1008');
     const huge = { length: LIMITS.historyBytes + 1 } as unknown as Uint8Array;
     expect(() => parseHistory(huge)).toThrow(/bytes, which exceeds/);
   });
 
-  it('never anything but an error of ours, whatever the bytes', () => {
+  it('arbitrary bytes cause only HyperSync errors', () => {
     fc.assert(
       fc.property(
         fc.oneof(
@@ -369,7 +375,7 @@ describe('hypersync-lincheck', () => {
   }
   const broken = rows('w 1 0-1', 'r null 2-3');
 
-  it('ends with 0 for a linearizable history, 65 for another', () => {
+  it('exits with 0 for a linearizable history, and 65 otherwise', () => {
     expect(run(['history.jsonl'])).toMatchObject({
       code: 0,
       out: expect.stringMatching(/^linearizable: 2 operations on 1 keys/),
@@ -381,7 +387,7 @@ describe('hypersync-lincheck', () => {
     ]);
   });
 
-  it('says the same as JSON', () => {
+  it('reports the same verdict as JSON', () => {
     const { code, out } = run(['history.jsonl', '--output', 'json'], broken);
     expect([code, JSON.parse(out)]).toEqual([
       65,
@@ -409,7 +415,7 @@ describe('hypersync-lincheck', () => {
     });
   });
 
-  it('ends with 64 for wrong usage, with 65 or 78 for what it cannot read, with 75 when time is up', () => {
+  it('exits with 64 for wrong usage, 65 or 78 for unreadable input, and 75 on timeout', () => {
     for (const argv of [[], ['a', 'b'], ['--fast', 'x'], ['--seconds', '0', 'x'], ['--output', 'xml', 'x']])
       expect(run(argv)).toMatchObject({ code: 64, err: expect.stringContaining('HS-1002') });
     expect(run(['history.jsonl'], [{ op: 'jump' }])).toMatchObject({

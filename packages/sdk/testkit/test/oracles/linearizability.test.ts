@@ -27,12 +27,12 @@ function history(...rows: Row[]): HistoryEntry[] {
   }));
 }
 
-describe('good histories', () => {
+describe('linearizable histories', () => {
   it.each<[string, Row[]]>([
-    ['nothing at all', []],
-    ['a read of nothing', [['r', '', 0, 1]]],
+    ['an empty history', []],
+    ['a read of an unwritten key', [['r', '', 0, 1]]],
     [
-      'one after the other',
+      'sequential operations',
       [
         ['w', 'a', 0, 1],
         ['r', 'a', 2, 3],
@@ -41,7 +41,7 @@ describe('good histories', () => {
       ],
     ],
     [
-      'a read beside a write sees the old value',
+      'a read concurrent with a write sees the old value',
       [
         ['w', 'a', 0, 1],
         ['w', 'b', 2, 6],
@@ -49,7 +49,7 @@ describe('good histories', () => {
       ],
     ],
     [
-      'a read beside a write sees the new value',
+      'a read concurrent with a write sees the new value',
       [
         ['w', 'a', 0, 1],
         ['w', 'b', 2, 6],
@@ -57,7 +57,7 @@ describe('good histories', () => {
       ],
     ],
     [
-      'two writes at once, readers agree',
+      'concurrent writes on whose order readers agree',
       [
         ['w', 'a', 0, 9],
         ['w', 'b', 0, 9],
@@ -81,7 +81,7 @@ describe('good histories', () => {
       ],
     ],
     [
-      'an unknown write that never did',
+      'an unknown write that never took effect',
       [
         ['w', 'a', 0, null],
         ['w', 'b', 1, 2],
@@ -90,21 +90,21 @@ describe('good histories', () => {
       ],
     ],
     [
-      'a failed write is not there',
+      'a failed write is not visible',
       [
         ['w', 'a', 0, 1, 'failed'],
         ['r', '', 2, 3],
       ],
     ],
     [
-      'an unanswered read means nothing',
+      'an unanswered read is ignored',
       [
         ['w', 'a', 0, 1],
         ['r', '', 2, null],
       ],
     ],
     [
-      'keys do not mix',
+      'keys are independent',
       [
         ['w', 'a', 0, 1, 'ok', 'x'],
         ['r', '', 2, 3, 'ok', 'y'],
@@ -113,7 +113,7 @@ describe('good histories', () => {
   ])('%s', (_, rows) => expect(checkLinearizable(history(...rows))).toEqual({ ok: true }));
 });
 
-describe('bad histories', () => {
+describe('non-linearizable histories', () => {
   it.each<[string, Row[]]>([
     [
       'a stale read',
@@ -124,13 +124,13 @@ describe('bad histories', () => {
       ],
     ],
     [
-      'a read of nothing after a write',
+      'an empty read after a write',
       [
         ['w', 'a', 0, 1],
         ['r', '', 2, 3],
       ],
     ],
-    ['a value out of thin air', [['r', 'a', 0, 1]]],
+    ['a value that was never written', [['r', 'a', 0, 1]]],
     [
       'a value from the future',
       [
@@ -139,7 +139,7 @@ describe('bad histories', () => {
       ],
     ],
     [
-      'time goes back between two reads',
+      'a later read returns an older value',
       [
         ['w', 'a', 0, 1],
         ['w', 'b', 2, 9],
@@ -174,7 +174,7 @@ describe('bad histories', () => {
       ],
     ],
     [
-      'one key of two is bad',
+      'one of two keys is not linearizable',
       [
         ['w', 'a', 0, 1, 'ok', 'x'],
         ['r', 'a', 2, 3, 'ok', 'x'],
@@ -227,7 +227,7 @@ function randomHistory(seed: number, size: number, keys: number, clients: number
   return entries;
 }
 
-it('accepts what an atomic register does, and refuses it with one old read put in', () => {
+it('accepts the history of an atomic register, and rejects it with one injected stale read', () => {
   let refused = 0;
   for (let seed = 1; seed <= 60; seed++) {
     const good = randomHistory(seed, 60, 2, 4);

@@ -52,7 +52,7 @@ function firstViolation(bug: Bug, within: number, run: Partial<SimulationOptions
   return null;
 }
 
-describe('every planted bug is caught by a run or by a look at its state', () => {
+describe('every planted bug is caught by a simulation or a state check', () => {
   it.each(Object.entries(CAUGHT))('%s', (bug, { kinds, within, run }) => {
     const violation = firstViolation(bug as Bug, within, run);
     expect(violation?.kind, violation?.message ?? `not seen in ${within} seeds`).toBeOneOf([...kinds]);
@@ -72,22 +72,22 @@ describe('every planted bug is caught by a run or by a look at its state', () =>
     expect(problem).toMatch(/omits state that a step changed .*propose/);
   });
 
-  it('leaves no bug out', () => {
+  it('the tests cover every planted bug', () => {
     const looks = ['throws-on-garbage', 'shares-state-in-clones', 'fingerprint-without-waiting'];
     const seen = [...Object.keys(CAUGHT), ...looks];
     expect(seen.toSorted()).toEqual([...BUGS].toSorted());
   });
 });
 
-describe('the correct toy', () => {
-  it('is silent on the same seeds and plans', () => {
+describe('the correct toy protocol', () => {
+  it('has no violation with the same seeds and fault plans', () => {
     for (let seed = 1; seed <= 40; seed++) {
       simulate({ plugin: toySynod(), nodes: 3, seed, duration: 4_000_000, faults: { 'power-cut': 8, 'slow-disk': 6 } });
       simulate({ plugin: toySynod(), nodes: 3, seed, duration: 4_000_000 });
     }
   });
 
-  it('passes every look at its state', () => {
+  it('passes every state check', () => {
     const plugin = toySynod();
     const captured = capture({ plugin }, 3, 11);
     const problems = [

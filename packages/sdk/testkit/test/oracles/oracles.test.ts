@@ -33,7 +33,7 @@ describe('register', () => {
     oracle = new RegisterOracle(w.world);
   });
 
-  it('is silent on an atomic history', () => {
+  it('accepts an atomic history', () => {
     const [one, two] = [w.newOperation(oracle, {}), w.newOperation(oracle, {})];
     oracle.deliver(w.a, decision(one, tag(1)));
     done(one, tag(1));
@@ -55,7 +55,7 @@ describe('register', () => {
       },
     ],
     [
-      'an acknowledgement under a foreign tag',
+      'an acknowledgement with the tag of another write',
       'agreement',
       () => {
         oracle.deliver(w.a, decision(w.newOperation(oracle, {}), tag(1)));
@@ -63,7 +63,7 @@ describe('register', () => {
       },
     ],
     [
-      'a tag that goes back',
+      'a decreasing tag',
       'order',
       () => {
         oracle.deliver(w.a, decision(w.newOperation(oracle, {}), tag(2)));
@@ -146,7 +146,7 @@ describe('causal', () => {
     oracle = new CausalOracle(w.world);
   });
 
-  it('is silent on causal delivery, siblings and their resolution', () => {
+  it('accepts causal delivery, siblings and their resolution', () => {
     const [one, two] = [put(), put({ client: 1 })];
     both(decision(one, at('a', 1)));
     both(decision(two, at('b', 1)));
@@ -189,7 +189,7 @@ describe('causal', () => {
       },
     ],
     [
-      'an acknowledgement of a foreign dot',
+      'an acknowledgement with the dot of another write',
       'agreement',
       () => {
         oracle.deliver(w.a, decision(put(), at('a', 1)));
@@ -197,7 +197,7 @@ describe('causal', () => {
       },
     ],
     [
-      'a forgotten context',
+      'a dropped causal context',
       'order',
       () => {
         const one = put();
@@ -209,7 +209,7 @@ describe('causal', () => {
     ['a value that nobody wrote', 'validity', () => oracle.deliver(w.a, decision<'causal'>(null, at('a', 1)))],
     ['a rejected write that appears', 'ticket', () => oracle.deliver(w.a, decision(put({ failed: true }), at('a', 1)))],
     [
-      'a sibling beside what replaced it',
+      'a sibling returned with the value that overwrote it',
       'convergence',
       () => {
         const one = put();
@@ -235,9 +235,9 @@ describe('causal', () => {
 
   it.each<[string, ViolationKind, () => void]>([
     ['an installed state', 'contract', () => oracle.install(w.a)],
-    ['a position of another class', 'contract', () => oracle.committed(put(), w.a, FOREIGN as never)],
+    ['a position of another guarantee', 'contract', () => oracle.committed(put(), w.a, FOREIGN as never)],
     [
-      'a sibling told twice',
+      'a duplicate sibling',
       'convergence',
       () => {
         const one = put();
@@ -248,7 +248,7 @@ describe('causal', () => {
     ['a value read before anybody delivered it', 'validity', () => read(w.a, at('a', 1), [put()])],
   ])('%s', (_, kind, run) => broken(kind, run));
 
-  it('says who lacks what', () => {
+  it('reports which node lacks which event', () => {
     oracle.deliver(w.a, decision(put(), at('a', 1)));
     expect(oracle.unsettled()).toBe('Node "b" has not delivered event a:1.');
   });
@@ -287,7 +287,7 @@ describe('convergent', () => {
   };
   beforeEach(() => start('put', 'delete'));
 
-  it('is silent on replicas that converge', () => {
+  it('accepts replicas that converge', () => {
     const one = w.newOperation(oracle, { id: 1 });
     oracle.committed(one, w.a, at('r1', { a: 1 }));
     show(w.a, at('r1', { a: 1 }));
@@ -302,7 +302,7 @@ describe('convergent', () => {
 
   it.each<[string, ViolationKind, () => void]>([
     [
-      'the same updates, another state',
+      'different states after the same updates',
       'convergence',
       () => {
         show(w.a, at('r1', { a: 1, b: 2 }));
@@ -320,7 +320,7 @@ describe('convergent', () => {
       },
     ],
     [
-      'an acknowledged put that is gone',
+      'a lost acknowledged put',
       'durability',
       () => {
         w.newOperation(oracle, { client: 5, kind: 'read', level: 'eventual' });
@@ -354,10 +354,10 @@ describe('convergent', () => {
 
   it.each<[string, () => void]>([
     ['an installed state', () => oracle.install(w.a)],
-    ['a position of another class', () => oracle.committed(w.newOperation(oracle, {}), w.a, FOREIGN as never)],
+    ['a position of another guarantee', () => oracle.committed(w.newOperation(oracle, {}), w.a, FOREIGN as never)],
   ])('%s', (_, run) => broken('contract', run));
 
-  it('waits for every acknowledged value to reach everybody', () => {
+  it('requires every acknowledged value to reach every node', () => {
     start('publish');
     const one = w.newOperation(oracle, {});
     oracle.committed(one, w.a, at('', {}));

@@ -35,7 +35,7 @@ beforeEach(() => {
   oracle = new TotalOrderOracle(w.world, true);
 });
 
-it('is silent on one log, reads that see it, and a retried operation that was decided twice', () => {
+it('accepts one log, consistent reads, and a retried operation that was decided twice', () => {
   const [one, two] = [write(), write({ attempts: 2 })];
   for (const node of [w.a, w.b]) {
     decide(node, one, 1);
@@ -50,7 +50,7 @@ it('is silent on one log, reads that see it, and a retried operation that was de
   expect(oracle.decisions).toBe(3);
 });
 
-it('a read waits for its position, and sees the state of then', () => {
+it('a read waits for its position and sees the state at that position', () => {
   const [one, two] = [write(), write()];
   const early = read(w.a, 2);
   decide(w.a, one, 1);
@@ -59,7 +59,7 @@ it('a read waits for its position, and sees the state of then', () => {
   expect(early.values).toEqual([String(two.id)]);
 });
 
-it('a read through the log sees what was before it', () => {
+it('a read ordered in the log sees all earlier entries', () => {
   const [one, through] = [write(), w.newOperation(oracle, { kind: 'read', level: null })];
   expect(through.op).toMatchObject({ kind: 'append' });
   decide(w.a, one, 1);
@@ -69,11 +69,11 @@ it('a read through the log sees what was before it', () => {
   expect(through.values).toEqual([String(one.id)]);
 });
 
-describe('refuses', () => {
+describe('the total-order oracle rejects', () => {
   it.each<[string, ViolationKind, () => void]>([
     ['a gap', 'order', () => decide(w.a, write(), 2)],
     [
-      'a repetition',
+      'a duplicate delivery',
       'order',
       () => {
         const one = write();
@@ -82,7 +82,7 @@ describe('refuses', () => {
       },
     ],
     [
-      'two logs',
+      'diverging logs',
       'agreement',
       () => {
         decide(w.a, write(), 1);
@@ -90,7 +90,7 @@ describe('refuses', () => {
       },
     ],
     ['a value that nobody proposed', 'validity', () => decide(w.a, null, 1)],
-    ['a value under a foreign name', 'validity', () => decide(w.a, write(), 1, { sequence: 77 })],
+    ['a value attributed to the wrong proposer', 'validity', () => decide(w.a, write(), 1, { sequence: 77 })],
     [
       'an operation tried once and decided twice',
       'order',
@@ -112,7 +112,7 @@ describe('refuses', () => {
       },
     ],
     [
-      'an acknowledgement of a foreign index',
+      'an acknowledgement with the index of another operation',
       'durability',
       () => {
         decide(w.a, write(), 1);
@@ -120,7 +120,7 @@ describe('refuses', () => {
       },
     ],
     [
-      'an acknowledgement that later turns out foreign',
+      'an acknowledged index that is later decided for another operation',
       'durability',
       () => {
         oracle.committed(write(), w.a, at(1));
@@ -128,7 +128,7 @@ describe('refuses', () => {
       },
     ],
     [
-      'one index promised to two',
+      'one index acknowledged for two operations',
       'agreement',
       () => {
         oracle.committed(write(), w.a, at(1));
@@ -143,10 +143,10 @@ describe('refuses', () => {
         oracle.finish();
       },
     ],
-    ['an index that is none', 'contract', () => oracle.committed(write(), w.a, at(0))],
-    ['a read at a foreign position', 'contract', () => oracle.values(write(), w.a, { class: 'register' } as never)],
+    ['an invalid index', 'contract', () => oracle.committed(write(), w.a, at(0))],
+    ['a read at a wrong position', 'contract', () => oracle.values(write(), w.a, { class: 'register' } as never)],
     [
-      'a read that misses what was answered before',
+      'a read that misses an earlier acknowledged write',
       'linearizability',
       () => {
         const one = write();
@@ -157,7 +157,7 @@ describe('refuses', () => {
       },
     ],
     [
-      'an operation placed before one that was answered earlier',
+      'an operation ordered before one that was acknowledged earlier',
       'linearizability',
       () => {
         const one = write();
@@ -172,7 +172,7 @@ describe('refuses', () => {
     ],
   ])('%s', (_, kind, run) => broken(kind, run));
 
-  it('what others proposed in the name of an attacker is not held against it', () => {
+  it('does not report values proposed in the name of an attacker', () => {
     decide(w.a, null, 1, { proposer: 'x' });
     decide(w.a, write(), 2, { proposer: 'x', sequence: 5 });
   });
@@ -203,7 +203,7 @@ describe('snapshots', () => {
     broken(kind, run);
   });
 
-  it('a crash keeps at least what a snapshot has made durable', () => {
+  it('a crash preserves at least the state of a durable snapshot', () => {
     fill(
       w.a,
       Array.from({ length: 12 }, () => write()),
