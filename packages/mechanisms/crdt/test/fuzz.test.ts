@@ -50,8 +50,8 @@ describe('untrusted bytes', () => {
   it('cannot corrupt a non-empty state', () => {
     fc.assert(
       fc.property(aWorld, damage, (world, wound) => {
-        const [victim, liar] = world.replicas;
-        const delta = decodeDelta(damaged(encodeDelta(liar!.state.whole()), wound), REPLICAS);
+        const [victim, adversary] = world.replicas;
+        const delta = decodeDelta(damaged(encodeDelta(adversary!.state.whole()), wound), REPLICAS);
         if (delta === null) return;
         const before = victim!.state.clone();
         if (before.join(delta) === null) expect(before.root()).toBe(victim!.state.root());

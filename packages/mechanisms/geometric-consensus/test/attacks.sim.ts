@@ -23,7 +23,7 @@ function lying(name: string, reading: (n: number, dimension: number) => number[]
 }
 
 const EXTREME = 31.9;
-const LIARS = {
+const ADVERSARIES = {
   'at one extreme': lying('extremal', (_n, d) => Array.from({ length: d }, () => EXTREME)),
   'at all extremes in turn': lying('jumping', (n, d) =>
     Array.from({ length: d }, (_, i) => ((n >> i) & 1 ? EXTREME : -EXTREME)),
@@ -43,7 +43,7 @@ const CLUSTERS = [
   { nodes: 6, config: { dimension: 3, validity: 'hull', maxRounds: 48 } },
 ] as const;
 
-describe.each(Object.entries(LIARS))('a member %s', (_name, liar) => {
+describe.each(Object.entries(ADVERSARIES))('a member %s', (_name, adversary) => {
   it.each(CLUSTERS)(
     'cannot move an output outside the range of the honest readings: $nodes members, $config',
     ({ nodes, config }) => {
@@ -54,7 +54,7 @@ describe.each(Object.entries(LIARS))('a member %s', (_name, liar) => {
         invariants: simulation.invariants!,
         nodes,
         seed: 5,
-        attackers: [liar],
+        attackers: [adversary],
         duration: 400_000,
         faults: { loss: 0.02 },
       });

@@ -105,12 +105,12 @@ describe('the safe area', () => {
       [4, 4],
     ];
     const far = 2 ** 40;
-    for (const liar of [
+    for (const adversary of [
       [far, far],
       [-far, 1],
       [2, -far],
     ])
-      expect(hullDistance(honest, safeMidpoint([...honest, liar], 1, 0)!)).toBeLessThan(1);
+      expect(hullDistance(honest, safeMidpoint([...honest, adversary], 1, 0)!)).toBeLessThan(1);
   });
 
   it('does not depend on the order of the points', () => {

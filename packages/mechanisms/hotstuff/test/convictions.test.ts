@@ -20,12 +20,12 @@ function voteTwice(cluster: Cluster, culprit: NodeId, witness: NodeId): void {
 
 /** Evidence against a member, signed by whomever. */
 function evidence(cluster: Cluster, culprit: NodeId, signer = culprit): Uint8Array {
-  const said = [1, 2].map((fill) => {
+  const output = [1, 2].map((fill) => {
     const vote = { round: 9, parentRound: 8, lockRound: 0, id: new Uint8Array(32).fill(fill) };
     const payload = encodeStatement({ kind: 'vote', ...vote });
     return { payload, signature: cluster.sign(signer, payload) };
   });
-  return encodeEvidence(makeEvidence(offenceOf, culprit, said[0]!, said[1]!)!);
+  return encodeEvidence(makeEvidence(offenceOf, culprit, output[0]!, output[1]!)!);
 }
 
 function decideSome(cluster: Cluster, by: NodeId, count: number): void {
@@ -70,12 +70,12 @@ describe('convictions', () => {
 
   it('do not follow from false accusations, because no member votes for a block that contains one', () => {
     const cluster = new Cluster(4);
-    const liar = leaderOf(cluster, 1);
-    cluster.crash(liar);
-    const honest = cluster.ids.filter((id) => id !== liar);
-    for (const proof of [evidence(cluster, honest[0]!, liar), evidence(cluster, 'n9'), new Uint8Array(40)]) {
+    const adversary = leaderOf(cluster, 1);
+    cluster.crash(adversary);
+    const honest = cluster.ids.filter((id) => id !== adversary);
+    for (const proof of [evidence(cluster, honest[0]!, adversary), evidence(cluster, 'n9'), new Uint8Array(40)]) {
       const block = makeBlock({ ...blockOn(cluster, 1, null), evidence: [proof] });
-      for (const id of honest) cluster.inject(liar, id, proposalOf(cluster, block));
+      for (const id of honest) cluster.inject(adversary, id, proposalOf(cluster, block));
     }
     cluster.settle();
     for (const id of honest) expect(votesOf(cluster.sent, id)).toEqual([]);
@@ -118,8 +118,8 @@ describe('convictions', () => {
     expect(cluster.stored('n1').some(({ block }) => block.evidence.length > 0)).toBe(true);
     endEpoch(cluster, 2 * LONG);
     const [first] = decodeEvidence(cluster.host('n3').evidence[0]!.proof, offenceOf, 64)!.statements;
-    const said = Buffer.from(first.payload);
-    cluster.answers = (id, message) => !(id === 'n4' && Buffer.from(message).includes(said));
+    const output = Buffer.from(first.payload);
+    cluster.answers = (id, message) => !(id === 'n4' && Buffer.from(message).includes(output));
     cluster.restart('n4');
     cluster.advance(2 * LONG);
     expect(cluster.detail('n4', 'sealed')).toBe(true);

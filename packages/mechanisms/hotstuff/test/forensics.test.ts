@@ -7,11 +7,11 @@ import { Cluster } from './cluster.ts';
 import { blockOn, foreignBundle, proposalOf, qcFor, sentOf, tcFor } from './forging.ts';
 
 /** n3 and n4, two of four, collude. n1 and n2 are honest and initially partitioned from each other. */
-const LIARS: readonly NodeId[] = ['n3', 'n4'];
+const ADVERSARIES: readonly NodeId[] = ['n3', 'n4'];
 
 function split(chainLength: 2 | 3): Cluster {
   const cluster = new Cluster(4, { chainLength });
-  for (const id of LIARS) cluster.crash(id);
+  for (const id of ADVERSARIES) cluster.crash(id);
   cluster.passes = () => false;
   return cluster;
 }
@@ -24,7 +24,7 @@ function chain(cluster: Cluster, honest: NodeId, text: string, rounds: readonly 
   const blocks: FullBlock[] = [];
   for (const [i, round] of rounds.entries()) {
     const below = blocks.at(-1)?.block;
-    const qc = below === undefined ? null : qcFor(cluster, below, [honest, ...LIARS]);
+    const qc = below === undefined ? null : qcFor(cluster, below, [honest, ...ADVERSARIES]);
     const bundles = i === 0 ? [bundle] : [];
     blocks.push({ block: blockOn(cluster, round, qc, { height: i + 1, bundles }), bundles });
   }
@@ -32,7 +32,7 @@ function chain(cluster: Cluster, honest: NodeId, text: string, rounds: readonly 
 }
 
 function show(cluster: Cluster, to: NodeId, blocks: readonly FullBlock[]): void {
-  cluster.inject('n4', to, { t: 'blocks', blocks, qc: qcFor(cluster, blocks.at(-1)!.block, [to, ...LIARS]) });
+  cluster.inject('n4', to, { t: 'blocks', blocks, qc: qcFor(cluster, blocks.at(-1)!.block, [to, ...ADVERSARIES]) });
   cluster.settle();
 }
 
@@ -66,7 +66,7 @@ function accused(cluster: Cluster, id: NodeId): string[] {
   return [...new Set(proofs.map(({ culprit, kind }) => `${culprit} ${kind}`))].sort();
 }
 
-const NAMED = LIARS.map((id) => `${id} forgotten-lock`);
+const NAMED = ADVERSARIES.map((id) => `${id} forgotten-lock`);
 
 describe.each([
   ['two-chain, the later history lower than the earlier', 2, [1, 2, 3, 4]],
@@ -143,7 +143,7 @@ describe('a testimony', () => {
     const cluster = split(2);
     fork(cluster, [1, 2]);
     const rival = chain(cluster, 'n2', 'right', [5]).at(0)!.block;
-    const good = qcFor(cluster, rival, ['n2', ...LIARS]);
+    const good = qcFor(cluster, rival, ['n2', ...ADVERSARIES]);
     const forged = good.signatures.map((one, i) => (i === 1 ? { ...one, signature: new Uint8Array(32) } : one));
     for (let i = 0; i < 12; i++)
       cluster.inject('n4', 'n1', { t: 'testimony', qcs: [{ ...good, signatures: forged }], tcs: [] });
@@ -173,7 +173,7 @@ describe('a testimony', () => {
     const rival: Block = blockOn(cluster, 5, null, { height: 1 });
     const shown = { t: 'testimony' as const, qcs: [], tcs: [tcFor(cluster, 4, { n2: 0, n3: 0, n4: 0 })] };
     cluster.inject('n4', 'n1', shown);
-    cluster.inject('n4', 'n1', { ...shown, qcs: [qcFor(cluster, rival, ['n2', ...LIARS])] });
+    cluster.inject('n4', 'n1', { ...shown, qcs: [qcFor(cluster, rival, ['n2', ...ADVERSARIES])] });
     cluster.settle();
     expect(accused(cluster, 'n1')).toEqual([]);
     show(cluster, 'n1', chain(cluster, 'n1', 'left', [1, 2]));

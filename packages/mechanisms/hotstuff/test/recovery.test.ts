@@ -16,8 +16,8 @@ describe('persistence', () => {
     cluster.advance(TIMEOUT - 1);
     expect(cluster.sent.filter(({ from, message }) => from === slow && message.t !== 'status')).toEqual([]);
     cluster.advance(LONG);
-    const said = cluster.sent.filter(({ from }) => from === slow).map(({ message }) => message.t);
-    expect(said.filter((t) => ['vote', 'proposal', 'timeout'].includes(t))).toEqual([]);
+    const output = cluster.sent.filter(({ from }) => from === slow).map(({ message }) => message.t);
+    expect(output.filter((t) => ['vote', 'proposal', 'timeout'].includes(t))).toEqual([]);
     expect(cluster.values(other)).toEqual(['x']);
 
     const alone = new Cluster(1);

@@ -35,7 +35,7 @@ export const undercutting = attacker('undercutting', <G extends Guarantee>({ ini
     return truth.kind === 'vote' ? { kind: 'vote', ...voteFor(fork, chainLength) } : { ...truth, id: fork.id };
   };
 
-  const said = (message: Message): Message => {
+  const output = (message: Message): Message => {
     if (fork === null) return message;
     const vote = voteFor(fork, chainLength);
     if (message.t === 'proposal' && message.block.round === fork.round) return { ...message, block: fork };
@@ -67,7 +67,7 @@ export const undercutting = attacker('undercutting', <G extends Guarantee>({ ini
       });
       const send = effects.send.map((one) => {
         const truth = fork === null ? null : decodeMessage(one.bytes, shape);
-        const lie = truth === null ? null : said(truth);
+        const lie = truth === null ? null : output(truth);
         return lie === null || lie === truth ? one : { ...one, bytes: encodeMessage(lie, table) };
       });
       return { ...effects, crypto, send };

@@ -106,7 +106,7 @@ describe('a message', () => {
       }),
       { numRuns: 1_000 },
     );
-    const stranger = {
+    const nonMember = {
       key: 'k',
       counter: 1,
       author: 'z',
@@ -114,9 +114,9 @@ describe('a message', () => {
       kind: 'value',
       value: new Uint8Array(0),
     } as const;
-    expect(decodeMessage(encodeMessage(3, { type: 'write', rows: [stranger] }), 3, MEMBERS)).toBeNull();
+    expect(decodeMessage(encodeMessage(3, { type: 'write', rows: [nonMember] }), 3, MEMBERS)).toBeNull();
     // A list that claims to be long costs nothing.
-    const liar = Uint8Array.from([1, 3, 1, 255, 255, 3]);
-    expect(decodeMessage(liar, 3, MEMBERS)).toBeNull();
+    const adversary = Uint8Array.from([1, 3, 1, 255, 255, 3]);
+    expect(decodeMessage(adversary, 3, MEMBERS)).toBeNull();
   });
 });

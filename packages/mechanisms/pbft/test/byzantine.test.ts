@@ -105,7 +105,7 @@ describe('Byzantine members', () => {
       const found = KINDS(cluster, 'n1').map(([culprit, kind, provable]) => `${culprit} ${kind} ${provable}`);
       expect(found.sort()).toEqual(guilty.map((id) => `${id} ${offence} true`));
       expect(guilty.length).toBe(2);
-      expect(cluster.said('n1', 'ACCOUNT').length).toBe(1); // n4 shall be able to find them too
+      expect(cluster.sentBy('n1', 'ACCOUNT').length).toBe(1); // n4 shall be able to find them too
     },
   );
 
@@ -144,7 +144,7 @@ describe('Byzantine members', () => {
     }
     cluster.settle();
     cluster.advance(TIMEOUT / 2);
-    for (const id of ['n2', 'n3', 'n4']) expect(cluster.said(id, 'PREPARE')).toEqual([]);
+    for (const id of ['n2', 'n3', 'n4']) expect(cluster.sentBy(id, 'PREPARE')).toEqual([]);
   });
 
   it('a request decided once is not delivered again, however often a primary proposes it', () => {
@@ -170,7 +170,7 @@ describe('Byzantine members', () => {
   it('a primary that keeps proposing decided requests is replaced', () => {
     const cluster = new Cluster();
     cluster.decide('n2', 'old');
-    const { bundles } = cluster.said('n2', 'REQUEST')[0]!;
+    const { bundles } = cluster.sentBy('n2', 'REQUEST')[0]!;
     cluster.crash('n1');
     cluster.propose('n2', 'x');
     for (let number = 2; number < 8; number++) {

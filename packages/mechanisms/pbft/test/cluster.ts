@@ -106,7 +106,7 @@ export class Cluster extends testkit.SignedCluster<Message> {
     this.settle();
   }
 
-  said<T extends Message['t']>(from: NodeId, t: T): Of<T>[] {
+  sentBy<T extends Message['t']>(from: NodeId, t: T): Of<T>[] {
     const own = this.sent.filter((flight) => flight.from === from && flight.message.t === t);
     return own.map(({ message }) => message as Of<T>);
   }

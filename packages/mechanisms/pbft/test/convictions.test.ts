@@ -17,11 +17,11 @@ function equivocate(cluster: Cluster, culprit: string, victim: string): void {
 
 /** Evidence as its submitter has it: in the culprit's name, signed by whomever. */
 function evidence(cluster: Cluster, culprit: string, signer = culprit): Uint8Array {
-  const said = [commit(1), commit(2)].map((statement) => {
+  const output = [commit(1), commit(2)].map((statement) => {
     const payload = encodeStatement(statement);
     return { payload, signature: cluster.sign(signer, payload) };
   });
-  return encodeEvidence(makeEvidence(conflictRule, culprit, said[0]!, said[1]!)!);
+  return encodeEvidence(makeEvidence(conflictRule, culprit, output[0]!, output[1]!)!);
 }
 
 /** A faulty member commits this to the log. Its own clients' requests are no longer applied after that. */
@@ -75,10 +75,10 @@ describe('convictions', () => {
 
   it('do not follow from false accusations by f members, which penalize only the accusers', () => {
     const cluster = new Cluster(7, { maxPending: 100 });
-    for (const [i, liar] of ['n6', 'n7'].entries()) {
-      accuse(cluster, liar, evidence(cluster, 'n2', liar)); // not n2's signatures
-      accuse(cluster, liar, new Uint8Array(40 + i), 2); // no evidence at all
-      accuse(cluster, liar, evidence(cluster, 'n9'), 3); // nobody
+    for (const [i, adversary] of ['n6', 'n7'].entries()) {
+      accuse(cluster, adversary, evidence(cluster, 'n2', adversary)); // not n2's signatures
+      accuse(cluster, adversary, new Uint8Array(40 + i), 2); // no evidence at all
+      accuse(cluster, adversary, evidence(cluster, 'n9'), 3); // nobody
     }
     expect(cluster.detail('n1', 'executed')).toBeGreaterThan(5);
     endEpoch(cluster, 50_000);
@@ -92,8 +92,8 @@ describe('convictions', () => {
 
   it('are verified by each replica before it ends the epoch', () => {
     const cluster = new Cluster(5);
-    const said = Buffer.from(encodeStatement(commit(1)));
-    cluster.answers = (id, message) => !(id === 'n4' && Buffer.from(message).includes(said));
+    const output = Buffer.from(encodeStatement(commit(1)));
+    cluster.answers = (id, message) => !(id === 'n4' && Buffer.from(message).includes(output));
     accuse(cluster, 'n3', evidence(cluster, 'n5'));
     endEpoch(cluster, 50_000);
     expect(cluster.detail('n4', 'sealed')).toBe(true);

@@ -110,8 +110,8 @@ describe('the choice of view changes', () => {
 
   it('waits for more view changes while the available ones do not fit into one message', () => {
     const inventions = Array.from({ length: 150_000 }, (_, i): Row => [i + 2, 0, 66]);
-    const liar = change('a', [], inventions);
-    expect(chosen(liar, ...honest.slice(1))).toBeUndefined();
-    expect(chosen(liar, ...honest)).toEqual(['b', 'c', 'd']);
+    const adversary = change('a', [], inventions);
+    expect(chosen(adversary, ...honest.slice(1))).toBeUndefined();
+    expect(chosen(adversary, ...honest)).toEqual(['b', 'c', 'd']);
   });
 });

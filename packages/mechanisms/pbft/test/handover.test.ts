@@ -39,7 +39,7 @@ describe('a primary that resigns', () => {
     const cluster = new Cluster();
     for (const id of cluster.ids) cluster.propose(id, id);
     expect(resign(cluster, 'n1')()?.kind).toBe('committed');
-    expect(cluster.said('n1', 'PRE-PREPARE')).toEqual([]);
+    expect(cluster.sentBy('n1', 'PRE-PREPARE')).toEqual([]);
     for (const id of cluster.ids) expect(cluster.values(id).toSorted()).toEqual(cluster.ids);
   });
 
@@ -78,7 +78,7 @@ describe('a primary that resigns', () => {
     cluster.settle();
     cluster.crash('n1');
     expect(cluster.values('n3')).toEqual([]);
-    cluster.inject('n2', 'n4', cluster.said('n2', 'NEW-VIEW')[0]!);
+    cluster.inject('n2', 'n4', cluster.sentBy('n2', 'NEW-VIEW')[0]!);
     cluster.settle();
     expect(cluster.values('n3')).toEqual(['x']);
   });
@@ -176,7 +176,7 @@ describe('a VIEW-CHANGE', () => {
   it('that is replayed when its sender is the primary again does not start a view change', () => {
     const cluster = new Cluster();
     for (const id of cluster.ids) resign(cluster, id);
-    expect(viewsAfter(cluster, 'n2', cluster.said('n1', 'VIEW-CHANGE')[0]!)).toEqual([4, 4, 4, 4]);
+    expect(viewsAfter(cluster, 'n2', cluster.sentBy('n1', 'VIEW-CHANGE')[0]!)).toEqual([4, 4, 4, 4]);
   });
 
   it('of a Byzantine primary can neither choose the successor nor split the backups', () => {
@@ -193,7 +193,7 @@ it('a batch whose PRE-PREPARE is resent after its COMMITs is executed when it ar
   cluster.passes = ({ to, message }) => to !== 'n4' || (message.t !== 'PRE-PREPARE' && message.t !== 'DATA');
   cluster.decide('n3', 'x');
   expect(cluster.values('n4')).toEqual([]);
-  cluster.inject('n1', 'n4', cluster.said('n1', 'PRE-PREPARE')[0]!);
+  cluster.inject('n1', 'n4', cluster.sentBy('n1', 'PRE-PREPARE')[0]!);
   cluster.settle();
   expect(cluster.values('n4')).toEqual(['x']);
 });

@@ -17,9 +17,9 @@ describe('the normal case', () => {
     const outcome = cluster.decide('n2', 'x');
     expect(outcome).toEqual({ kind: 'committed', position: { class: 'total-order', epoch: 1, index: 1 } });
     for (const id of cluster.ids) expect(cluster.values(id)).toEqual(['x']);
-    expect(cluster.said('n1', 'PRE-PREPARE').length).toBe(3);
-    expect(cluster.said('n1', 'PREPARE')).toEqual([]);
-    for (const id of ['n2', 'n3', 'n4']) expect(cluster.said(id, 'PREPARE').length).toBe(3);
+    expect(cluster.sentBy('n1', 'PRE-PREPARE').length).toBe(3);
+    expect(cluster.sentBy('n1', 'PREPARE')).toEqual([]);
+    for (const id of ['n2', 'n3', 'n4']) expect(cluster.sentBy(id, 'PREPARE').length).toBe(3);
     const proof = readCommitProof(proofIn(cluster.host('n3').delivered[0]!), new WeightTable(cluster.members))!;
     expect(proof.proof.commit.statement).toMatchObject({ t: 'COMMIT', view: 0, number: 1 });
     for (const { signer, payload, signature } of proof.statements)
@@ -47,7 +47,7 @@ describe('the normal case', () => {
     }
     cluster.flush('n1');
     cluster.settle();
-    const numbers = new Set(cluster.said('n1', 'PRE-PREPARE').map(({ number }) => number));
+    const numbers = new Set(cluster.sentBy('n1', 'PRE-PREPARE').map(({ number }) => number));
     expect(numbers).toEqual(new Set([1, 2]));
     cluster.flushes = () => true;
     for (const id of cluster.ids) cluster.flush(id);
@@ -63,12 +63,12 @@ describe('the normal case', () => {
     cluster.passes = ({ from }) => from !== 'n4';
     cluster.propose('n1', 'x');
     cluster.settle();
-    expect([...cluster.said('n2', 'PREPARE'), ...cluster.said('n2', 'COMMIT')]).toEqual([]);
+    expect([...cluster.sentBy('n2', 'PREPARE'), ...cluster.sentBy('n2', 'COMMIT')]).toEqual([]);
     expect(cluster.values('n2')).toEqual([]);
     expect(cluster.values('n1')).toEqual([]);
     cluster.flush('n2');
     cluster.settle();
-    expect(cluster.said('n2', 'PREPARE').length).toBe(3);
+    expect(cluster.sentBy('n2', 'PREPARE').length).toBe(3);
     expect(cluster.values('n2')).toEqual(['x']);
     expect(cluster.values('n1')).toEqual(['x']);
   });
@@ -169,14 +169,14 @@ describe('the normal case', () => {
     cluster.decide('n2', 'x');
     for (const id of cluster.ids) expect(cluster.values(id)).toEqual(['x']);
     expect(cluster.host('n3').verified).toBe(1); // the request
-    expect(cluster.said('n2', 'PREPARE')[0]!.signature.length).toBe(0);
+    expect(cluster.sentBy('n2', 'PREPARE')[0]!.signature.length).toBe(0);
     const bundle = cluster.request('n4', 1, 'forged');
     cluster.inject('n4', 'n3', { t: 'REQUEST', bundles: [bundle] });
     cluster.settle();
     cluster.passes = ({ from }) => from !== 'n1';
     cluster.inject('n4', 'n3', cluster.prePrepare(0, 3, [bundle])); // claims to be from the primary
     cluster.settle();
-    expect(cluster.said('n3', 'PREPARE').filter(({ number }) => number === 3)).toEqual([]);
+    expect(cluster.sentBy('n3', 'PREPARE').filter(({ number }) => number === 3)).toEqual([]);
   });
 
   it('accepts a pre-prepare only from the primary, between the watermarks, in the current view and epoch', () => {
@@ -187,7 +187,7 @@ describe('the normal case', () => {
     const ignored = (from: string, message: Parameters<Cluster['inject']>[2]): void => {
       cluster.inject(from, 'n3', message);
       cluster.settle();
-      expect(cluster.said('n3', 'PREPARE')).toEqual([]);
+      expect(cluster.sentBy('n3', 'PREPARE')).toEqual([]);
     };
     ignored('n2', cluster.prePrepare(0, 1, [bundle])); // relayed, though signed by the primary
     ignored('n1', forged(cluster.prePrepare(0, 1, [bundle])));
@@ -198,7 +198,7 @@ describe('the normal case', () => {
     expect(cluster.detail('n3', 'droppedSignature')).toBe(1);
     cluster.inject('n1', 'n3', cluster.prePrepare(0, 1, [bundle]));
     cluster.settle();
-    expect(cluster.said('n3', 'PREPARE').length).toBe(3);
+    expect(cluster.sentBy('n3', 'PREPARE').length).toBe(3);
   });
 
   it('ignores messages of another epoch', () => {
@@ -208,7 +208,7 @@ describe('the normal case', () => {
     cluster.input('n3', { t: 'message', from: 'n1', bytes });
     cluster.settle();
     expect(cluster.detail('n3', 'droppedEpoch')).toBe(1);
-    expect(cluster.said('n3', 'PREPARE')).toEqual([]);
+    expect(cluster.sentBy('n3', 'PREPARE')).toEqual([]);
   });
 
   it('needs more than two thirds of distinct voters to prepare', () => {
@@ -222,9 +222,9 @@ describe('the normal case', () => {
     cluster.inject('n1', 'n7', cluster.vote('PREPARE', 'n1', 0, 1, digest)); // the primary has already voted
     cluster.inject('n3', 'n7', cluster.vote('PREPARE', 'n4', 0, 1, digest)); // n4's vote, sent by n3
     cluster.settle();
-    expect(cluster.said('n7', 'COMMIT')).toEqual([]);
+    expect(cluster.sentBy('n7', 'COMMIT')).toEqual([]);
     for (const id of ['n4', 'n5']) cluster.inject(id, 'n7', cluster.vote('PREPARE', id, 0, 1, digest));
     cluster.settle();
-    expect(cluster.said('n7', 'COMMIT').length).toBe(6);
+    expect(cluster.sentBy('n7', 'COMMIT').length).toBe(6);
   });
 });

@@ -31,7 +31,7 @@ describe('a restart', () => {
     cluster.passes = ({ message }) => message.t !== 'PREPARE';
     cluster.propose('n1', 'x');
     cluster.settle();
-    const first = cluster.said('n1', 'PRE-PREPARE')[0]!;
+    const first = cluster.sentBy('n1', 'PRE-PREPARE')[0]!;
     cluster.crash('n1');
     cluster.passes = () => true;
     cluster.restart('n1');
@@ -39,7 +39,7 @@ describe('a restart', () => {
     cluster.propose('n1', 'y');
     cluster.settle();
     cluster.advance(TIMEOUT / 2);
-    const digests = cluster.said('n1', 'PRE-PREPARE').filter(({ number }) => number === 1);
+    const digests = cluster.sentBy('n1', 'PRE-PREPARE').filter(({ number }) => number === 1);
     for (const { digest } of digests) expect(Buffer.compare(digest, first.digest)).toBe(0);
     expect(cluster.values('n1')).toEqual(['x', 'y']);
     expect(cluster.detail('n1', 'view')).toBe(0);
@@ -51,7 +51,7 @@ describe('a restart', () => {
     cluster.propose('n1', 'x');
     cluster.settle();
     cluster.crash('n2');
-    expect([...cluster.said('n2', 'PREPARE'), ...cluster.said('n2', 'COMMIT')]).toEqual([]);
+    expect([...cluster.sentBy('n2', 'PREPARE'), ...cluster.sentBy('n2', 'COMMIT')]).toEqual([]);
     cluster.flushes = () => true;
     cluster.restart('n2');
     cluster.settle();
@@ -90,7 +90,7 @@ describe('a restart', () => {
     cluster.settle();
     cluster.passes = () => true;
     cluster.until(() => cluster.values('n3').length === 1);
-    const views = cluster.said('n2', 'NEW-VIEW').map(({ newView }) => Buffer.from(newView.digest).toString('hex'));
+    const views = cluster.sentBy('n2', 'NEW-VIEW').map(({ newView }) => Buffer.from(newView.digest).toString('hex'));
     expect(new Set(views).size).toBe(1);
     expect(cluster.detail('n3', 'view')).toBe(1);
   });
@@ -110,7 +110,7 @@ describe('a restart', () => {
     cluster.propose('n3', 'x');
     cluster.advance(TIMEOUT + 10_000);
     expect(cluster.detail('n2', 'active')).toBe(true);
-    expect(cluster.said('n2', 'NEW-VIEW')).toEqual([]);
+    expect(cluster.sentBy('n2', 'NEW-VIEW')).toEqual([]);
   });
 
   it('rejects a corrupt durable image', () => {

@@ -46,7 +46,7 @@ describe('checkpoints', () => {
     }
     cluster.settle();
     expect(cluster.detail('n4', 'stable')).toBe(0);
-    const own = cluster.said('n2', 'CHECKPOINT')[0]!;
+    const own = cluster.sentBy('n2', 'CHECKPOINT')[0]!;
     const honest = { ...own, signature: cluster.signStatement('n1', own) };
     cluster.inject('n1', 'n4', honest);
     cluster.settle();
@@ -65,12 +65,12 @@ describe('checkpoints', () => {
     cluster.inject('n2', 'n1', { t: 'META-DATA', proof, first: 5, digests: [] });
     cluster.settle();
     expect(cluster.host('n1').mechanism.status()).toMatchObject({ ready: false, detail: { broken: true } });
-    const before = cluster.said('n1', 'COMMIT').length;
+    const before = cluster.sentBy('n1', 'COMMIT').length;
     cluster.propose('n1', 'x');
     cluster.settle();
     cluster.advance(5 * TIMEOUT);
-    expect(cluster.said('n1', 'COMMIT').length).toBe(before);
-    expect(cluster.said('n1', 'VIEW-CHANGE')).toEqual([]);
+    expect(cluster.sentBy('n1', 'COMMIT').length).toBe(before);
+    expect(cluster.sentBy('n1', 'VIEW-CHANGE')).toEqual([]);
     expect(cluster.host('n1').mechanism.nextDeadline()).toBeGreaterThan(cluster.now);
     expect(cluster.values('n2').length).toBe(5); // the others have replaced it
     cluster.crash('n1');
@@ -81,7 +81,7 @@ describe('checkpoints', () => {
     cluster.advance(5 * TIMEOUT);
     expect(cluster.detail('n1', 'broken')).toBe(true);
     for (const t of ['PREPARE', 'COMMIT', 'CHECKPOINT', 'VIEW-CHANGE'] as const)
-      expect(cluster.said('n1', t)).toEqual([]);
+      expect(cluster.sentBy('n1', t)).toEqual([]);
   });
 });
 
@@ -113,7 +113,7 @@ describe('a replica that lags behind', () => {
     withoutN4(cluster);
     decideMany(cluster, 10);
     cluster.passes = ({ from }) => from === 'n4';
-    const certified = cluster.said('n1', 'CHECKPOINT').find(({ number }) => number === 8)!;
+    const certified = cluster.sentBy('n1', 'CHECKPOINT').find(({ number }) => number === 8)!;
     const proof = cluster.certificate({ t: 'CHECKPOINT', number: 8, digest: certified.digest }, ['n1', 'n2', 'n3']);
     const digests = Array.from({ length: 8 }, (_, i) => new Uint8Array(32).fill(i + 1));
     cluster.inject('n2', 'n4', { t: 'META-DATA', proof, first: 1, digests });
@@ -121,7 +121,7 @@ describe('a replica that lags behind', () => {
     cluster.inject('n2', 'n4', { t: 'DATA', batches: [batch] });
     cluster.settle();
     cluster.advance(50_000);
-    expect(cluster.said('n4', 'FETCH')).toEqual([]);
+    expect(cluster.sentBy('n4', 'FETCH')).toEqual([]);
     expect(cluster.values('n4')).toEqual([]);
     cluster.passes = () => true;
     cluster.advance(1_500_000);
@@ -148,7 +148,7 @@ describe('a replica that lags behind', () => {
     cluster.passes = ({ from, to, message }) => from !== 'n4' && (to !== 'n4' || message.t === 'REQUEST');
     for (let i = 0; i < 12; i++) cluster.decide('n2', `v${i}`);
     cluster.advance(100_000);
-    expect(cluster.said('n4', 'REQUEST').length).toBeGreaterThan(0);
+    expect(cluster.sentBy('n4', 'REQUEST').length).toBeGreaterThan(0);
     cluster.compact(12);
     cluster.passes = () => true;
     cluster.advance(2_500_000);
@@ -209,10 +209,10 @@ describe('a replica that lags behind', () => {
     withoutN4(cluster);
     for (const text of ['a', 'b', 'c']) cluster.decide('n1', text.padEnd(2 ** 20));
     cluster.advance(TIMEOUT); // what was asked before is forgotten
-    const digests = cluster.said('n1', 'PRE-PREPARE').map(({ digest }) => digest);
+    const digests = cluster.sentBy('n1', 'PRE-PREPARE').map(({ digest }) => digest);
     expect(cluster.flood('n4', 'n1', { t: 'FETCH', digests }).made).toBeLessThan(10);
     cluster.advance(TIMEOUT);
-    expect(cluster.flood('n4', 'n1', cluster.said('n4', 'STATUS')[0]!).sent).toBeLessThan(100);
+    expect(cluster.flood('n4', 'n1', cluster.sentBy('n4', 'STATUS')[0]!).sent).toBeLessThan(100);
   });
 
   it.each([
@@ -224,8 +224,8 @@ describe('a replica that lags behind', () => {
     cluster.propose('n2', 'x');
     cluster.settle();
     cluster.advance(40_000);
-    expect(cluster.said('n3', 'FETCH').length).toBeGreaterThan(0);
-    expect(cluster.said('n3', 'PREPARE').length).toBeGreaterThan(0);
+    expect(cluster.sentBy('n3', 'FETCH').length).toBeGreaterThan(0);
+    expect(cluster.sentBy('n3', 'PREPARE').length).toBeGreaterThan(0);
     expect(cluster.detail('n3', 'view')).toBe(0);
   });
 });

@@ -56,7 +56,7 @@ describe('a primary that fails', () => {
     cluster.until(() => cluster.values('n2').length === 2);
     expect(cluster.values('n2')).toEqual(['x', 'y']);
     expect(cluster.values('n3')).toEqual(['x', 'y']);
-    expect(cluster.said('n2', 'NEW-VIEW').length).toBeGreaterThan(0);
+    expect(cluster.sentBy('n2', 'NEW-VIEW').length).toBeGreaterThan(0);
   });
 
   it('starts the new view only once the new primary has fetched its batches', () => {
@@ -70,8 +70,8 @@ describe('a primary that fails', () => {
     cluster.passes = (flight) => !isBody(flight);
     cluster.advance(1.5 * TIMEOUT);
     expect(cluster.detail('n2', 'view')).toBe(1);
-    expect(cluster.said('n2', 'FETCH').length).toBeGreaterThan(0);
-    expect(cluster.said('n2', 'NEW-VIEW')).toEqual([]);
+    expect(cluster.sentBy('n2', 'FETCH').length).toBeGreaterThan(0);
+    expect(cluster.sentBy('n2', 'NEW-VIEW')).toEqual([]);
     cluster.passes = () => true;
     cluster.until(() => cluster.values('n2').length === 1, TIMEOUT);
     expect(cluster.detail('n2', 'view')).toBe(1);
@@ -279,8 +279,8 @@ describe('a NEW-VIEW', () => {
     cluster.inject('n4', 'n2', { t: 'VIEW-CHANGE', change });
     cluster.passes = ({ message }) => message.t !== 'PRE-PREPARE';
     cluster.propose('n3', 'x');
-    cluster.until(() => cluster.said('n2', 'NEW-VIEW').length > 0);
-    const { changes } = cluster.said('n2', 'NEW-VIEW')[0]!.newView;
+    cluster.until(() => cluster.sentBy('n2', 'NEW-VIEW').length > 0);
+    const { changes } = cluster.sentBy('n2', 'NEW-VIEW')[0]!.newView;
     expect(changes.map(({ sender }) => sender).sort()).toEqual(['n1', 'n2', 'n3']);
   });
 
@@ -294,13 +294,13 @@ describe('a NEW-VIEW', () => {
     cluster.inject('n2', 'n3', { t: 'REQUEST', bundles: [other] });
     cluster.inject('n2', 'n3', cluster.prePrepare(1, 1, [other]));
     cluster.settle();
-    expect(cluster.said('n3', 'PREPARE')).toEqual([]);
+    expect(cluster.sentBy('n3', 'PREPARE')).toEqual([]);
     const body = makeBatch([cluster.request('n4', 1, 'prepared')]);
     cluster.advance(30_000);
     // From whomever it asked; from the others it takes nothing.
     for (const peer of ['n1', 'n2', 'n4']) cluster.inject(peer, 'n3', { t: 'DATA', batches: [body] });
     cluster.settle();
-    const said = cluster.said('n3', 'PREPARE').find(({ number }) => number === 1);
-    expect(Buffer.compare(said!.digest, known.digest)).toBe(0);
+    const output = cluster.sentBy('n3', 'PREPARE').find(({ number }) => number === 1);
+    expect(Buffer.compare(output!.digest, known.digest)).toBe(0);
   });
 });

@@ -178,11 +178,11 @@ describe('bouncing (a justification released mid-epoch switches validators that 
 });
 
 describe('withholding (proposals and votes are withheld or delayed by an epoch)', () => {
-  function epochsToFinality(liars: readonly string[]): number {
+  function epochsToFinality(adversaries: readonly string[]): number {
     const cluster = new Cluster(7);
     const late: Flight[] = [];
     cluster.passes = (flight) => {
-      const isHeld = liars.includes(flight.from) && ['block', 'attestations'].includes(flight.message.t);
+      const isHeld = adversaries.includes(flight.from) && ['block', 'attestations'].includes(flight.message.t);
       if (isHeld) late.push(flight);
       return !isHeld;
     };

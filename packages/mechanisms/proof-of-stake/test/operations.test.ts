@@ -18,14 +18,14 @@ describe('client operations', () => {
 
   it('a proposer that corrupts the signature of a known bundle cannot block nodes that sync later', () => {
     const cluster = new Cluster(4);
-    const liar = 'n4';
-    let spoiled = 0;
+    const adversary = 'n4';
+    let corrupted = 0;
     cluster.passes = ({ from, to, message }) => {
-      if (from !== liar || message.t !== 'block' || message.signed.block.bundles.length === 0) return true;
+      if (from !== adversary || message.t !== 'block' || message.signed.block.bundles.length === 0) return true;
       const { block, signature } = message.signed;
       const bundles = block.bundles.map((bundle) => ({ ...bundle, signature: new Uint8Array(32) }));
-      cluster.inject(liar, to, { t: 'block', signed: { block: { ...block, bundles }, signature } });
-      spoiled++;
+      cluster.inject(adversary, to, { t: 'block', signed: { block: { ...block, bundles }, signature } });
+      corrupted++;
       return false;
     };
     const texts = Array.from({ length: 16 }, (_, i) => `op ${i}`);
@@ -35,9 +35,9 @@ describe('client operations', () => {
       cluster.advanceTo(cluster.slot + 1);
     }
     cluster.advance(FINAL);
-    expect(spoiled).toBeGreaterThan(0);
+    expect(corrupted).toBeGreaterThan(0);
     expect(cluster.values('n1')).toEqual(texts);
-    cluster.crash(liar);
+    cluster.crash(adversary);
     cluster.wipe('n3');
     cluster.restart('n3', 0);
     cluster.advance(2 * EPOCH);

@@ -9,7 +9,7 @@ import { makeSetup } from '../src/state.ts';
  */
 export const spoiling = attacker('spoiling', ({ init }) => {
   const { shape } = makeSetup(init, new Map());
-  const spoilt = ({ block, signature }: SignedBlock): SignedBlock => {
+  const corrupted = ({ block, signature }: SignedBlock): SignedBlock => {
     const bundles = block.bundles.map((bundle) => ({ ...bundle, signature: bundle.signature.map((byte) => byte ^ 1) }));
     return { block: { ...block, bundles }, signature };
   };
@@ -18,9 +18,9 @@ export const spoiling = attacker('spoiling', ({ init }) => {
       const send = effects.send.map((one) => {
         const message = decodeMessage(one.bytes, shape);
         if (message?.t === 'block')
-          return { ...one, bytes: encodeMessage({ ...message, signed: spoilt(message.signed) }, shape) };
+          return { ...one, bytes: encodeMessage({ ...message, signed: corrupted(message.signed) }, shape) };
         if (message?.t === 'blocks')
-          return { ...one, bytes: encodeMessage({ ...message, blocks: message.blocks.map(spoilt) }, shape) };
+          return { ...one, bytes: encodeMessage({ ...message, blocks: message.blocks.map(corrupted) }, shape) };
         return one;
       });
       return { ...effects, send };

@@ -350,7 +350,7 @@ describe('clients', () => {
 });
 
 describe('Byzantine peers', () => {
-  const liar = 'n4';
+  const adversary = 'n4';
 
   it('a double voter is caught with proof, is ignored by the fork choice at once, and loses its stake at finality', () => {
     const cluster = new Cluster(4);
@@ -361,19 +361,20 @@ describe('Byzantine peers', () => {
       const root = new Uint8Array(32).fill(fill);
       return { slot: epoch * 4, head: root, source, target: makeCheckpoint(epoch, root) };
     });
-    cluster.crash(liar);
-    cluster.inject(liar, 'n1', attest(cluster, liar, one!));
-    cluster.inject(liar, 'n1', attest(cluster, liar, two!));
+    cluster.crash(adversary);
+    cluster.inject(adversary, 'n1', attest(cluster, adversary, one!));
+    cluster.inject(adversary, 'n1', attest(cluster, adversary, two!));
     cluster.settle();
     const [found, ...more] = cluster.host('n1').evidence;
     expect(more).toEqual([]);
-    expect(found).toMatchObject({ culprit: liar, kind: 'double-vote', provable: true });
+    expect(found).toMatchObject({ culprit: adversary, kind: 'double-vote', provable: true });
     const evidence = decodeEvidence(found!.proof)!;
-    for (const { payload, signature } of evidence.statements) expect(signature).toEqual(cluster.sign(liar, payload));
+    for (const { payload, signature } of evidence.statements)
+      expect(signature).toEqual(cluster.sign(adversary, payload));
     run(cluster, 'n2', 'y');
     run(cluster, 'n2', 'z');
     expect(cluster.values('n3')).toEqual(['x', 'y', 'z']);
-    expect(cluster.blocks('n3').flatMap((block) => block.evidence.map(({ culprit }) => culprit))).toEqual([liar]);
+    expect(cluster.blocks('n3').flatMap((block) => block.evidence.map(({ culprit }) => culprit))).toEqual([adversary]);
   });
 
   it('drops votes with a bad signature, of another validator or for a distant epoch', () => {
@@ -385,25 +386,25 @@ describe('Byzantine peers', () => {
     const data = (e: number): AttestationData => ({ slot: e * 4, head: root, source, target: makeCheckpoint(e, root) });
     const forged: Message = {
       t: 'attestations',
-      attestations: [{ data: data(epoch), validator: liar, signature: new Uint8Array(32) }],
+      attestations: [{ data: data(epoch), validator: adversary, signature: new Uint8Array(32) }],
     };
     const before = cluster.host('n1').mechanism.fingerprint();
     const useless = [
       forged,
       attest(cluster, 'n2', data(epoch)),
-      attest(cluster, liar, data(epoch + 5)),
-      attest(cluster, liar, data(epoch - 9)),
+      attest(cluster, adversary, data(epoch + 5)),
+      attest(cluster, adversary, data(epoch - 9)),
     ];
-    for (const message of useless) cluster.inject(liar, 'n1', message);
+    for (const message of useless) cluster.inject(adversary, 'n1', message);
     cluster.settle();
     expect(cluster.host('n1').evidence).toEqual([]);
-    cluster.inject(liar, 'n1', attest(cluster, liar, data(epoch)));
+    cluster.inject(adversary, 'n1', attest(cluster, adversary, data(epoch)));
     cluster.settle();
     expect(cluster.host('n1').mechanism.fingerprint()).not.toEqual(before);
     expect(cluster.host('n1').evidence).toEqual([]);
     for (const fill of [2, 3]) {
       const old = { ...data(epoch - 9), head: new Uint8Array(32).fill(fill) };
-      cluster.inject(liar, 'n1', attest(cluster, liar, old));
+      cluster.inject(adversary, 'n1', attest(cluster, adversary, old));
     }
     cluster.settle();
     expect(cluster.host('n1').evidence).toEqual([]);
@@ -416,14 +417,14 @@ describe('Byzantine peers', () => {
     const head = { root: tip.root };
     const operations = [{ kind: 'append' as const, session: 0, sequence: 0, value: new Uint8Array([7]) }];
     const bare = makeSignedBatch('n2', 9, 1, operations);
-    const forgedBundle = makeSignedBatch('n2', 9, 1, operations, cluster.sign(liar, batchStatement(bare.id)));
+    const forgedBundle = makeSignedBatch('n2', 9, 1, operations, cluster.sign(adversary, batchStatement(bare.id)));
     const offer = (slot: number, proposer: NodeId, bundles: (typeof bare)[], signer = proposer): void => {
       const block = makeBlock(
         { slot, proposer, parentRoot: head.root, bundles, attestations: [], evidence: [], requests: [] },
         cluster.shape.table,
       );
       const signature = cluster.sign(signer, proposalStatement(slot, block.root));
-      cluster.inject(liar, 'n1', { t: 'block', signed: { block, signature } });
+      cluster.inject(adversary, 'n1', { t: 'block', signed: { block, signature } });
     };
     const blocksBefore = cluster.detail('n1', 'unfinalizedBlocks');
     for (const proposer of cluster.ids) {
@@ -440,29 +441,29 @@ describe('Byzantine peers', () => {
   });
 
   /** Runs until it is the Byzantine member's turn to propose, withholding its own blocks. */
-  function liarsTurn(atEpochStart = false): { cluster: Cluster; offer: (n: number) => SignedBlock } {
+  function adversaryTurn(atEpochStart = false): { cluster: Cluster; offer: (n: number) => SignedBlock } {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
     cluster.propose('n1', 'y');
     cluster.settle();
-    cluster.passes = ({ from, message }) => !(from === liar && message.t === 'block');
+    cluster.passes = ({ from, message }) => !(from === adversary && message.t === 'block');
     for (let i = 0; i < 200; i++) {
       if (i % 8 === 0) cluster.propose('n1', `filler ${i}`);
       cluster.settle();
       cluster.advanceTo(cluster.slot + 1);
-      const isTurn = cluster.host('n1').mechanism.status().leader === liar;
+      const isTurn = cluster.host('n1').mechanism.status().leader === adversary;
       if (isTurn && (!atEpochStart || cluster.slot % 4 === 0)) break;
     }
-    expect(cluster.host('n1').mechanism.status().leader).toBe(liar);
+    expect(cluster.host('n1').mechanism.status().leader).toBe(adversary);
     const { slot } = cluster;
     const parentRoot = new Uint8Array(Buffer.from(cluster.detail('n1', 'headRoot') as string, 'hex'));
     const offer = (n: number): SignedBlock => {
       const operations = [{ kind: 'append' as const, session: 0, sequence: 0, value: new Uint8Array([n]) }];
-      const bare = makeSignedBatch(liar, 9, n, operations);
-      const bundle = makeSignedBatch(liar, 9, n, operations, cluster.sign(liar, batchStatement(bare.id)));
+      const bare = makeSignedBatch(adversary, 9, n, operations);
+      const bundle = makeSignedBatch(adversary, 9, n, operations, cluster.sign(adversary, batchStatement(bare.id)));
       const body = {
         slot,
-        proposer: liar,
+        proposer: adversary,
         parentRoot,
         bundles: [bundle],
         attestations: [],
@@ -470,26 +471,26 @@ describe('Byzantine peers', () => {
         requests: [],
       };
       const block = makeBlock(body, cluster.shape.table);
-      const signed = { block, signature: cluster.sign(liar, proposalStatement(slot, block.root)) };
-      cluster.inject(liar, 'n1', { t: 'block', signed });
+      const signed = { block, signature: cluster.sign(adversary, proposalStatement(slot, block.root)) };
+      cluster.inject(adversary, 'n1', { t: 'block', signed });
       return signed;
     };
     return { cluster, offer };
   }
 
   it('stores at most two blocks per proposer and slot, and reports the equivocation', () => {
-    const { cluster, offer } = liarsTurn();
+    const { cluster, offer } = adversaryTurn();
     const before = Number(cluster.detail('n1', 'unfinalizedBlocks'));
     for (let n = 1; n <= 8; n++) offer(n);
     cluster.settle();
     expect(Number(cluster.detail('n1', 'unfinalizedBlocks'))).toBe(before + 2);
     expect(cluster.host('n1').evidence.map(({ culprit, kind }) => [culprit, kind])).toEqual([
-      [liar, 'double-proposal'],
+      [adversary, 'double-proposal'],
     ]);
   });
 
   it('votes count only from the next slot, so they cannot sway voters of the same slot', () => {
-    const { cluster, offer } = liarsTurn(true);
+    const { cluster, offer } = adversaryTurn(true);
     const { slot } = cluster;
     const blocks = [offer(1), offer(2)].map((signed) => signed.block);
     cluster.settle();
@@ -498,7 +499,7 @@ describe('Byzantine peers', () => {
     const epoch = Math.floor(slot / 4);
     const source = makeCheckpoint(Number(cluster.detail('n1', 'justifiedEpoch')), other.root);
     const data = { slot, head: other.root, source, target: makeCheckpoint(epoch, other.root) };
-    for (const id of ['n2', 'n3', liar]) cluster.inject(id, 'n1', attest(cluster, id, data));
+    for (const id of ['n2', 'n3', adversary]) cluster.inject(id, 'n1', attest(cluster, id, data));
     cluster.settle();
     expect(cluster.detail('n1', 'headRoot')).toBe(head);
     cluster.passes = () => false;
@@ -512,10 +513,10 @@ describe('Byzantine peers', () => {
   });
 
   it('conflicting finalizations yield evidence against at least a third of the stake', () => {
-    const liars = ['n3', 'n4'];
+    const adversaries = ['n3', 'n4'];
     const split = (honest: NodeId): Cluster => {
       const cluster = new Cluster(4);
-      const others = cluster.ids.filter((id) => id !== honest && !liars.includes(id));
+      const others = cluster.ids.filter((id) => id !== honest && !adversaries.includes(id));
       for (const id of others) cluster.crash(id);
       run(cluster, honest, `only ${honest}`);
       cluster.advance(8 * EPOCH);
@@ -531,7 +532,7 @@ describe('Byzantine peers', () => {
       if (watch.attestation(one) !== null) culprits.add(one.validator);
     }
     const { table } = left.shape;
-    expect([...culprits].sort()).toEqual(liars);
+    expect([...culprits].sort()).toEqual(adversaries);
     expect(3 * table.tally(culprits)).toBeGreaterThanOrEqual(table.total);
   });
 
@@ -546,7 +547,7 @@ describe('Byzantine peers', () => {
         const body = { slot, proposer, parentRoot, bundles: [], attestations: [], evidence: [], requests: [] };
         const block = makeBlock(body, cluster.shape.table);
         const signature = cluster.sign(proposer, proposalStatement(slot, block.root));
-        cluster.inject(liar, 'n1', { t: 'block', signed: { block, signature } });
+        cluster.inject(adversary, 'n1', { t: 'block', signed: { block, signature } });
       }
     }
     const before = cluster.detail('n1', 'unfinalizedBlocks');
@@ -560,7 +561,13 @@ describe('Byzantine peers', () => {
     run(cluster, 'n2', 'x');
     for (let i = 0; i < 50; i++) {
       const head = new Uint8Array(32).fill(i);
-      cluster.inject(liar, 'n1', { t: 'status', finalizedSlot: 2 ** 40, finalizedRoot: head, headSlot: 2 ** 40, head });
+      cluster.inject(adversary, 'n1', {
+        t: 'status',
+        finalizedSlot: 2 ** 40,
+        finalizedRoot: head,
+        headSlot: 2 ** 40,
+        head,
+      });
     }
     const head = new Uint8Array(Buffer.from(cluster.detail('n2', 'headRoot') as string, 'hex'));
     const headSlot = Number(cluster.detail('n2', 'headSlot'));
@@ -577,7 +584,7 @@ describe('Byzantine peers', () => {
   it('a flood does not starve other peers', () => {
     const cluster = new Cluster(4);
     run(cluster, 'n1', 'x');
-    cluster.crash(liar);
+    cluster.crash(adversary);
     const epoch = Math.floor(cluster.slot / 4);
     for (let i = 0; i < 2000; i++) {
       const root = new Uint8Array(32).fill(i).fill(i >> 8, 16);
@@ -587,8 +594,14 @@ describe('Byzantine peers', () => {
         source: newestSource(cluster),
         target: makeCheckpoint(epoch, root),
       };
-      cluster.inject(liar, 'n1', attest(cluster, liar, data));
-      cluster.inject(liar, 'n1', { t: 'status', finalizedSlot: 0, finalizedRoot: root, headSlot: 2 ** 40, head: root });
+      cluster.inject(adversary, 'n1', attest(cluster, adversary, data));
+      cluster.inject(adversary, 'n1', {
+        t: 'status',
+        finalizedSlot: 0,
+        finalizedRoot: root,
+        headSlot: 2 ** 40,
+        head: root,
+      });
     }
     cluster.settle();
     cluster.advance(EPOCH);
@@ -616,10 +629,10 @@ describe('statements', () => {
 
 describe('accountability', () => {
   it('nodes with conflicting finalized blocks exchange votes and both identify the double voters', () => {
-    const liars = ['n3', 'n4'];
+    const adversaries = ['n3', 'n4'];
     const split = (honest: NodeId, rounds: number): Cluster => {
       const cluster = new Cluster(4);
-      for (const id of cluster.ids) if (id !== honest && !liars.includes(id)) cluster.crash(id);
+      for (const id of cluster.ids) if (id !== honest && !adversaries.includes(id)) cluster.crash(id);
       for (let i = 0; i < rounds; i++) run(cluster, honest, `only ${honest}`);
       cluster.advance(8 * EPOCH);
       return cluster;
@@ -642,8 +655,8 @@ describe('accountability', () => {
       carry('n1', 'n2');
       carry('n2', 'n1');
     }
-    expect(guiltyIn('n1').sort()).toEqual(liars);
-    expect(guiltyIn('n2').sort()).toEqual(liars);
+    expect(guiltyIn('n1').sort()).toEqual(adversaries);
+    expect(guiltyIn('n2').sort()).toEqual(adversaries);
     const kinds = worlds.n1.host('n1').evidence.map(({ kind, provable }) => [kind, provable]);
     expect(kinds.every(([kind, provable]) => provable === true && String(kind).endsWith('vote'))).toBe(true);
   });

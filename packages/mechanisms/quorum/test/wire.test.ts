@@ -66,8 +66,8 @@ describe('messages', () => {
           [k, one.tag, [...one.value]],
           [l, other.tag, [...other.value]],
         ].map((part) => JSON.stringify(part));
-        const said = [statementOf({ key: k, register: one }), statementOf({ key: l, register: other })].map(String);
-        expect(said[0] === said[1]).toBe(a === b);
+        const output = [statementOf({ key: k, register: one }), statementOf({ key: l, register: other })].map(String);
+        expect(output[0] === output[1]).toBe(a === b);
       }),
     );
   });

@@ -77,8 +77,8 @@ describe('leadership transfer (thesis 3.10)', () => {
     const follower = THREE.find((id) => id !== leader)!;
     const refused = cluster.transfer(follower, follower);
     expect(cluster.outcome(follower, refused)).toMatchObject({ reason: 'not-leader', hint: leader });
-    const stranger = cluster.transfer(leader, 'z');
-    expect(cluster.outcome(leader, stranger)).toMatchObject({ reason: 'invalid' });
+    const nonMember = cluster.transfer(leader, 'z');
+    expect(cluster.outcome(leader, nonMember)).toMatchObject({ reason: 'invalid' });
     const self = cluster.transfer(leader, leader);
     expect(cluster.outcome(leader, self)?.kind).toBe('committed');
   });

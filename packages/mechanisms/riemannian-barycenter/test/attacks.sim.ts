@@ -24,14 +24,14 @@ function lying(name: string, size: (n: number) => number): Attacker {
   });
 }
 
-const LIARS: Readonly<Record<string, Attacker>> = {
+const ADVERSARIES: Readonly<Record<string, Attacker>> = {
   extremal: lying('extremal', () => 1),
   jumping: lying('jumping', (n) => (n % 2 === 0 ? 1 : -1)),
   drifting: lying('drifting', (n) => Math.min(1, n / 40) * 2 - 1),
   equivocating: ATTACKERS.equivocating,
 };
 
-describe.each(Object.entries(LIARS))('a member that is %s', (_name, liar) => {
+describe.each(Object.entries(ADVERSARIES))('a member that is %s', (_name, adversary) => {
   it.each([
     ['euclidean', 2, 4],
     ['sphere', 2, 4],
@@ -46,7 +46,7 @@ describe.each(Object.entries(LIARS))('a member that is %s', (_name, liar) => {
       invariants: simulation.invariants!,
       nodes,
       seed: 11,
-      attackers: nodes === 7 ? [liar, liar] : [liar],
+      attackers: nodes === 7 ? [adversary, adversary] : [adversary],
       duration: 300_000,
       faults: { loss: 0.02 },
     });

@@ -126,7 +126,7 @@ export interface ManifoldSpaceOptions {
 }
 
 /** One in this many readings is invalid. */
-const SPOILT = 24;
+const INVALID_ONE_IN = 24;
 const GRAINS = 1 << 20;
 
 /** Clusters the readings away from the base, so that a dropped reading is noticed. Byzantine ones are at the edge. */
@@ -148,7 +148,7 @@ export function manifoldSpace(options: ManifoldSpaceOptions): ApproximateSpace {
     origin: reference.base,
     draw(random) {
       const point = [...draw(random)];
-      if (!random.chance(1, SPOILT)) return point;
+      if (!random.chance(1, INVALID_ONE_IN)) return point;
       if (random.chance(1, 2)) return reference.fromTangent(direction(random).map((value) => value * radius * 1.2));
       point[random.nextInt(point.length)] = random.pick([Number.NaN, Infinity, 1e300, 7, -7]);
       return manifold === 'euclidean' ? point.map((value) => value * 1e9) : point;

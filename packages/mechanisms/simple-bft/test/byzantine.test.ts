@@ -41,7 +41,7 @@ describe('Byzantine peers', () => {
   it.each([
     ['whose preceding dummy blocks are not notarized', false, 'valid'],
     ['with a bundle that its origin did not sign', true, 'forged'],
-    ['with a known bundle under a wrong signature', true, 'spoiled'],
+    ['with a known bundle under a wrong signature', true, 'corrupted'],
     ['that its leader did not sign', true, 'leaderless'],
   ])('no member votes for a block %s', (_what, withProof, kind) => {
     const cluster = new Cluster(4);
@@ -50,8 +50,8 @@ describe('Byzantine peers', () => {
       certificate(cluster, { kind: 'dummy', height: i + 1, hash: NO_HASH }, ['n1', 'n2', 'n3']),
     );
     const origin = kind === 'forged' ? 'n1' : byzantine;
-    const bundle = foreignBundle(cluster, origin, 1, 'x', kind === 'forged' || kind === 'spoiled');
-    if (kind === 'spoiled') {
+    const bundle = foreignBundle(cluster, origin, 1, 'x', kind === 'forged' || kind === 'corrupted');
+    if (kind === 'corrupted') {
       cluster.inject(origin, 'n1', { t: 'bundles', bundles: [foreignBundle(cluster, origin, 1, 'x')] });
       cluster.settle();
     }
@@ -114,15 +114,15 @@ describe('Byzantine peers', () => {
 
   it('more than a third Byzantine can fork the cluster, but leaves proof against more than a third', () => {
     const cluster = new Cluster(4);
-    const liars = ['n3', 'n4'];
-    for (const id of liars) cluster.crash(id);
+    const adversaries = ['n3', 'n4'];
+    for (const id of adversaries) cluster.crash(id);
     const height = 1;
     const evidence = new Map<string, Set<string>>();
     const blocks = ['left', 'right'].map((text) =>
       makeBlock(height, { height: 0, hash: cluster.genesis.hash }, [foreignBundle(cluster, 'n4', text.length, text)]),
     );
     const side = (id: NodeId, block: Block): void => {
-      const quorum = [...liars, id];
+      const quorum = [...adversaries, id];
       for (const kind of ['notarize', 'finalize'] as const) {
         const one = certificate(cluster, { kind, height, hash: block.hash }, quorum);
         cluster.inject('n4', id, { t: 'blocks', blocks: [block], certificates: [one] });
@@ -139,18 +139,18 @@ describe('Byzantine peers', () => {
     side('n1', blocks[1]!);
     side('n2', blocks[0]!);
     for (const { culprit } of cluster.host('n1').evidence) evidence.set(culprit, new Set());
-    const quorum = certificate(cluster, { kind: 'finalize', height, hash: blocks[1]!.hash }, ['n2', ...liars]);
+    const quorum = certificate(cluster, { kind: 'finalize', height, hash: blocks[1]!.hash }, ['n2', ...adversaries]);
     for (const { signer, signature } of quorum.signatures) {
       const vote: Vote = { kind: 'finalize', height, hash: blocks[1]!.hash };
       cluster.inject(signer, 'n1', { t: 'vote', vote, signature });
     }
     cluster.settle();
     const culprits = new Set(cluster.host('n1').evidence.map(({ culprit }) => culprit));
-    expect([...culprits].sort()).toEqual(liars);
+    expect([...culprits].sort()).toEqual(adversaries);
     const child = makeBlock(2, { height: 1, hash: blocks[1]!.hash }, [
       foreignBundle(cluster, 'n4', 9, 'further right'),
     ]);
-    const further = certificate(cluster, { kind: 'finalize', height: 2, hash: child.hash }, ['n2', ...liars]);
+    const further = certificate(cluster, { kind: 'finalize', height: 2, hash: child.hash }, ['n2', ...adversaries]);
     cluster.inject('n2', 'n1', { t: 'blocks', blocks: [blocks[1]!, child], certificates: [further] });
     cluster.settle();
     expect(cluster.values('n1')).toEqual(['left']);

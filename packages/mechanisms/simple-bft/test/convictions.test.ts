@@ -49,10 +49,10 @@ describe('convictions', () => {
 
   it('do not follow from false accusations by f members, with any signatures', () => {
     const cluster = new Cluster(7);
-    for (const liar of ['n6', 'n7']) {
-      submit(cluster, liar, 1, [accusation(cluster, 'n2', liar)]);
-      submit(cluster, liar, 2, [{ kind: 'accuse', session: 0, sequence: 0, value: new Uint8Array(40) }]);
-      submit(cluster, liar, 3, [accusation(cluster, 'n9')]);
+    for (const adversary of ['n6', 'n7']) {
+      submit(cluster, adversary, 1, [accusation(cluster, 'n2', adversary)]);
+      submit(cluster, adversary, 2, [{ kind: 'accuse', session: 0, sequence: 0, value: new Uint8Array(40) }]);
+      submit(cluster, adversary, 3, [accusation(cluster, 'n9')]);
     }
     endEpoch(cluster, 2 * LONG);
     for (const id of ['n1', 'n2', 'n3', 'n4', 'n5']) {

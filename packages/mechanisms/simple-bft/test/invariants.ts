@@ -24,15 +24,15 @@ export function noFinalizeAndSkip(): Invariant {
   return {
     name: 'no height is both finalized and skipped by one node',
     start() {
-      const said = new Map<string, { finalize: boolean; dummy: boolean }>();
+      const output = new Map<string, { finalize: boolean; dummy: boolean }>();
       return (_nodes, changed) => {
         if (!(changed.mechanism instanceof Replica)) return null;
         for (const { height, vote } of changed.mechanism.ownVotes()) {
           const key = `${changed.id}/${height}`;
-          const before = said.get(key) ?? { finalize: false, dummy: false };
+          const before = output.get(key) ?? { finalize: false, dummy: false };
           const now = { finalize: before.finalize || vote === 'finalize', dummy: before.dummy || vote === 'dummy' };
           if (now.finalize && now.dummy) return `${changed.id} both finalized and skipped height ${height}`;
-          said.set(key, now);
+          output.set(key, now);
         }
         return null;
       };

@@ -83,7 +83,7 @@ describe('evidence from two signed statements', () => {
 });
 
 describe('lunatic and phantom validator attacks', () => {
-  const cluster = new Cluster(4, { puppets: ['n1', 'n2', 'n3', 'n4'] });
+  const cluster = new Cluster(4, { byzantine: ['n1', 'n2', 'n3', 'n4'] });
   const parent = cluster.block('n1', 'a');
   const after = cluster.genesis.apply(parent);
   const headerOf = (block: Block) => encodeHeader(block.header);
@@ -121,7 +121,7 @@ describe('lunatic and phantom validator attacks', () => {
   });
 
   it('the proposer of a lunatic header is reported by every receiver', () => {
-    const live = new Cluster(4, { puppets: ['n2'] });
+    const live = new Cluster(4, { byzantine: ['n2'] });
     live.propose('n1', 'a');
     live.settle();
     expect(live.detail('n1', 'decidedHeight')).toBe(1);
@@ -132,14 +132,14 @@ describe('lunatic and phantom validator attacks', () => {
     live.settle();
     for (const node of ['n1', 'n3', 'n4']) {
       expect(live.accused(node)).toEqual(['n2 lunatic']);
-      expect(live.said(node).filter((text) => text.startsWith('prevote 0'))).toContain('prevote 0 nil');
+      expect(live.output(node).filter((text) => text.startsWith('prevote 0'))).toContain('prevote 0 nil');
     }
   });
 });
 
 describe('conviction', () => {
   it("committed evidence removes only the offender's vote, from the next period on", () => {
-    const cluster = new Cluster(4, { config: { validatorPeriod: 4 }, puppets: ['n4'] });
+    const cluster = new Cluster(4, { config: { validatorPeriod: 4 }, byzantine: ['n4'] });
     const [a, b] = [cluster.block('n4', 'a'), cluster.block('n4', 'b')];
     cluster.say('n4', cluster.votes(['n4'], 'prevote', 5, a), ['n1']);
     cluster.say('n4', cluster.votes(['n4'], 'prevote', 5, b), ['n1']);
@@ -166,7 +166,7 @@ describe('conviction', () => {
   });
 
   it('is reported identically by all nodes at the end of the epoch, even mid-period, and the guard keeps the proof', () => {
-    const cluster = new Cluster(5, { config: { validatorPeriod: 64 }, puppets: ['n5'] });
+    const cluster = new Cluster(5, { config: { validatorPeriod: 64 }, byzantine: ['n5'] });
     const [a, b] = [cluster.block('n5', 'a'), cluster.block('n5', 'b')];
     for (const block of [a, b]) cluster.say('n5', cluster.votes(['n5'], 'prevote', 5, block), ['n1']);
     cluster.settle();
@@ -193,7 +193,7 @@ describe('conviction', () => {
   });
 
   it('survives in a snapshot, with offence and height', () => {
-    const cluster = new Cluster(4, { puppets: ['n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n4'] });
     const [a, b] = [cluster.block('n4', 'a'), cluster.block('n4', 'b')];
     const proof = cluster.doubleVote('n4', 5, a, b);
     const chain = cluster.genesis.apply(makeBlock(cluster.genesis.nextHeaderBase(1), [], [proof]));
@@ -202,7 +202,7 @@ describe('conviction', () => {
   });
 
   it('a forged accusation is dropped, and the accuser is penalized', () => {
-    const cluster = new Cluster(4, { puppets: ['n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n4'] });
     const [a, b] = [cluster.block('n4', 'a'), cluster.block('n4', 'b')];
     const pair = [a, b].map((block) => {
       const payload = voteStatement(vote({ height: 1, id: block.id }));
@@ -232,7 +232,7 @@ describe('a third or more is faulty', () => {
     ['in one round: equivocation (F1)', [2, 2], 'double-vote'],
     ['in two rounds: amnesia (F2)', [2, 3], 'amnesia'],
   ] as const)('%s: both halves name the two, and nobody honest', (_name, rounds, kind) => {
-    const cluster = new Cluster(4, { puppets: ['n3', 'n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n3', 'n4'] });
     cluster.passes = () => false;
     const [a, b] = [cluster.block('n3', 'a'), cluster.block('n4', 'b')];
     for (const [k, block] of [a, b].entries()) {
@@ -279,7 +279,7 @@ describe('a third or more is faulty', () => {
   };
 
   it('a proof of lock fabricated for the locked round (F3, back to the past) is sufficient evidence', () => {
-    const cluster = new Cluster(4, { puppets: ['n3', 'n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n3', 'n4'] });
     // n2 prevotes b in round 2, because the Byzantine members show it b and show n1 the other value
     cluster.passes = () => false;
     const b = cluster.block('n4', 'b');
@@ -288,7 +288,7 @@ describe('a third or more is faulty', () => {
     cluster.settle();
     cluster.say('n3', cluster.votes(['n3', 'n4'], 'precommit', 2, null), ['n2']);
     cluster.settle();
-    expect(cluster.said('n2', names({ b }))).toEqual(['prevote 2 b', 'precommit 2 b']);
+    expect(cluster.sentBy('n2', names({ b }))).toEqual(['prevote 2 b', 'precommit 2 b']);
     acrossRounds(cluster, 2);
     cluster.passes = () => true;
     cluster.pass(1100);
@@ -296,7 +296,7 @@ describe('a third or more is faulty', () => {
   });
 
   it('evidence survives a restart of both sides, because proofs of lock are durable', () => {
-    const cluster = new Cluster(4, { puppets: ['n3', 'n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n3', 'n4'] });
     acrossRounds(cluster, -1);
     for (const node of ['n1', 'n2']) {
       cluster.crash(node);
@@ -308,7 +308,7 @@ describe('a third or more is faulty', () => {
   });
 
   it('votes of at most a third against a decided block halt no node, however old the block is', () => {
-    const cluster = new Cluster(4, { puppets: ['n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n4'] });
     for (let k = 0; k < 20; k++) {
       cluster.propose('n1', `v${k}`);
       cluster.pass(130);
@@ -330,7 +330,7 @@ describe('a third or more is faulty', () => {
   });
 
   it('a node with proof against a third of the weight stops signing', () => {
-    const cluster = new Cluster(4, { puppets: ['n3', 'n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n3', 'n4'] });
     const [a, b] = [cluster.block('n3', 'a'), cluster.block('n4', 'b')];
     for (const block of [a, b]) cluster.say('n3', cluster.votes(['n3', 'n4'], 'precommit', 0, block), ['n1']);
     cluster.settle();
@@ -338,12 +338,12 @@ describe('a third or more is faulty', () => {
     cluster.sent = [];
     cluster.propose('n1', 'x');
     cluster.pass(500);
-    expect(cluster.said('n1')).toEqual([]);
+    expect(cluster.sentBy('n1')).toEqual([]);
     cluster.crash('n1');
     cluster.restart('n1');
     cluster.propose('n1', 'y');
     cluster.pass(500);
     expect(cluster.detail('n1', 'broken')).toBe(true);
-    expect(cluster.said('n1')).toEqual([]);
+    expect(cluster.sentBy('n1')).toEqual([]);
   });
 });

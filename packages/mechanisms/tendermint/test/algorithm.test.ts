@@ -26,7 +26,7 @@ describe('the normal case', () => {
     const cluster = new Cluster(FOUR);
     cluster.propose('n1', 'a');
     cluster.settle();
-    expect(cluster.said('n3')).toEqual(['prevote 0 other', 'precommit 0 other']);
+    expect(cluster.sentBy('n3')).toEqual(['prevote 0 other', 'precommit 0 other']);
     const proposals = cluster.sent.filter(({ message }) => message.t === 'proposal');
     expect(proposals.map(({ from, to }) => `${from} ${to}`)).toEqual(['n1 n2', 'n1 n3', 'n1 n4']);
   });
@@ -88,11 +88,11 @@ describe('rounds', () => {
     expect(cluster.values('n3')).toEqual([]);
     cluster.pass(15); // prevotes and precommits for nil end the round at once: no value can win it any more
     expect(cluster.values('n3')).toEqual(['a']);
-    expect(cluster.said('n3').slice(0, 2)).toEqual(['prevote 0 nil', 'precommit 0 nil']);
+    expect(cluster.sentBy('n3').slice(0, 2)).toEqual(['prevote 0 nil', 'precommit 0 nil']);
   });
 
   it('timeouts grow with the round, and are capped', () => {
-    const cluster = new Cluster(FOUR, { config: { timeoutMaxMs: 150 }, puppets: ['n1', 'n2', 'n3'] });
+    const cluster = new Cluster(FOUR, { config: { timeoutMaxMs: 150 }, byzantine: ['n1', 'n2', 'n3'] });
     const lengths: number[] = [];
     cluster.propose('n4', 'a');
     cluster.settle();
@@ -109,7 +109,7 @@ describe('rounds', () => {
   });
 
   it('skips to a later round only when more than a third of the weight is in it', () => {
-    const cluster = new Cluster({ n1: 1, n2: 1, n3: 1, n4: 1, n5: 1, n6: 1 }, { puppets: ['n4', 'n5', 'n6'] });
+    const cluster = new Cluster({ n1: 1, n2: 1, n3: 1, n4: 1, n5: 1, n6: 1 }, { byzantine: ['n4', 'n5', 'n6'] });
     cluster.say('n5', cluster.votes(['n5', 'n6'], 'prevote', 7, null)); // two of six: exactly a third
     cluster.settle();
     expect(cluster.detail('n1', 'round')).toBe(0);
@@ -119,7 +119,7 @@ describe('rounds', () => {
   });
 
   it('a distant round claimed by a third of the weight causes only a bounded skip', () => {
-    const cluster = new Cluster(FOUR, { puppets: ['n3', 'n4'] });
+    const cluster = new Cluster(FOUR, { byzantine: ['n3', 'n4'] });
     cluster.say('n4', cluster.votes(['n3', 'n4'], 'prevote', 2 ** 31, null));
     cluster.pass(110);
     expect(Number(cluster.detail('n1', 'round'))).toBeGreaterThan(1000);
@@ -127,7 +127,7 @@ describe('rounds', () => {
   });
 
   it('ends the round at once when split prevotes make a quorum impossible', () => {
-    const cluster = new Cluster(FOUR, { puppets: ['n1', 'n4'] });
+    const cluster = new Cluster(FOUR, { byzantine: ['n1', 'n4'] });
     const [a, b] = [cluster.block('n1', 'a'), cluster.block('n1', 'b')];
     cluster.say('n1', cluster.proposal('n1', 0, a), ['n2']);
     cluster.say('n1', cluster.proposal('n1', 0, b), ['n3']);
@@ -137,12 +137,12 @@ describe('rounds', () => {
     cluster.say('n4', cluster.votes(['n4'], 'prevote', 0, b), ['n2', 'n3']);
     // two for a, two for b: neither reaches three, and then two precommits for nil: nor does any value
     cluster.settle();
-    expect(cluster.said('n2', names({ a, b })).slice(0, 2)).toEqual(['prevote 0 a', 'precommit 0 nil']);
+    expect(cluster.sentBy('n2', names({ a, b })).slice(0, 2)).toEqual(['prevote 0 a', 'precommit 0 nil']);
     expect(cluster.detail('n2', 'round')).toBe(1);
   });
 
   it('waits while a validator has precommitted a value whose proof of lock it has not seen', () => {
-    const cluster = new Cluster(FOUR, { puppets: ['n1', 'n2', 'n3'] });
+    const cluster = new Cluster(FOUR, { byzantine: ['n1', 'n2', 'n3'] });
     const a = cluster.block('n1', 'a');
     cluster.say('n2', cluster.votes(['n2', 'n3'], 'prevote', 0, null));
     cluster.say('n1', cluster.votes(['n1'], 'precommit', 0, a));
@@ -156,10 +156,10 @@ describe('rounds', () => {
 
 describe('weights', () => {
   it('exactly two thirds of the weight cannot decide', () => {
-    const cluster = new Cluster({ n1: 2, n2: 2, n3: 1, n4: 1 }, { puppets: ['n3', 'n4'] });
+    const cluster = new Cluster({ n1: 2, n2: 2, n3: 1, n4: 1 }, { byzantine: ['n3', 'n4'] });
     cluster.propose('n1', 'a');
     cluster.settle();
-    expect(cluster.said('n2')).toEqual(['prevote 0 other']); // four of six have prevoted it
+    expect(cluster.sentBy('n2')).toEqual(['prevote 0 other']); // four of six have prevoted it
     const { outline: block } = cluster.sent.flatMap(({ message }) => (message.t === 'proposal' ? [message] : []))[0]!;
     cluster.say('n3', cluster.votes(['n3'], 'prevote', 0, block));
     cluster.settle();
@@ -170,7 +170,7 @@ describe('weights', () => {
   });
 
   it('precommits for nil or from another round do not count for a value', () => {
-    const cluster = new Cluster(FOUR, { puppets: ['n1', 'n2', 'n3'] });
+    const cluster = new Cluster(FOUR, { byzantine: ['n1', 'n2', 'n3'] });
     const a = cluster.block('n1', 'a');
     cluster.say('n1', cluster.proposal('n1', 0, a));
     cluster.say('n1', cluster.votes(['n1', 'n2'], 'precommit', 0, a));
@@ -184,7 +184,7 @@ describe('weights', () => {
 
 describe('late decisions', () => {
   it('precommits of an earlier round still decide it (line 49 is for any round)', () => {
-    const cluster = new Cluster(FOUR, { puppets: ['n1', 'n2', 'n3'] });
+    const cluster = new Cluster(FOUR, { byzantine: ['n1', 'n2', 'n3'] });
     const a = cluster.block('n1', 'a');
     cluster.say('n1', cluster.proposal('n1', 0, a));
     cluster.say('n1', cluster.votes(['n1', 'n2', 'n3'], 'prevote', 3, null));
@@ -196,7 +196,7 @@ describe('late decisions', () => {
   });
 
   it('a block known only from its certificate is fetched from the signers', () => {
-    const cluster = new Cluster(FOUR, { puppets: ['n3', 'n4'] });
+    const cluster = new Cluster(FOUR, { byzantine: ['n3', 'n4'] });
     cluster.passes = ({ to, message }) => !(to === 'n2' && (message.t === 'proposal' || message.t === 'bundles'));
     cluster.propose('n1', 'a');
     cluster.settle();
@@ -210,7 +210,7 @@ describe('late decisions', () => {
   });
 
   it('bundles of a proposal that do not arrive from their origin in time are fetched from the proposer', () => {
-    const cluster = new Cluster(4, { puppets: ['n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n4'] });
     cluster.passes = ({ to, message }) => !(to === 'n3' && message.t === 'bundles');
     cluster.propose('n1', 'a'.repeat(5000));
     cluster.settle();
@@ -220,7 +220,7 @@ describe('late decisions', () => {
     cluster.pass(15); // an eighth of timeoutPropose
     const asked = cluster.sent.filter(({ message }) => message.t === 'fetch').map(({ from, to }) => `${from} ${to}`);
     expect(asked).toEqual(['n3 n1']);
-    expect(cluster.said('n3').slice(0, 2)).toEqual(['prevote 0 other', 'precommit 0 other']);
+    expect(cluster.sentBy('n3').slice(0, 2)).toEqual(['prevote 0 other', 'precommit 0 other']);
     expect(cluster.values('n3')).toHaveLength(1);
   });
 

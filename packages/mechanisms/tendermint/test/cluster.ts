@@ -28,10 +28,10 @@ export class Cluster extends testkit.SignedCluster<Message, Replica> {
 
   constructor(
     weights: Readonly<Record<NodeId, number>> | number,
-    options: { readonly config?: Record<string, unknown>; readonly puppets?: readonly NodeId[] } = {},
+    options: { readonly config?: Record<string, unknown>; readonly byzantine?: readonly NodeId[] } = {},
   ) {
     super(weights, { ...TIMEOUTS, heartbeatMs: 1000, ...options.config });
-    this.begin(options.puppets);
+    this.begin(options.byzantine);
   }
 
   protected create(init: MechanismInit, image: DurableImage): Replica {
@@ -136,7 +136,7 @@ export class Cluster extends testkit.SignedCluster<Message, Replica> {
   }
 
   /** Returns the votes that the node has sent so far, such as `prevote 0 A`, with blocks shown by name. */
-  said(id: NodeId, names: ReadonlyMap<string, string> = new Map()): string[] {
+  sentBy(id: NodeId, names: ReadonlyMap<string, string> = new Map()): string[] {
     const texts = this.sent
       .filter(({ from }) => from === id)
       .flatMap(({ message }) => (message.t === 'votes' ? message.votes : []))

@@ -8,10 +8,10 @@ import { Cluster, names } from './cluster.ts';
 const PLAYED: readonly NodeId[] = ['n1', 'n2', 'n3'];
 
 function stage() {
-  const cluster = new Cluster(4, { puppets: PLAYED });
+  const cluster = new Cluster(4, { byzantine: PLAYED });
   const [a, b] = [cluster.block('n1', 'a'), cluster.block('n2', 'b')];
   const known = names({ a, b });
-  return { cluster, a, b, said: () => cluster.said('n4', known), lock: () => cluster.detail('n4', 'lockedRound') };
+  return { cluster, a, b, output: () => cluster.sentBy('n4', known), lock: () => cluster.detail('n4', 'lockedRound') };
 }
 
 type Stage = ReturnType<typeof stage>;
@@ -34,20 +34,20 @@ function fails({ cluster }: Stage, round: number): void {
 /** What the votes of a node, taken two by two, prove against it. */
 function contradictions({ sent }: Cluster, id: NodeId): string[] {
   const votes = sent.flatMap(({ message }) => (message.t === 'votes' ? message.votes : []));
-  const said = votes.filter(({ voter }) => voter === id).map(({ vote }) => ({ kind: 'vote' as const, vote }));
-  return said.flatMap((one) => said.flatMap((other) => offenceOf(one, other) ?? []));
+  const output = votes.filter(({ voter }) => voter === id).map(({ vote }) => ({ kind: 'vote' as const, vote }));
+  return output.flatMap((one) => output.flatMap((other) => offenceOf(one, other) ?? []));
 }
 
 describe('locks', () => {
   it('a locked node prevotes no other value without a newer proof of lock (lines 22 to 26)', () => {
     const s = stage();
     winsLock(s, 0, s.a);
-    expect(s.said()).toEqual(['prevote 0 a', 'precommit 0 a']);
+    expect(s.output()).toEqual(['prevote 0 a', 'precommit 0 a']);
     expect(s.lock()).toBe(0);
     fails(s, 0);
     s.cluster.say('n2', s.cluster.proposal('n2', 1, s.b));
     s.cluster.settle();
-    expect(s.said()).toEqual(['prevote 0 a', 'precommit 0 a', 'prevote 1 nil']);
+    expect(s.output()).toEqual(['prevote 0 a', 'precommit 0 a', 'prevote 1 nil']);
   });
 
   it('the locked value itself is prevoted again, with or without a proof', () => {
@@ -56,7 +56,7 @@ describe('locks', () => {
     fails(s, 0);
     s.cluster.say('n2', s.cluster.proposal('n2', 1, s.a));
     s.cluster.settle();
-    expect(s.said().at(-1)).toBe('prevote 1 a');
+    expect(s.output().at(-1)).toBe('prevote 1 a');
   });
 
   it('a proof of lock from a later round unlocks (lines 28 to 31)', () => {
@@ -66,10 +66,10 @@ describe('locks', () => {
     fails(s, 1); // without n4 the others have prevoted b
     s.cluster.say('n3', s.cluster.proposal('n3', 2, s.b, s.cluster.certificate(PLAYED, 'prevote', 1, s.b)));
     s.cluster.settle();
-    expect(s.said().at(-1)).toBe('prevote 2 b on 1');
+    expect(s.output().at(-1)).toBe('prevote 2 b on 1');
     s.cluster.say('n1', s.cluster.votes(['n1', 'n2'], 'prevote', 2, s.b, 1));
     s.cluster.settle();
-    expect(s.said().at(-1)).toBe('precommit 2 b');
+    expect(s.output().at(-1)).toBe('precommit 2 b');
     expect(s.lock()).toBe(2);
   });
 
@@ -81,7 +81,7 @@ describe('locks', () => {
     fails(s, 1);
     s.cluster.say('n3', s.cluster.proposal('n3', 2, s.b, s.cluster.certificate(PLAYED, 'prevote', 0, s.b)));
     s.cluster.settle();
-    expect(s.said().at(-1)).toBe('prevote 2 nil');
+    expect(s.output().at(-1)).toBe('prevote 2 nil');
   });
 
   it.each(['', ', also after a restart'])(
@@ -94,7 +94,7 @@ describe('locks', () => {
       // n4 itself refuses, and still sees a proof of lock
       s.cluster.say('n3', s.cluster.votes(['n3'], 'prevote', 1, s.b));
       s.cluster.settle();
-      expect([s.said().slice(-2), s.lock()]).toEqual([['prevote 1 nil', 'precommit 1 b'], 1]);
+      expect([s.output().slice(-2), s.lock()]).toEqual([['prevote 1 nil', 'precommit 1 b'], 1]);
       if (restart !== '') {
         s.cluster.crash('n4');
         s.cluster.restart('n4');
@@ -103,9 +103,9 @@ describe('locks', () => {
       fails(s, 1);
       s.cluster.say('n3', s.cluster.proposal('n3', 2, s.b)); // as if there were none
       s.cluster.settle();
-      expect(s.said().at(-1)).toBe('prevote 2 nil');
+      expect(s.output().at(-1)).toBe('prevote 2 nil');
       fails(s, 2);
-      expect(s.said().at(-1)).toBe('prevote 3 b on 1'); // n4 proposes it as it should be
+      expect(s.output().at(-1)).toBe('prevote 3 b on 1'); // n4 proposes it as it should be
       expect(contradictions(s.cluster, 'n4')).toEqual([]);
     },
   );
@@ -118,7 +118,7 @@ describe('locks', () => {
     const pol = s.cluster.certificate(['n1', 'n2'], 'prevote', 1, s.b); // two of four
     s.cluster.say('n3', s.cluster.proposal('n3', 2, s.b, pol));
     s.cluster.settle();
-    expect(s.said().some((text) => text.startsWith('prevote 2 b'))).toBe(false);
+    expect(s.output().some((text) => text.startsWith('prevote 2 b'))).toBe(false);
   });
 
   it('prevotes that reference different proofs of lock are counted separately', () => {
@@ -129,10 +129,10 @@ describe('locks', () => {
     s.cluster.say('n1', s.cluster.votes(['n1'], 'prevote', 1, s.a, -1));
     s.cluster.say('n3', s.cluster.votes(['n3'], 'prevote', 1, s.a, 0));
     s.cluster.settle();
-    expect(s.said().filter((text) => text.startsWith('precommit 1 a'))).toEqual([]);
+    expect(s.output().filter((text) => text.startsWith('precommit 1 a'))).toEqual([]);
     s.cluster.say('n2', s.cluster.votes(['n2'], 'prevote', 1, s.a, -1));
     s.cluster.settle();
-    expect(s.said().at(-1)).toBe('precommit 1 a');
+    expect(s.output().at(-1)).toBe('precommit 1 a');
   });
 
   it('a proof of lock that comes too late to lock still becomes the valid value, and is proposed again (lines 36, 42, 16)', () => {
@@ -143,7 +143,7 @@ describe('locks', () => {
     s.cluster.say('n2', s.cluster.votes(['n2'], 'prevote', 0, null));
     s.cluster.settle();
     s.cluster.pass(45); // timeoutPrevote
-    expect(s.said()).toEqual(['prevote 0 a', 'precommit 0 nil']);
+    expect(s.output()).toEqual(['prevote 0 a', 'precommit 0 nil']);
     s.cluster.say('n3', s.cluster.votes(['n3'], 'prevote', 0, s.a));
     s.cluster.settle();
     expect([s.lock(), s.cluster.detail('n4', 'validRound')]).toEqual([-1, 0]);
@@ -157,7 +157,7 @@ describe('locks', () => {
       outline: { key: s.a.key },
       pol: { round: 0 },
     });
-    expect(s.said()).toContain('prevote 3 a on 0');
+    expect(s.output()).toContain('prevote 3 a on 0');
   });
 
   it('the proof of a lock is broadcast while the round is undecided', () => {
@@ -171,7 +171,7 @@ describe('locks', () => {
 
 describe('the hidden lock (a faulty voter shows its prevote to one node only)', () => {
   it('does not prevent a decision, because the proof of lock is sent before the next round ends', () => {
-    const cluster = new Cluster(4, { puppets: ['n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n4'] });
     // only n1 gets the third prevote
     cluster.passes = ({ from, to, message }) =>
       !(
@@ -190,7 +190,7 @@ describe('the hidden lock (a faulty voter shows its prevote to one node only)', 
   });
 
   it('votes of a validator that has gone silent are relayed to peers that lack them', () => {
-    const cluster = new Cluster(4, { puppets: ['n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n4'] });
     cluster.passes = ({ message }) => message.t === 'proposal' || message.t === 'bundles';
     cluster.propose('n1', 'a');
     cluster.settle();

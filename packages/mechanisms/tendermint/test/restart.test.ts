@@ -6,10 +6,10 @@ import { Cluster, names } from './cluster.ts';
 const PLAYED = ['n1', 'n2', 'n3'] as const;
 
 function alone() {
-  const cluster = new Cluster(4, { puppets: PLAYED });
+  const cluster = new Cluster(4, { byzantine: PLAYED });
   const [a, b] = [cluster.block('n1', 'a'), cluster.block('n1', 'b')];
-  const said = () => cluster.said('n4', names({ a, b }));
-  return { cluster, a, b, said };
+  const output = () => cluster.sentBy('n4', names({ a, b }));
+  return { cluster, a, b, output };
 }
 
 describe('last sign state', () => {
@@ -30,22 +30,22 @@ describe('last sign state', () => {
   });
 
   it('a vote is neither sent nor counted before it is durable', () => {
-    const { cluster, a, said } = alone();
+    const { cluster, a, output } = alone();
     cluster.flushes = () => false;
     cluster.say('n1', cluster.proposal('n1', 0, a));
     cluster.say('n1', cluster.votes(['n1', 'n2'], 'prevote', 0, a));
     cluster.settle();
-    expect(said()).toEqual([]);
+    expect(output()).toEqual([]);
     expect(cluster.host('n4').mechanism.ownVotes()).toEqual([]);
     expect(cluster.detail('n4', 'lockedRound')).toBe(-1);
     cluster.flush('n4');
     cluster.settle();
-    expect(said()).toEqual(['prevote 0 a']);
+    expect(output()).toEqual(['prevote 0 a']);
     expect(cluster.detail('n4', 'lockedRound')).toBe(0);
   });
 
   it('repeats the same statements after a restart, and no others', () => {
-    const { cluster, a, b, said } = alone();
+    const { cluster, a, b, output } = alone();
     cluster.say('n1', cluster.proposal('n1', 0, a));
     cluster.settle();
     cluster.crash('n4');
@@ -54,12 +54,12 @@ describe('last sign state', () => {
     cluster.say('n1', cluster.proposal('n1', 0, b));
     cluster.settle();
     cluster.pass(300);
-    expect(said()).toEqual(['prevote 0 a']);
+    expect(output()).toEqual(['prevote 0 a']);
     expect(cluster.accused('n4')).toEqual([]);
   });
 
   it('a statement that was not fsynced was never sent', () => {
-    const { cluster, a, b, said } = alone();
+    const { cluster, a, b, output } = alone();
     cluster.flushes = () => false;
     cluster.say('n1', cluster.proposal('n1', 0, a));
     cluster.settle();
@@ -68,11 +68,11 @@ describe('last sign state', () => {
     cluster.restart('n4');
     cluster.say('n1', cluster.proposal('n1', 0, b));
     cluster.settle();
-    expect(said()).toEqual(['prevote 0 b']);
+    expect(output()).toEqual(['prevote 0 b']);
   });
 
   it('after a restart, a locked node rejects other values and proposes the locked one with its proof', () => {
-    const { cluster, a, b, said } = alone();
+    const { cluster, a, b, output } = alone();
     cluster.say('n1', cluster.proposal('n1', 0, a));
     cluster.say('n1', cluster.votes(['n1', 'n2'], 'prevote', 0, a));
     cluster.settle();
@@ -83,7 +83,7 @@ describe('last sign state', () => {
     cluster.say('n2', cluster.votes(['n1', 'n2'], 'prevote', 1, null));
     cluster.say('n2', cluster.proposal('n2', 1, b));
     cluster.settle();
-    expect(said().filter((text) => text.startsWith('prevote 1'))).toEqual(['prevote 1 nil']);
+    expect(output().filter((text) => text.startsWith('prevote 1'))).toEqual(['prevote 1 nil']);
     cluster.say('n2', cluster.votes(PLAYED, 'prevote', 3, null));
     cluster.settle();
     const proposal = cluster.sent.findLast(({ message }) => message.t === 'proposal')?.message;
@@ -91,7 +91,7 @@ describe('last sign state', () => {
   });
 
   it('a restarted proposer repeats its proposal and makes no second one', () => {
-    const cluster = new Cluster(4, { puppets: ['n2', 'n3', 'n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n2', 'n3', 'n4'] });
     cluster.propose('n1', 'a');
     cluster.settle();
     cluster.crash('n1');

@@ -148,7 +148,7 @@ describe('votes of a height', () => {
   });
 
   it('storage for a decided height stays bounded, whatever a validator keeps voting', () => {
-    const cluster = new Cluster(4, { puppets: ['n1', 'n2', 'n3', 'n4'] });
+    const cluster = new Cluster(4, { byzantine: ['n1', 'n2', 'n3', 'n4'] });
     const s = new State(cluster.setup, 0);
     const block = cluster.block('n1', 'a');
     const commit = cluster.certificate(['n1', 'n2', 'n3'], 'precommit', 0, block);
@@ -211,7 +211,7 @@ describe('the chain', () => {
       makeBlock({ ...place, nextValidatorsHash: id(3) }, [], []),
       makeBlock(place, [], [new Uint8Array([1])]),
       makeBlock(place, [], [guilty('d'), guilty('d', 2)]),
-      makeBlock(place, [], [guilty('stranger')]),
+      makeBlock(place, [], [guilty('non-member')]),
     ];
     expect(wrong.map((block) => genesis.blockProblem(block)).filter((problem) => problem === null)).toEqual([]);
     expect(genesis.blockProblem(makeBlock(place, [], [guilty('d')]))).toBeNull();
@@ -255,7 +255,7 @@ describe('proposer-based timestamps', () => {
 
   it('a block from the future gets no prevote, and blocks carry timestamps if clocks are available', () => {
     const now = 1_700_000_000_000_000;
-    const cluster = new Cluster(4, { config: { precisionMs: 5, messageDelayMs: 50 }, puppets: ['n1'] });
+    const cluster = new Cluster(4, { config: { precisionMs: 5, messageDelayMs: 50 }, byzantine: ['n1'] });
     cluster.wall = () => ({ earliest: now + cluster.now - 1000, latest: now + cluster.now + 1000 });
     for (const node of ['n2', 'n3', 'n4']) cluster.input(node, { t: 'time' });
     cluster.settle();
@@ -266,7 +266,7 @@ describe('proposer-based timestamps', () => {
     );
     cluster.say('n1', cluster.proposal('n1', 0, future));
     cluster.settle();
-    expect(cluster.said('n2', names({ future }))).toContain('prevote 0 nil');
+    expect(cluster.sentBy('n2', names({ future }))).toContain('prevote 0 nil');
     cluster.pass(200);
     expect(cluster.values('n2')).toEqual(['a']); // proposed again by a correct node
     expect(Number(cluster.detail('n2', 'blockTime'))).toBeGreaterThan(now);

@@ -119,7 +119,7 @@ describe('causal broadcast', () => {
     const nodes = nodesOf(3);
     const event = emit(nodes, 0);
     nodes[1]!.receive(event);
-    // Node 1 knows that it and the author have the event; node 2 has said nothing.
+    // Node 1 knows that it and the author have the event; node 2 has sent nothing.
     expect(nodes[1]!.prune(nodes[1]!.delivered)).toBeNull();
   });
 });

@@ -126,7 +126,7 @@ describe('a session that moves between nodes', () => {
     client.read('b', 'k');
     c.elapse(200_000, () => false);
     expect(client.last).toMatchObject({ kind: 'rejected', reason: 'overloaded', retryable: true });
-    c.step('b', { t: 'read', ticket: 1, level: 'causal', key: 'k', after: { stranger: 1 } });
+    c.step('b', { t: 'read', ticket: 1, level: 'causal', key: 'k', after: { nonMember: 1 } });
     c.step('b', { t: 'propose', ticket: 2, op: put('k', 'v'), session: 0, sequence: 0, after: { a: -1 } });
     for (const ticket of [1, 2]) expect(c.outcomes.get(ticket)).toMatchObject({ kind: 'rejected', reason: 'invalid' });
   });

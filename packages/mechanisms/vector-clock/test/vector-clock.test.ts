@@ -129,7 +129,7 @@ describe('a put', () => {
     const outcome = (op: CausalOp) => c.outcomes.get(c.propose('a', op));
     expect(outcome(put('é'.repeat(121), 'v'))).toMatchObject({ reason: 'too-large', retryable: false });
     expect(outcome({ ...put('k', ''), value: new Uint8Array(1_048_577) })).toMatchObject({ reason: 'too-large' });
-    expect(outcome(put('k', 'v', { stranger: 1 }))).toMatchObject({ reason: 'invalid', retryable: false });
+    expect(outcome(put('k', 'v', { nonMember: 1 }))).toMatchObject({ reason: 'invalid', retryable: false });
     expect(outcome(put('\ud800', 'v'))).toMatchObject({ reason: 'invalid' });
     expect(outcome(put('k', 'v', { a: -1 }))).toMatchObject({ reason: 'invalid' });
     expect(outcome(put('k', 'v', {}))?.kind).toBe('committed');

@@ -185,8 +185,8 @@ const answers = (effects: Effects<G>) => effects.resolve.map(({ ticket, outcome 
 describe('a sequence of agreements', () => {
   it('sends and counts a statement only once it is durable', () => {
     const bench = new Bench();
-    const said = bench.propose(7);
-    expect(sent(said).filter(({ message }) => message.kind === 'say')).toMatchObject([{ to: 'all', after: 1 }]);
+    const proposed = bench.propose(7);
+    expect(sent(proposed).filter(({ message }) => message.kind === 'say')).toMatchObject([{ to: 'all', after: 1 }]);
     bench.says('b', 1, 0, [1, 9]);
     expect(statementsOf(bench.says('c', 1, 0, [1, 8]))).toEqual([]); // its own reading is the third, and not on disk
     expect(statementsOf(bench.flush())).toEqual([[2, 7]]);
@@ -262,7 +262,7 @@ describe('links', () => {
     const status = () => bench.series.status().detail['dropped'];
     expect(status()).toBe(1); // [9, 9] is not a valid statement
     for (let i = 3; i < 20; i++) bench.says('c', 1, i, [1, 1]);
-    bench.says('stranger', 1, 0, [1, 1]);
+    bench.says('non-member', 1, 0, [1, 1]);
     bench.says('a', 1, 0, [1, 1]);
     expect(status()).toBe(3);
     const asked = bench.stands('d', 0, { reports: [{ round: 1, said: 0, heard: [0, 0, 0, 0] }] });

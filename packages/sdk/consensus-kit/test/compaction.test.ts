@@ -38,12 +38,12 @@ const asSent = (message: CompactionMessage): CompactionMessage => {
   return read;
 };
 
-/** Runs a transfer, in which `spoil` may corrupt chunks. Returns the offsets of the chunks received. */
-function transfer(from: Compaction, to: Compaction, spoil: (piece: Chunk) => Chunk = (piece) => piece): number[] {
+/** Runs a transfer, in which `corrupt` may alter chunks. Returns the offsets of the chunks received. */
+function transfer(from: Compaction, to: Compaction, corrupt: (piece: Chunk) => Chunk = (piece) => piece): number[] {
   const offsets: number[] = [];
   let piece = from.offer(0);
   while (piece !== null) {
-    const message = asSent(spoil(piece)) as Chunk;
+    const message = asSent(corrupt(piece)) as Chunk;
     if (message.bytes.length > 0) offsets.push(message.offset);
     const fetch = to.wants(message, 0) ? to.chunk('n1', message, 0) : null;
     piece = fetch === null ? null : from.answer(fetch);
@@ -75,9 +75,9 @@ describe('the transfer of a snapshot', () => {
   it('detects a corrupt partition and resumes from another peer', () => {
     const [ahead, behind] = [compaction('n1'), compaction('n4')];
     settle(ahead, snapshot(8, [1, 2, 3, 4]));
-    const liar = (piece: Chunk): Chunk =>
+    const adversary = (piece: Chunk): Chunk =>
       piece.offset === 2 * PARTITION ? { ...piece, bytes: piece.bytes.map((byte) => byte ^ 1) } : piece;
-    expect(transfer(ahead, behind, liar)).toEqual([0, PARTITION, 2 * PARTITION]);
+    expect(transfer(ahead, behind, adversary)).toEqual([0, PARTITION, 2 * PARTITION]);
     expect(behind.isComplete).toBe(false);
     const next = behind.chunk('n2', ahead.offer(0)!, 0); // no timeout is needed
     expect(next).toEqual({ t: 'fetch', index: 8, offset: 2 * PARTITION });
@@ -109,7 +109,7 @@ describe('a peer that stalls a download', () => {
     const offer = ahead.offer(0)!;
     const lies = [...pieces.map((bytes) => ({ ...offer, bytes })), offer];
     for (let now = 0; !behind.isComplete && now < 50 * PATIENCE; now += PATIENCE / 10) {
-      for (const liar of ['n1', 'n2']) for (const lie of lies) behind.chunk(liar, lie, now);
+      for (const adversary of ['n1', 'n2']) for (const lie of lies) behind.chunk(adversary, lie, now);
       if (now % (3 * PATIENCE) > 0) continue;
       let fetch = behind.chunk('n3', offer, now);
       while (fetch !== null) fetch = behind.chunk('n3', ahead.answer(fetch)!, now);

@@ -252,10 +252,10 @@ describe('the pool', () => {
   it('treats a stored batch as verified only with the signature that was verified', () => {
     const pool = new SignedBatchPool();
     const known = batch('a', 1, [append('x')]);
-    const spoiled = { ...known, signature: new Uint8Array([99]) };
+    const corrupted = { ...known, signature: new Uint8Array([99]) };
     pool.add(known, new Ledger({ epoch: 1 }));
     expect(pool.unverified([known])).toEqual([]);
-    expect(pool.unverified([known, spoiled])).toMatchObject([{ signer: 'a', signature: spoiled.signature }]);
+    expect(pool.unverified([known, corrupted])).toMatchObject([{ signer: 'a', signature: corrupted.signature }]);
   });
 
   it('discards decided batches and rejects them afterwards', () => {

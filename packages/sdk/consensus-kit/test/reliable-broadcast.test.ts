@@ -24,13 +24,13 @@ function run(n: number, f: number, seed: number): (string | null)[][] {
     for (const statement of members[from]!.takeStatements())
       for (let to = 0; to < n; to++) links[from * n + to]!.push(statement);
   };
-  for (let liar = 0; liar < f; liar++)
+  for (let adversary = 0; adversary < f; adversary++)
     for (let i = 0; i < 12 * n; i++) {
       const step = random.pick(['send', 'echo', 'ready'] as const);
       const payload = text(random.pick(['A', 'B', '\0bad']));
-      links[liar * n + random.between(f, n - 1)]!.push({
+      links[adversary * n + random.between(f, n - 1)]!.push({
         step,
-        slot: step === 'send' ? liar : random.nextInt(n),
+        slot: step === 'send' ? adversary : random.nextInt(n),
         payload,
       });
     }

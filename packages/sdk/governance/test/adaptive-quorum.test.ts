@@ -43,7 +43,7 @@ describe('the threat level', () => {
   it('counts members rather than reports, and ignores non-members', () => {
     const manager = managerOf(100);
     for (let i = 0; i < 1000; i++) manager.reportDetection('n000', 'double-vote');
-    expect(manager.reportDetection('stranger', 'double-vote')).toBe(false);
+    expect(manager.reportDetection('non-member', 'double-vote')).toBe(false);
     expect(manager.evaluateThreatLevel(1)).toBe('normal');
     expect(manager.stats()).toMatchObject({ membersWithEvidence: 1, detectionRate: 10_000, detections: 16 });
   });

@@ -209,10 +209,10 @@ describe('equivocation', () => {
         }
       }
       // The Byzantine members respond with forged accusations.
-      const lies = traitors.map((liar) => {
+      const lies = traitors.map((adversary) => {
         const victim = random.pick(honest);
-        const statements = [signAs(victim, vote(1, 'a')), signAs(liar, vote(1, 'b'))] as const;
-        return { submitter: liar, bytes: encodeEvidence({ culprit: victim, offence: 'double-vote', statements }) };
+        const statements = [signAs(victim, vote(1, 'a')), signAs(adversary, vote(1, 'b'))] as const;
+        return { submitter: adversary, bytes: encodeEvidence({ culprit: victim, offence: 'double-vote', statements }) };
       });
       const proofs = found.map((evidence) => ({ submitter: random.pick(honest), bytes: encodeEvidence(evidence) }));
       const log = random.shuffle([...proofs, ...lies]);

@@ -39,8 +39,8 @@ function realEvidence(culprit: string, height = 5): Evidence {
 }
 
 /** Returns well-formed evidence against `victim` in which one signature is forged. */
-function forgedEvidence(victim: string, liar: string, height = 5): Evidence {
-  return makeEvidence(doubleVote, victim, signAs(victim, vote(height, 'a')), signAs(liar, vote(height, 'b')))!;
+function forgedEvidence(victim: string, adversary: string, height = 5): Evidence {
+  return makeEvidence(doubleVote, victim, signAs(victim, vote(height, 'a')), signAs(adversary, vote(height, 'b')))!;
 }
 
 function fingerprint(guard: ByzantineGuard): string {
@@ -75,8 +75,8 @@ describe('equivocation', () => {
 
   it('by a non-member or in an ended epoch is ignored', () => {
     const guard = guardOf();
-    guard.witness(0, 'stranger', 5, signAs('stranger', vote(5, 'a')));
-    expect(guard.witness(0, 'stranger', 5, signAs('stranger', vote(5, 'b')))).toBeNull();
+    guard.witness(0, 'non-member', 5, signAs('non-member', vote(5, 'a')));
+    expect(guard.witness(0, 'non-member', 5, signAs('non-member', vote(5, 'b')))).toBeNull();
     guard.witness(0, 'n1', 5, signAs('n1', vote(5, 'a')));
     guard.endEpoch(0);
     expect(guard.witness(0, 'n1', 5, signAs('n1', vote(5, 'b')))).toBeNull();
@@ -145,7 +145,7 @@ describe('local suspicion', () => {
   it('admits all messages of a trusted peer, defers those of a suspect, and samples those of a quarantined peer', () => {
     const guard = guardOf(4, { slowedPerSecond: 10, quarantinedPerSecond: 2 });
     expect(guard.admit(0, 'n1')).toBe('process');
-    expect(guard.admit(0, 'stranger')).toBe('drop');
+    expect(guard.admit(0, 'non-member')).toBe('drop');
     guard.suspect(0, 'n1', 'malformed', 3);
     const slowed = Array.from({ length: 100 }, (_, i) => guard.admit(i * 10_000, 'n1'));
     expect(slowed.filter((answer) => answer === 'process')).toHaveLength(9);
@@ -159,7 +159,7 @@ describe('local suspicion', () => {
   it('defers suspects, drops non-members and applies suspicion from earlier in the same step', () => {
     const guard = guardOf(4);
     const message = (from: string): Input => ({ t: 'message', from, bytes: new Uint8Array(0) });
-    const inputs = [message('n1'), message('stranger'), message('n2'), message('n1'), { t: 'time' } as const];
+    const inputs = [message('n1'), message('non-member'), message('n2'), message('n1'), { t: 'time' } as const];
     let refused = 0;
     const taken: Input[] = [];
     for (const input of guard.inTurn(0, inputs, () => refused++)) {
@@ -173,7 +173,7 @@ describe('local suspicion', () => {
   it('charges the authenticated sender, and never a non-member or the node itself', () => {
     const guard = guardOf();
     const before = fingerprint(guard);
-    guard.suspect(0, 'stranger', 'malformed', 100);
+    guard.suspect(0, 'non-member', 'malformed', 100);
     guard.suspect(0, 'n0', 'malformed', 100);
     expect(fingerprint(guard)).toBe(before);
   });
@@ -201,7 +201,7 @@ describe('local suspicion', () => {
 describe('silence', () => {
   it('is penalized only when an expected message does not arrive', () => {
     const guard = guardOf(4, { silenceMs: 1000 });
-    guard.expect(0, 'stranger');
+    guard.expect(0, 'non-member');
     guard.expect(0, 'n0');
     expect(guard.nextDeadline()).toBeNull();
     guard.expect(0, 'n1');
@@ -251,7 +251,7 @@ describe('replays', () => {
     expect(guard.isFresh(0, 'n1', { epoch: 1, nonce: 1, age: 300 * SECOND + 1 })).toBe(false);
     expect(guard.isFresh(0, 'n1', { epoch: 1, nonce: 1, age: 300 * SECOND })).toBe(true);
     expect(guard.isFresh(0, 'n2', { epoch: 1, nonce: 1, age: 0 })).toBe(true);
-    expect(guard.isFresh(0, 'stranger', { epoch: 1, nonce: 1, age: 0 })).toBe(false);
+    expect(guard.isFresh(0, 'non-member', { epoch: 1, nonce: 1, age: 0 })).toBe(false);
     expect(guard.penaltyOf(0, 'n1')).toBeGreaterThan(0);
   });
 
@@ -288,7 +288,7 @@ describe('accusations', () => {
 
   it('against a non-member are ignored without penalizing the sender', () => {
     const guard = guardOf();
-    expect(guard.accuse(0, 'n2', encodeEvidence(realEvidence('stranger')))).toBeNull();
+    expect(guard.accuse(0, 'n2', encodeEvidence(realEvidence('non-member')))).toBeNull();
     expect(guard.penaltyOf(0, 'n2')).toBe(0);
   });
 
@@ -405,8 +405,8 @@ describe('committed evidence', () => {
 
   it('is ignored if it involves a non-member or a known offender, or exceeds the limit per submitter', () => {
     const guard = guardOf(25);
-    expect(guard.decide(0, 1, 'n2', encodeEvidence(realEvidence('stranger')))).toBeNull();
-    expect(guard.decide(0, 1, 'stranger', encodeEvidence(realEvidence('n1')))).toBeNull();
+    expect(guard.decide(0, 1, 'n2', encodeEvidence(realEvidence('non-member')))).toBeNull();
+    expect(guard.decide(0, 1, 'non-member', encodeEvidence(realEvidence('n1')))).toBeNull();
     expect(guard.mayEndEpoch).toBe(true);
     const asked = Array.from({ length: 20 }, (_, i) =>
       guard.decide(0, 2, 'n24', encodeEvidence(realEvidence(`n${i}`))),
@@ -478,7 +478,7 @@ describe('a fault proven by the mechanism itself', () => {
     const conviction = { member: 'n2', offence: 'amnesia', epoch: 1, index: 7 };
     guard.convict(SECOND, conviction, proof);
     guard.convict(SECOND, { ...conviction, offence: 'another', index: 9 }, proof);
-    guard.convict(SECOND, { ...conviction, member: 'stranger' }, proof);
+    guard.convict(SECOND, { ...conviction, member: 'non-member' }, proof);
     expect(guard.votingMembers().map(({ id }) => id)).toEqual(['n0', 'n1', 'n3']);
     expect(decodeProvenFaults(guard.encodeDecided())).toEqual([conviction]);
     expect(guard.auditTrail()).toMatchObject([{ member: 'n2', kind: 'convicted', detail: 'amnesia', proof }]);
@@ -493,10 +493,10 @@ describe('a fault proven by the mechanism itself', () => {
 
 describe('false accusation by f nodes', () => {
   it('does not affect the standing or the vote of the accused', () => {
-    const liars = ['n4', 'n5'];
+    const adversaries = ['n4', 'n5'];
     const suspicions: readonly Suspicion[] = ['malformed', 'bad-signature', 'flood', 'silence'];
     const lie = fc.record({
-      liar: fc.constantFrom(...liars),
+      adversary: fc.constantFrom(...adversaries),
       victim: fc.constantFrom('n1', 'n2', 'n3'),
       height: fc.nat(50),
       how: fc.constantFrom('accuse', 'decide', 'half-true'),
@@ -505,16 +505,17 @@ describe('false accusation by f nodes', () => {
     fc.assert(
       fc.property(fc.array(lie, { maxLength: 60 }), (lies) => {
         const guard = guardOf(7);
-        lies.forEach(({ liar, victim, height, how, own }, i) => {
+        lies.forEach(({ adversary, victim, height, how, own }, i) => {
           const once = signAs(victim, vote(height, 'a'));
           const evidence =
             how === 'half-true'
               ? { culprit: victim, offence: 'double-vote', statements: [once, once] as const }
-              : forgedEvidence(victim, liar, height);
+              : forgedEvidence(victim, adversary, height);
           const bytes = encodeEvidence(evidence);
-          const inquiry = how === 'decide' ? guard.decide(i, i + 1, liar, bytes) : guard.accuse(i, liar, bytes);
+          const inquiry =
+            how === 'decide' ? guard.decide(i, i + 1, adversary, bytes) : guard.accuse(i, adversary, bytes);
           if (inquiry !== null) expect(guard.answer(i, inquiry.id, check(inquiry))).toBeNull();
-          guard.suspect(i, liar, own);
+          guard.suspect(i, adversary, own);
         });
         for (const victim of ['n1', 'n2', 'n3', 'n6']) {
           expect(guard.standingOf(100, victim)).toBe('trusted');

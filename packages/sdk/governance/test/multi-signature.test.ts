@@ -109,7 +109,7 @@ describe('signature collection', () => {
     expect(manager.openAggregation(HASH)).toBe(false);
     add(manager, 'a');
     expect(add(manager, 'a')).toBe('duplicate');
-    expect(add(manager, 'stranger')).toBe('unknown-signer');
+    expect(add(manager, 'non-member')).toBe('unknown-signer');
     const [first, second] = [0, 0].map(() => manager.addPartialSignature(HASH, partialOf(manager, 'b'), 'c'));
     expect(second).toBe('sender-busy');
     expect(drive(manager, first as VerificationRequest)).toMatchObject({ signer: 'b', valid: true });
@@ -175,7 +175,7 @@ describe('keys', () => {
       members,
       config: { domain: 'test', threshold: 1, publicKeyBytes: 32 },
     });
-    expect(manager.registerPublicKey('stranger', keyOf('a'))).toBe('unknown-node');
+    expect(manager.registerPublicKey('non-member', keyOf('a'))).toBe('unknown-node');
     expect(manager.registerPublicKey('a', new Uint8Array(31))).toBe('bad-length');
     expect(manager.registerPublicKey('a', keyOf('a'))).toBe('registered');
     expect(manager.registerPublicKey('a', keyOf('b'))).toBe('known');
@@ -218,8 +218,8 @@ describe('verification', () => {
     expect(verdict(manager, altered({ partials: [a, b, c, c] }))).toBe('not-ordered');
     expect(verdict(manager, altered({ partials: [b, a, c, d] }))).toBe('not-ordered');
     expect(verdict(manager, altered({ messageHash: new Uint8Array(0) }))).toBe('bad-hash');
-    const stranger = { signer: 'z', signature: new Uint8Array(32) };
-    expect(verdict(manager, altered({ partials: [a, b, c, d, stranger] }))).toBe('unknown-signer');
+    const nonMember = { signer: 'z', signature: new Uint8Array(32) };
+    expect(verdict(manager, altered({ partials: [a, b, c, d, nonMember] }))).toBe('unknown-signer');
     const short = { signer: 'd', signature: new Uint8Array(3) };
     expect(verdict(manager, altered({ partials: [a, b, c, short] }))).toBe('bad-length');
   });

@@ -183,7 +183,7 @@ describe('registration and slashing', () => {
     expect(system.slashStake('a', 500)).toBe(1n);
     expect(system.calculateWeights().map(({ weight }) => weight)).toEqual([500_000, 500_000]);
     expect(system.slashStake('a', 500)).toBe(1n);
-    expect(system.slashStake('stranger', 500)).toBe(0n);
+    expect(system.slashStake('non-member', 500)).toBe(0n);
     expect(system.calculateWeights()).toMatchObject([
       { nodeId: 'a', stake: 999n, weight: 0 },
       { nodeId: 'b', weight: WHOLE },
@@ -215,7 +215,7 @@ describe('registration and slashing', () => {
       expect(() => system.updateReputation(idOf(0), bad)).toThrow(RangeError);
       expect(() => system.updateUptime(idOf(0), bad)).toThrow(RangeError);
     }
-    expect(system.updateUptime('stranger', 5)).toBe(false);
+    expect(system.updateUptime('non-member', 5)).toBe(false);
   });
 });
 
@@ -251,7 +251,7 @@ describe('votes', () => {
     const result = ten.calculateVoteResult([
       ...cast(6),
       ...cast(6),
-      { nodeId: 'stranger', choice: 'yes' },
+      { nodeId: 'non-member', choice: 'yes' },
       { nodeId: idOf(0), choice: 'no' },
       { nodeId: idOf(8), choice: 'abstain' },
     ]);

@@ -110,8 +110,8 @@ it('twins split their peers, so that no peer hears both during one split', () =>
 it('twins without a split are heard by all peers', () => {
   const node = ATTACKERS['double-voting'].wrap(toySynod()).create(init, new Map());
   const first = node.step(30_000, [{ t: 'time' }]);
-  const said = (to: string) => first.send.filter((send) => send.to === to).length;
-  expect([said('n2'), said('n3')]).toEqual([4, 4]);
+  const output = (to: string) => first.send.filter((send) => send.to === to).length;
+  expect([output('n2'), output('n3')]).toEqual([4, 4]);
 });
 
 /** A node that says its time, or how many steps it has taken, whenever it is asked. */
@@ -132,7 +132,7 @@ function saying(what: 'time' | 'steps') {
   return { ...honest, create: () => make(0) };
 }
 
-function numbersSaid(name: AttackerName, what: 'time' | 'steps', every: number): number[] {
+function numbersSent(name: AttackerName, what: 'time' | 'steps', every: number): number[] {
   const node = ATTACKERS[name].wrap(saying(what)).create(init, new Map());
   return Array.from({ length: 200 }, (_, i) =>
     node.step(i * every, [{ t: 'time' }]).send.map(({ bytes }) => Number(Buffer.from(bytes).toString())),
@@ -140,8 +140,8 @@ function numbersSaid(name: AttackerName, what: 'time' | 'steps', every: number):
 }
 
 it('the forking attacker reverts to an earlier state and keeps issuing new tokens', () => {
-  const said = numbersSaid('forking', 'steps', 10_000);
-  expect(said.some((steps, i) => i > 0 && steps <= said[i - 1]!)).toBe(true);
+  const output = numbersSent('forking', 'steps', 10_000);
+  expect(output.some((steps, i) => i > 0 && steps <= output[i - 1]!)).toBe(true);
   const node = ATTACKERS.forking.wrap(saying('steps')).create(init, new Map());
   const tokens = Array.from({ length: 200 }, (_, i) => node.step(i * 10_000, [{ t: 'time' }]).persist[0]!.token);
   expect(tokens.every((token, i) => i === 0 || token > tokens[i - 1]!)).toBe(true);
@@ -149,9 +149,9 @@ it('the forking attacker reverts to an earlier state and keeps issuing new token
 
 it('the future-round and increasing-view attackers run ahead of real time, monotonically', () => {
   for (const name of ['future-round', 'increasing-view'] as const) {
-    const said = numbersSaid(name, 'time', 10_000);
-    expect(said.every((time, i) => time >= i * 10_000 && (i === 0 || time >= said[i - 1]!))).toBe(true);
-    expect(said.at(-1)! - 1_990_000).toBeGreaterThan(2_000_000);
+    const output = numbersSent(name, 'time', 10_000);
+    expect(output.every((time, i) => time >= i * 10_000 && (i === 0 || time >= output[i - 1]!))).toBe(true);
+    expect(output.at(-1)! - 1_990_000).toBeGreaterThan(2_000_000);
   }
   const fast = ATTACKERS['increasing-view'].wrap(saying('time')).create(init, new Map());
   expect(fast.nextDeadline()).toBeLessThan(400);
@@ -167,8 +167,8 @@ it('the withholding attacker has periods in which it sends to at most one peer',
 
 it('the oversized attacker sends messages that are too long or claim to be', () => {
   const node = ATTACKERS.oversized.wrap(saying('steps')).create(init, new Map());
-  const said = Array.from({ length: 400 }, (_, i) => node.step(i * 10_000, [{ t: 'time' }]).send).flat();
-  expect(said.some(({ bytes }) => bytes.length === 1 << 20)).toBe(true);
-  expect(said.some(({ bytes }) => bytes.length > 1000 && bytes.length < 200_000)).toBe(true);
-  expect(said.some(({ bytes }) => Buffer.from(bytes).includes(Buffer.from('ffffffffffff7f', 'hex')))).toBe(true);
+  const output = Array.from({ length: 400 }, (_, i) => node.step(i * 10_000, [{ t: 'time' }]).send).flat();
+  expect(output.some(({ bytes }) => bytes.length === 1 << 20)).toBe(true);
+  expect(output.some(({ bytes }) => bytes.length > 1000 && bytes.length < 200_000)).toBe(true);
+  expect(output.some(({ bytes }) => Buffer.from(bytes).includes(Buffer.from('ffffffffffff7f', 'hex')))).toBe(true);
 });

@@ -126,11 +126,11 @@ describe('coverage', () => {
   it('counts the runs that reached each goal, and lists the goals never reached', () => {
     const sometimes = [
       { name: 'a second round', seen: (node: { status: { term: number } | null }) => (node.status?.term ?? 0) > 1 },
-      { name: 'a blue moon', seen: () => false },
+      { name: 'an unreachable goal', seen: () => false },
     ];
     const totals = runCampaign({ ...options, sometimes }, 1, 4);
-    expect(totals.coverage).toMatchObject({ 'a second round': 4, 'a blue moon': 0, 'term change': 4 });
-    expect(unmet({ ...options, sometimes }, totals)).toContain('a blue moon');
+    expect(totals.coverage).toMatchObject({ 'a second round': 4, 'an unreachable goal': 0, 'term change': 4 });
+    expect(unmet({ ...options, sometimes }, totals)).toContain('an unreachable goal');
     expect(unmet({ ...options, sometimes }, totals)).not.toContain('a second round');
   });
 

@@ -12,10 +12,10 @@ import { runSimulation, type SimulationOptions, type ViolationKind } from '../sr
 import { toySynod } from './fixtures/toy-synod.ts';
 
 type G = 'total-order';
-type Spoil = (effects: Effects<G>, inputs: readonly Input<G>[], self: string) => Effects<G>;
+type Corruption = (effects: Effects<G>, inputs: readonly Input<G>[], self: string) => Effects<G>;
 
-/** The correct toy with its effects spoiled on the way out. */
-function spoiled(spoil: Spoil, nextDeadline?: () => number): MechanismPlugin<G> {
+/** The correct toy with its effects corrupted on the way out. */
+function corrupted(corrupt: Corruption, nextDeadline?: () => number): MechanismPlugin<G> {
   const honest = toySynod();
   return {
     ...honest,
@@ -23,7 +23,7 @@ function spoiled(spoil: Spoil, nextDeadline?: () => number): MechanismPlugin<G> 
       const inner = honest.create(init, image);
       return {
         descriptor: inner.descriptor,
-        step: (now, inputs) => spoil(inner.step(now, inputs), inputs, init.self),
+        step: (now, inputs) => corrupt(inner.step(now, inputs), inputs, init.self),
         nextDeadline: nextDeadline ?? (() => inner.nextDeadline()),
         status: () => inner.status(),
         fingerprint: () => inner.fingerprint(),
@@ -52,7 +52,7 @@ const sealed = (metadata = [7, 7, 7], index = 1): Sealed<G> => ({
   state: new Uint8Array(0),
 });
 const instead =
-  (wrong: Outcome<G>, wanted: Outcome<G>['kind']): Spoil =>
+  (wrong: Outcome<G>, wanted: Outcome<G>['kind']): Corruption =>
   (effects) => ({
     ...effects,
     resolve: effects.resolve.map((one) => (one.outcome.kind === wanted ? { ...one, outcome: wrong } : one)),
@@ -60,7 +60,7 @@ const instead =
 const isStop = (inputs: readonly Input<G>[]) => inputs.some((input) => input.t === 'stop');
 
 describe('the driver reports contract violations', () => {
-  it.each<[string, ViolationKind, RegExp, Spoil]>([
+  it.each<[string, ViolationKind, RegExp, Corruption]>([
     [
       'throwing',
       'contract',
@@ -171,12 +171,12 @@ describe('the driver reports contract violations', () => {
       /sealed its epoch without a stop/,
       (effects) => ({ ...effects, sealed: sealed() }),
     ],
-  ])('%s', (_, kind, message, spoil) => {
-    expect(violationOf(spoiled(spoil))).toMatchObject({ kind, message: expect.stringMatching(message) });
+  ])('%s', (_, kind, message, corrupt) => {
+    expect(violationOf(corrupted(corrupt))).toMatchObject({ kind, message: expect.stringMatching(message) });
   });
 
   it('a deadline that is not a number', () => {
-    const plugin = spoiled(
+    const plugin = corrupted(
       (effects) => effects,
       () => 1.5,
     );
@@ -187,15 +187,18 @@ describe('the driver reports contract violations', () => {
   });
 
   it('an unbounded message flood', () => {
-    const echo: Spoil = (effects) => ({ ...effects, send: [{ to: 'all', bytes: new Uint8Array(1), lane: 'control' }] });
-    expect(violationOf(spoiled(echo), { maxEvents: 20_000 })).toMatchObject({
+    const echo: Corruption = (effects) => ({
+      ...effects,
+      send: [{ to: 'all', bytes: new Uint8Array(1), lane: 'control' }],
+    });
+    expect(violationOf(corrupted(echo), { maxEvents: 20_000 })).toMatchObject({
       kind: 'liveness',
       message: expect.stringMatching(/flooding/),
     });
   });
 
   it('no recovery after the faults end', () => {
-    const deaf = spoiled((effects) => ({ ...effects, send: [] }));
+    const deaf = corrupted((effects) => ({ ...effects, send: [] }));
     expect(violationOf(deaf)).toMatchObject({
       kind: 'liveness',
       message:
@@ -212,7 +215,7 @@ describe('sealing', () => {
   ) => {
     let stopped = false;
     const done = new Set<string>();
-    return spoiled((effects, inputs, self) => {
+    return corrupted((effects, inputs, self) => {
       stopped ||= isStop(inputs);
       const resolve = isStop(inputs)
         ? effects.resolve.map((one) => ({ ...one, outcome: { kind: 'committed', position } as const }))
@@ -260,7 +263,7 @@ describe('sealing', () => {
       'a values outcome for a stop request',
       'contract',
       /answered a stop request with values/,
-      spoiled((effects, inputs) =>
+      corrupted((effects, inputs) =>
         isStop(inputs)
           ? {
               ...effects,

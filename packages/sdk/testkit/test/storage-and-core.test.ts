@@ -113,7 +113,7 @@ describe('a corrupt durable image', () => {
       ...toySynod(),
       create(init, image) {
         const damaged = [...captured.image].some(([key, bytes]) => image.get(key)?.join() !== bytes.join());
-        if (damaged || name.startsWith('refuses')) fail();
+        if (damaged || name.startsWith('rejects')) fail();
         return toySynod().create(init, image);
       },
     };

@@ -35,13 +35,13 @@ function accusing(culprits: readonly string[]): MechanismPlugin<'total-order'> {
 /** Seed 1 makes two of four nodes colluders. */
 const attacked = (() => {
   const base = { plugin: toySynod(), nodes: 4, seed: 1, faults: 'none', ignore: VIOLATION_KINDS } as const;
-  const said = ['n1', 'n2', 'n3', 'n4'].map((id) => {
+  const output = ['n1', 'n2', 'n3', 'n4'].map((id) => {
     const report = runSimulation({ ...base, plugin: accusing([id]), attackers: colluders(2), duration: 200_000 });
     return { id, honest: (report.overlooked['accountability'] ?? 0) > 0 };
   });
   return {
-    guilty: said.filter(({ honest }) => !honest).map(({ id }) => id),
-    honest: said.filter(({ honest }) => honest).map(({ id }) => id),
+    guilty: output.filter(({ honest }) => !honest).map(({ id }) => id),
+    honest: output.filter(({ honest }) => honest).map(({ id }) => id),
   };
 })();
 

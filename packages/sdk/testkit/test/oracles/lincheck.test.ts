@@ -359,19 +359,19 @@ describe('invalid input is rejected', () => {
 
 describe('hypersync-lincheck', () => {
   function run(argv: string[], history: readonly Row[] = rows('w 1 0-1', 'r 1 2-3')) {
-    const said = { out: '', err: '' };
+    const printed = { out: '', err: '' };
     let time = 0;
     const code = runLincheck({
       argv,
-      stdout: { write: (line: string) => (said.out += line) },
-      stderr: { write: (line: string) => (said.err += line) },
+      stdout: { write: (line: string) => (printed.out += line) },
+      stderr: { write: (line: string) => (printed.err += line) },
       clock: { now: () => (time += 5000) },
       read(path) {
         if (path !== 'history.jsonl') throw new HyperSyncError('HS-1004', `${path}: no such file`);
         return text(history);
       },
     });
-    return { code, ...said };
+    return { code, ...printed };
   }
   const broken = rows('w 1 0-1', 'r null 2-3');
 
