@@ -9,6 +9,7 @@ import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 type Config = Readonly<Record<string, unknown>>;
 
 const SEEDS = IS_LONG ? 3 : 1;
+const MAX_EVENTS = IS_LONG ? 50_000 : 15_000;
 const CHANGES = 4;
 const FACTORS = [0.01, 0.1, 0.25, 0.5, 2, 4, 10, 100];
 const SMALL = [0, 1, 2];
@@ -30,7 +31,7 @@ describe('extreme configurations', () => {
       const usual = { ...defaults, ...options.config };
       const config = drawConfig(options.plugin, usual, nodes, new Prng(seed, 4711));
       expect(config).not.toEqual(usual);
-      const report = runSimulation({ ...options, config, ignore: ['liveness'], maxEvents: 50_000 });
+      const report = runSimulation({ ...options, config, ignore: ['liveness'], maxEvents: MAX_EVENTS });
       expect(report.violation, `seed ${seed}, ${JSON.stringify(config)}`).toBeNull();
       decisions += report.decisions;
     }

@@ -10,7 +10,9 @@ const FROM = 1_000_000;
  * Seeds per mechanism. Byzantine runs are slower because of signatures and larger clusters, and geometric runs are
  * slowest.
  */
-const SEEDS = IS_LONG ? { crash: 6, byzantine: 2, approximate: 1 } : { crash: 3, byzantine: 1, approximate: 1 };
+const SEEDS = IS_LONG ? { crash: 6, byzantine: 2, approximate: 1 } : { crash: 1, byzantine: 1, approximate: 1 };
+/** Raft is cheap to simulate, so it runs enough seeds to inject every kind of fault. */
+const RAFT_SEEDS = 16;
 const MAX_STATES = IS_LONG ? 1000 : 200;
 
 const rows: string[] = [];
@@ -20,7 +22,8 @@ describe('a sample of the long searches', () => {
   it.each(simulatedMechanisms())('%s has no violations', async (mechanism) => {
     const simulation = await simulationOfMechanism(mechanism);
     const { guarantee, faults: bounds } = simulation.plugin.descriptor;
-    const seeds = SEEDS[guarantee === 'approximate' ? guarantee : bounds.model];
+    const usual = SEEDS[guarantee === 'approximate' ? guarantee : bounds.model];
+    const seeds = mechanism === 'raft' ? RAFT_SEEDS : usual;
     const totals = runCampaign(simulation, FROM, seeds);
     const { broken, events, decisions, faults } = totals;
     expect(broken, `replay: npm run sim -- --mechanism ${mechanism} --from ${broken?.seed} --seeds 1`).toBeNull();

@@ -1,9 +1,8 @@
 import { Prng } from '@hypersync/consensus-kit';
 import { expect, it } from 'vitest';
-import { IS_LONG } from '../../../../test/strict.ts';
 import { Lab, SECOND } from './lab.ts';
 
-const SEEDS = IS_LONG ? [1, 2, 3, 4, 5] : [1];
+const SEEDS = [1, 2, 3, 4, 5];
 const HOP = 10_000;
 const MEMBERS = 24;
 const STALLED = 4;
@@ -31,7 +30,7 @@ function falsePositives(seed: number, config: Readonly<Record<string, number>>):
   return lab.deaths.filter(({ of }) => healthy.includes(of)).length;
 }
 
-it('slow members falsely suspect ten times fewer healthy ones than with plain SWIM', () => {
+it('slow members falsely suspect ten times fewer healthy ones than with plain SWIM', { tags: ['slow'] }, () => {
   const sum = (config: Readonly<Record<string, number>>): number =>
     SEEDS.reduce((total, seed) => total + falsePositives(seed, config), 0);
   const [guarded, plain] = [sum(LIFEGUARD), sum(PLAIN_SWIM)];

@@ -12,7 +12,7 @@ import {
   honestAreNeverSlashable,
   weightsComeFromFinality,
 } from './invariants.ts';
-import { spoiling } from './spoiling.ts';
+import { corrupting } from './corrupting.ts';
 
 const config = { slotMs: 40, slotsPerEpoch: 4, heartbeatMs: 200, ticketTimeoutMs: 10_000 };
 const workload = { timeout: 3_000_000 };
@@ -39,7 +39,7 @@ export const simulation: ComplianceOptions<'total-order'> = {
     { exitDelayEpochs: 0 },
   ],
   workload,
-  ownAttacker: spoiling,
+  ownAttacker: corrupting,
   invariants: [honestAreNeverSlashable(), weightsComeFromFinality(), boostEndsWithItsSlot(), convictionsAgree()],
   // A block is final after three epochs; deadlines are the beginning and the parts of each slot.
   worlds: [

@@ -132,7 +132,7 @@ describe('lunatic and phantom validator attacks', () => {
     live.settle();
     for (const node of ['n1', 'n3', 'n4']) {
       expect(live.accused(node)).toEqual(['n2 lunatic']);
-      expect(live.output(node).filter((text) => text.startsWith('prevote 0'))).toContain('prevote 0 nil');
+      expect(live.sentBy(node).filter((text) => text.startsWith('prevote 0'))).toContain('prevote 0 nil');
     }
   });
 });

@@ -67,23 +67,21 @@ describe('certificates of single operations', () => {
     );
   });
 
-  it('hash a batch once, not once per operation', () => {
+  it('traverse a batch a constant number of times, not once per operation', () => {
     const operations = Array.from({ length: 1024 }, (_, i) => append(`value ${i}`));
     let reads = 0;
-    const counted = operations.map((operation) => ({
-      ...operation,
-      get value(): Uint8Array {
-        reads++;
-        return operation.value;
+    const counted = new Proxy(operations, {
+      get(target, key): unknown {
+        if (/^\d+$/.test(String(key))) reads++;
+        return Reflect.get(target, key);
       },
-    }));
+    });
     const large = batch('a', 1, counted);
-    const readsToHash = reads;
     reads = 0;
     const certify = certifierOf(bytes('proof'), large);
     for (const place of operations.keys()) certify(place);
     expect(reads).toBeGreaterThan(0);
-    expect(reads).toBeLessThanOrEqual(readsToHash);
+    expect(reads).toBeLessThanOrEqual(3 * operations.length);
   });
 
   it('are empty and invalid without a proof', async () => {

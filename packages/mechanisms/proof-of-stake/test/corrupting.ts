@@ -7,7 +7,7 @@ import { makeSetup } from '../src/state.ts';
  * A Byzantine proposer whose blocks carry other members' bundles with invalid signatures. The block root does not cover
  * those signatures, so validators must verify them, or they would serve the block to nodes that sync later.
  */
-export const spoiling = attacker('spoiling', ({ init }) => {
+export const corrupting = attacker('corrupting', ({ init }) => {
   const { shape } = makeSetup(init, new Map());
   const corrupted = ({ block, signature }: SignedBlock): SignedBlock => {
     const bundles = block.bundles.map((bundle) => ({ ...bundle, signature: bundle.signature.map((byte) => byte ^ 1) }));
