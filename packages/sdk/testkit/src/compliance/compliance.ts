@@ -170,7 +170,7 @@ function attackTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
 
 function evidenceTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('proves only faulty nodes faulty when f + 1 nodes collude', () => {
-    const { forks, problem } = checkAccountability(options, options.short ? [4, 5] : [4, 5, 6]);
+    const { forks, problem } = checkAccountability(options, [4, 5, 6]);
     expect(problem).toBeNull();
     expect(forks, 'The colluding nodes never caused a fork.').toBeGreaterThan(0);
   });
