@@ -1,10 +1,15 @@
-import * as fs from 'node:fs';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { createFileSync, flush, replaceFileSync } from '../src/durable-write.ts';
 
-vi.mock('node:fs', { spy: true });
+/** Replaces fsync for modules that are already loaded too, which `vi.mock` cannot do in a shared worker. */
+function replaceFsync(replacement: (handle: number) => void): void {
+  vi.spyOn(fs, 'fsyncSync').mockImplementation(replacement);
+  syncBuiltinESMExports();
+}
 
 let directory: string;
 let path: string;
@@ -14,13 +19,14 @@ beforeEach(() => {
   fs.writeFileSync(path, 'old');
 });
 afterEach(() => {
-  vi.mocked(fs.fsyncSync).mockReset();
+  vi.restoreAllMocks();
+  syncBuiltinESMExports();
   fs.rmSync(directory, { recursive: true });
 });
 
 it('fsyncs the file before the rename and the directory after it', () => {
   const synced: string[] = [];
-  vi.mocked(fs.fsyncSync).mockImplementation((handle) => {
+  replaceFsync((handle) => {
     synced.push(`${fs.fstatSync(handle).isDirectory() ? 'directory' : 'file'}: ${fs.readFileSync(path, 'utf8')}`);
   });
   replaceFileSync(path, 'new');
@@ -28,7 +34,7 @@ it('fsyncs the file before the rename and the directory after it', () => {
 });
 
 it('keeps the old content if fsync fails', () => {
-  vi.mocked(fs.fsyncSync).mockImplementation(() => {
+  replaceFsync(() => {
     throw new Error('EIO');
   });
   expect(() => replaceFileSync(path, 'new')).toThrow('EIO');

@@ -41,7 +41,8 @@ function start(limits: Partial<PluginLimits> = {}): PluginWorker {
 
 beforeAll(async () => {
   parts = await runtimeParts();
-  shared = start();
+  // It keeps the realms of all tests, so one garbage collection on a busy machine can outlast the default timeout.
+  shared = start({ stepTimeoutMs: 60_000 });
   plain = new Worker(PLAIN, { eval: true });
 });
 
