@@ -51,7 +51,7 @@ describe('the fuzzer', () => {
       .mockImplementation((start) => ({ user: user - (start?.user ?? 0), system: 0 }));
     onTestFinished(() => cpuClock.mockRestore());
     const slow = withStep((step) => (now, inputs) => {
-      if (inputs.some((input) => input.t === 'message' && input.from === 'stranger') && ++calls === 3) user += 400_000;
+      if (inputs.some((input) => input.t === 'message' && input.from === 'outsider') && ++calls === 3) user += 400_000;
       return step(now, inputs);
     });
     expect(fuzz({ plugin: slow }, 3000, 1, { step: 350_000 }).problem).toMatch(/bytes\) took 400 ms\.$/);
