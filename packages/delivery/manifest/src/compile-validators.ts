@@ -61,7 +61,10 @@ export function createAjv(schemas: ReadonlyMap<string, AnySchemaObject>): Ajv202
   });
 }
 
-/** Returns the generated modules by their path from `generated/`. Each is a single statement, so one comment disables the formatter. */
+/**
+ * Returns the generated modules by their path from `generated/`. Each is a single statement, so one comment disables
+ * the formatter.
+ */
 export function generateValidators(): ReadonlyMap<string, string> {
   const schemas = readSchemas();
   const ajv = createAjv(schemas);

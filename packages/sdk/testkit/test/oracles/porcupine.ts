@@ -1,6 +1,6 @@
 // Holds the checker against the corpus of Porcupine (github.com/anishathalye/porcupine, test_data: 102 histories of
-// etcd by Jepsen and 6 of a key-value store): `node packages/sdk/testkit/test/oracles/porcupine.ts FOLDER`, FOLDER a checkout of
-// it. Not part of `npm test`.
+// etcd by Jepsen and 6 of a key-value store). It is not part of `npm test`. Run it on a checkout of Porcupine:
+// `node packages/sdk/testkit/test/oracles/porcupine.ts FOLDER`
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkHistory } from '../../src/lincheck/check.ts';
