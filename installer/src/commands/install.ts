@@ -98,10 +98,12 @@ function appliedText({ report, settings }: Context, tier: TierId, applied: Appli
   }
   const plugins = plan.changes.filter(({ id, action }) => id !== 'runtime' && action !== 'remove').length;
   const test = selfTest === null ? '' : ` Self-test passed in ${selfTest.milliseconds} ms.`;
+  // Without --to, a rollback takes the newest earlier generation, which differs after an earlier rollback.
+  const target = previous === generation - 1 ? '' : ` --to ${previous}`;
   const back =
     previous === null || plan.damage !== undefined
       ? ''
-      : `\nTo roll back to generation ${previous}: hyper-install rollback`;
+      : `\nTo roll back to generation ${previous}: hyper-install rollback${target}`;
   return [
     `${report.style.green('Installed')} ${tierName(tier)} release ${plan.release}: ${plugins} plugins and the runtime, generation ${generation} in ${settings.root}.${test}`,
     `To see each package's signing key and provenance: hyper-install verify${back}`,
