@@ -1,10 +1,11 @@
 // `npm test`: runs the static checks and Vitest, and prints one summary. README.md in this folder lists the arguments.
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { select, type Selection } from './runner/selection.ts';
+import { pathsIn, select, type Selection } from './runner/selection.ts';
+import { INTEGRATION_FILES, SUITES } from './runner/suites.ts';
 import { summarize, type FileReport } from './runner/summary.ts';
 import { IS_STRICT } from './strict.ts';
 
@@ -47,7 +48,8 @@ function runVitest({ suites, vitestArgs, isQuick }: Selection): readonly FileRep
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-test-'));
   const report = join(folder, 'report.json');
   const projects = suites.flatMap((name) => ['--project', name]);
-  const reporters = ['--reporter=dot', '--reporter=./test/runner/reporter.ts'];
+  const hasReporter = vitestArgs.some((arg) => arg.startsWith('--reporter'));
+  const reporters = [...(hasReporter ? [] : ['--reporter=dot']), '--reporter=./test/runner/reporter.ts'];
   const command = ['vitest', 'run', '--config', 'test/vitest.config.ts', ...projects, ...reporters, ...vitestArgs];
   const isClean = execute(command, { HYPERSYNC_REPORT: report, HYPERSYNC_QUICK: isQuick ? '1' : '0' });
   const files = existsSync(report) ? (JSON.parse(readFileSync(report, 'utf8')) as FileReport[]) : [];
@@ -58,12 +60,24 @@ function runVitest({ suites, vitestArgs, isQuick }: Selection): readonly FileRep
 }
 
 const selection = select(process.argv.slice(2), IS_STRICT);
+const paths = pathsIn(selection.vitestArgs);
+// Vitest takes these as substrings, so a typo would run other tests or silently none.
+const unknown = paths.filter((path) => !existsSync(resolve(root, path)));
+if (unknown.length > 0) {
+  const suites = ['check', ...SUITES.map(({ name }) => name)].join(', ');
+  process.stderr.write(`npm test: there is no path or suite ${unknown.join(', ')}. The suites are ${suites}.\n`);
+  process.exit(64);
+}
 const checks = selection.hasChecks ? CHECKS.map(runCheck) : [];
 const tests = selection.suites.length > 0 ? runVitest(selection) : [];
 const { text, isSuccess } = summarize([...checks, ...tests], IS_STRICT);
-if (!selection.suites.includes('integration') && selection.vitestArgs.length > 0)
+const integrationFiles = globSync(
+  paths.map((path) => join(path, INTEGRATION_FILES)),
+  { cwd: root, exclude: ['**/node_modules/**'] },
+);
+if (integrationFiles.length > 0 && !selection.suites.includes('integration'))
   process.stdout.write(
-    '\nFiles named *.integration.test.ts were left out. To run those, add the argument "integration".\n',
+    '\nTests that need outside programs were left out. To run those, add the argument "integration".\n',
   );
 process.stdout.write(text);
 process.exitCode = isSuccess ? 0 : 1;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { REAL_ENGINE_TEST } from '../strict.ts';
-import { select } from './selection.ts';
+import { pathsIn, select } from './selection.ts';
 import { summarize, type FileReport } from './summary.ts';
 
 describe('the arguments of npm test', () => {
@@ -20,6 +20,10 @@ describe('the arguments of npm test', () => {
   it('include the integration suite if it or one of its files is named', () => {
     expect(select(['integration', 'registry'], false)).toMatchObject({ suites: ['integration'] });
     expect(select(['registry/test/bucket.integration.test.ts'], false).suites).toContain('integration');
+  });
+
+  it('tell paths from the values of options', () => {
+    expect(pathsIn(['a', '-t', 'name', 'b.test.ts:12', '--bail=1', 'c'])).toEqual(['a', 'b.test.ts', 'c']);
   });
 
   it('do not mistake a test name for a suite', () => {

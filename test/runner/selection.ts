@@ -14,6 +14,13 @@ export interface Selection {
 /** The Vitest options that take the next argument as a name, which may equal that of a suite. */
 const NAME_OPTIONS = new Set(['-t', '--testNamePattern', '--project']);
 
+/** Returns the paths among Vitest's arguments, without line numbers. An argument after an option may be its value. */
+export function pathsIn(vitestArgs: readonly string[]): readonly string[] {
+  const mayBeValue = (index: number): boolean => /^-[^=]*$/.test(vitestArgs[index - 1] ?? '');
+  const paths = vitestArgs.filter((arg, index) => !arg.startsWith('-') && !mayBeValue(index));
+  return paths.map((path) => path.replace(/:\d+$/, ''));
+}
+
 /** Interprets the arguments of `npm test`: names of suites, `check`, and anything that Vitest accepts. */
 export function select(args: readonly string[], isStrict: boolean): Selection {
   const known = new Set(['check', ...SUITES.map(({ name }) => name)]);
