@@ -4,6 +4,7 @@ import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { COMPILE_CACHE } from './runner/compile-cache.ts';
 import { pathsIn, select, type Selection } from './runner/selection.ts';
 import { INTEGRATION_FILES, SUITES } from './runner/suites.ts';
 import { summarize, type FileReport } from './runner/summary.ts';
@@ -51,7 +52,9 @@ function runVitest({ suites, vitestArgs, isQuick }: Selection): readonly FileRep
   const hasReporter = vitestArgs.some((arg) => arg.startsWith('--reporter'));
   const reporters = [...(hasReporter ? [] : ['--reporter=dot']), '--reporter=./test/runner/reporter.ts'];
   const command = ['vitest', 'run', '--config', 'test/vitest.config.ts', ...projects, ...reporters, ...vitestArgs];
-  const isClean = execute(command, { HYPERSYNC_REPORT: report, HYPERSYNC_QUICK: isQuick ? '1' : '0' });
+  // The compile cache would distort coverage. Child processes use it in either case; see preload.ts.
+  const cache = vitestArgs.includes('--coverage') ? {} : { NODE_COMPILE_CACHE: COMPILE_CACHE };
+  const isClean = execute(command, { ...cache, HYPERSYNC_REPORT: report, HYPERSYNC_QUICK: isQuick ? '1' : '0' });
   const files = existsSync(report) ? (JSON.parse(readFileSync(report, 'utf8')) as FileReport[]) : [];
   rmSync(folder, { recursive: true, force: true });
   if (isClean || files.some(({ failures }) => failures.length > 0)) return files;

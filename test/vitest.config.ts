@@ -5,6 +5,8 @@ import { LongestFirst } from './runner/sequencer.ts';
 import { INTEGRATION_FILES, SUITES, type Suite } from './runner/suites.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+/** Vitest defaults to one worker fewer than there are cores. Cluster tests mostly wait, so two cores can run three. */
+const WORKERS = Number(process.env['HYPERSYNC_WORKERS'] ?? Math.max(3, availableParallelism() - 1));
 const PRELOAD = `--import=${new URL('runner/preload.ts', import.meta.url).href}`;
 /** Simulations allocate many short-lived objects, and the other workers leave no core for parallel collection. */
 const SIMULATION_FLAGS = ['--max-semi-space-size=64', '--single-threaded-gc'];
@@ -22,8 +24,8 @@ function project({ name, include, exclude = [], timeoutSeconds }: Suite): TestPr
       ],
       // The e2e and chaos suites add network addresses, which makes Chromium drop its queued requests.
       sequence: { groupOrder: isIntegration ? 2 : 1 },
-      // Vitest defaults to one worker fewer than there are cores. Most tests also wait, for servers above all.
-      maxWorkers: Math.max(isIntegration ? 4 : 3, availableParallelism() - 1),
+      // Integration tests spend much of their time waiting for servers.
+      maxWorkers: isIntegration ? WORKERS + 1 : WORKERS,
       testTimeout: timeoutSeconds * 1000,
       hookTimeout: timeoutSeconds * 1000,
       // Conditions usually hold within milliseconds, but a busy machine can starve the signing threads for a second.

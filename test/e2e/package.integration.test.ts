@@ -1,6 +1,15 @@
 import { execFile, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -50,6 +59,15 @@ async function makeClone(folder: string): Promise<void> {
   for (const args of [['init', '-q'], ['add', '-A'], commit]) await run('git', args, folder);
 }
 
+/** Copies the checkout's node_modules, by hard links if possible, and without the caches that other tests write to. */
+async function copyDependencies(folder: string): Promise<void> {
+  const [from, to] = [join(CHECKOUT, 'node_modules'), join(folder, 'node_modules')];
+  const names = readdirSync(from).filter((name) => name !== '.cache' && !name.startsWith('.vite'));
+  mkdirSync(to);
+  const flags = statSync(from).dev === statSync(to).dev ? '-al' : '-a';
+  await run('cp', [flags, ...names, to], from);
+}
+
 /** Starts a registry and waits for its first line. It stops at the end of the test. */
 async function serve([program = '', ...args]: readonly string[]): Promise<ChildProcess> {
   const server = new BackgroundProcess(program, args, { cwd: box, env: SYSTEM, stdio: ['ignore', 'pipe', 'ignore'] });
@@ -89,7 +107,7 @@ describe('the npm package', () => {
     port = String(await freePort());
     await makeClone(at('clone'));
     // Packing installs the dependencies if they are missing. The installation from a git URL covers that.
-    if (!IS_LONG) await run('cp', ['-a', '--reflink=auto', join(CHECKOUT, 'node_modules'), at('clone')]);
+    if (!IS_LONG) await copyDependencies(at('clone'));
     tarball = at((await run('npm', ['pack', '--silent', '--pack-destination', box], at('clone'))).trim());
     await npm('install', '--prefix', at('tools'), '--ignore-scripts', tarball);
     await run('chmod', ['-R', 'a-w', at('tools')]);
