@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { buildable } from '../../packages/delivery/publisher/src/builds.ts';
 import { copyInstallation } from './harness/installation.ts';
 import { run, Vendor } from './harness/vendor.ts';
 import { versionsOf } from './harness/versions.ts';
@@ -23,7 +24,7 @@ import { versionsOf } from './harness/versions.ts';
 const RAFT = versionsOf('raft');
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
 const CORE = ['crdt', 'gossip', 'merkle-tree', 'simple-bft', 'vector-clock'];
-const ALL = readdirSync(new URL('../../packages/mechanisms', import.meta.url)).sort();
+const ALL = buildable(CHECKOUT).filter((id) => id !== 'runtime');
 const PRO = [...CORE, 'paxos', 'proof-of-stake', 'quorum', 'raft'].sort();
 
 let vendor: Vendor;
@@ -269,8 +270,7 @@ describe('upgrade and rollback', () => {
     );
     const url = `${vendor.address}/@hypersync/mechanism-raft/-/mechanism-raft-${RAFT.next}.tgz`;
     const headers = { authorization: `Bearer ${readFileSync(pro, 'utf8').trim()}` };
-    // The server takes up a publication within seconds, by itself.
-    await expect.poll(async () => (await fetch(url, { headers })).status).toBe(410);
+    expect((await fetch(url, { headers })).status).toBe(410);
     expect(await (await fetch(url, { headers })).text()).toContain('loses writes');
     expect((await vendor.install('basic', 'upgrade')).code).toBe(0);
     expect(
