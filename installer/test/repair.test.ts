@@ -11,6 +11,7 @@ import {
 import { dirname, join } from 'node:path';
 import { createFakeVendor, type FakeVendor } from '@hypersync/testkit';
 import { beforeAll, expect, it } from 'vitest';
+import { IS_LONG } from '../../test/strict.ts';
 import { writeSecret } from './fixture.ts';
 import { RealHost, removeAll } from './real-host.ts';
 
@@ -62,8 +63,8 @@ async function complaints(host: RealHost): Promise<readonly Finding[]> {
 }
 
 it.each(Object.entries(DAMAGE))(
-  'the suggested command repairs any path that was %s',
-  async (_, damage) => {
+  'the suggested command repairs a path that was %s',
+  async (kind, damage) => {
     const host = new RealHost(vendor);
     await host.run('--tier', 'pro', '--license', license);
     await host.run('upgrade');
@@ -76,7 +77,9 @@ it.each(Object.entries(DAMAGE))(
       expect.arrayContaining(['current', 'bin/hyper-install', 'license/license.jwt', 'lock/write']),
     );
 
-    for (const name of paths) {
+    // The scheduled run tries every kind on every path. In other runs, the kinds take turns.
+    const turn = Object.keys(DAMAGE).indexOf(kind);
+    for (const name of paths.filter((_, index) => IS_LONG || (index + turn) % 2 === 0)) {
       removeAll(host.root);
       cpSync(intact, host.root, { recursive: true, verbatimSymlinks: true });
       const path = join(host.root, name);

@@ -28,6 +28,11 @@ export function archivePath({ version }: Release, name: ArchiveName): string {
   return join(import.meta.dirname, 'fixtures', version, `${name}.tar.zst`);
 }
 
+/** Returns the path of the list of a release's commands and flags. Listing them takes one process for each command. */
+export function commandLinePath({ version }: Release): string {
+  return join(import.meta.dirname, 'fixtures', version, 'command-line.txt');
+}
+
 /** Returns the extracted archive. It is shared between tests, so do not change it. */
 export function fixture(release: Release, name: ArchiveName): Promise<string> {
   return madeOnce(`fixture-${release.version}-${name}`, async (directory) => {

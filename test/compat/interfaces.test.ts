@@ -1,11 +1,12 @@
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { run } from '../e2e/harness/vendor.ts';
 import { checkOut, CURRENT, type Checkout } from './checkout.ts';
-import { LIVE_RELEASES } from './releases.ts';
+import { commandLinePath } from './fixture.ts';
+import { LIVE_RELEASES, RELEASES } from './releases.ts';
 import { commandLineSurface } from './surface/command-line.ts';
 import { restSurface, schemaSurface } from './surface/json.ts';
 import { missing } from './surface/missing.ts';
@@ -21,8 +22,13 @@ async function errorSurface(checkout: Checkout) {
   ];
 }
 
-/** The working tree's surfaces by kind. Listing its commands starts a process for each, so do that once. */
-const currentSurfaces = new Map<string, Promise<readonly string[]>>();
+it('every command and flag of every release still exists', async () => {
+  const current = await commandLineSurface(CURRENT);
+  for (const release of RELEASES) {
+    const released = readFileSync(commandLinePath(release), 'utf8').trimEnd().split('\n');
+    expect(missing(released, current), release.version).toEqual([]);
+  }
+});
 
 describe.for(LIVE_RELEASES)('the interfaces of $version', (release) => {
   let released: Checkout;
@@ -33,16 +39,12 @@ describe.for(LIVE_RELEASES)('the interfaces of $version', (release) => {
   });
 
   it.for([
-    ['command and flag', commandLineSurface],
     ['REST route', restSurface],
     ['JSON field', schemaSurface],
     ['protobuf field', protobufSurface],
     ['error code', errorSurface],
-  ] as const)('every %s still exists', async ([kind, surface]) => {
-    const current = currentSurfaces.get(kind) ?? Promise.resolve(surface(CURRENT));
-    currentSurfaces.set(kind, current);
-    const [before, after] = await Promise.all([surface(released), current]);
-    expect(missing(before, after)).toEqual([]);
+  ] as const)('every %s still exists', async ([, surface]) => {
+    expect(missing(await surface(released), await surface(CURRENT))).toEqual([]);
   });
 
   it('its examples and mechanisms compile against the current packages', async () => {

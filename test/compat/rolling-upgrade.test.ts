@@ -2,11 +2,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { versionsOf } from '../e2e/harness/versions.ts';
+import { IS_LONG } from '../strict.ts';
 import { Cluster, EVENTUALLY } from './cluster.ts';
 import { releasedDeployment, upgradedDeployment } from './deployment.ts';
 import { LIVE_RELEASES } from './releases.ts';
 import { fieldsOf } from './surface/json.ts';
 import { missing } from './surface/missing.ts';
+
+const CLUSTERS = [
+  ['raft', 3],
+  ['pbft', 4],
+  ['crdt', 3],
+] as const;
 
 /** Errors after which a client cannot know whether its write took effect. A restart may cause them. */
 const OUTCOME_UNKNOWN = ['HS-2017', 'HS-2058', 'HS-2213'];
@@ -64,11 +71,10 @@ async function nodeSurface(cluster: Cluster, id: string) {
 }
 
 describe.for(LIVE_RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
-  it.for([
-    ['raft', 3],
-    ['pbft', 4],
-    ['crdt', 3],
-  ] as const)('loses no write and no metric with %s', async ([mechanism, size]) => {
+  // feature-version.test.ts also upgrades a PBFT cluster of the oldest release node by node.
+  const clusters = IS_LONG || release === LIVE_RELEASES.at(-1) ? CLUSTERS : CLUSTERS.slice(0, 1);
+
+  it.for(clusters)('loses no write and no metric with %s', async ([mechanism, size]) => {
     const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(release)];
     await using cluster = await Cluster.configure(released.root, mechanism, size);
     const { ids } = cluster;

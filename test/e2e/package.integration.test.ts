@@ -106,7 +106,7 @@ describe('the npm package', () => {
     box = mkdtempSync(join(tmpdir(), 'hypersync package '));
     port = String(await freePort());
     await makeClone(at('clone'));
-    // Packing installs the dependencies if they are missing. The installation from a git URL covers that.
+    // Packing installs the dependencies if they are missing. Only the scheduled run waits for that.
     if (!IS_LONG) await copyDependencies(at('clone'));
     tarball = at((await run('npm', ['pack', '--silent', '--pack-destination', box], at('clone'))).trim());
     await npm('install', '--prefix', at('tools'), '--ignore-scripts', tarball);
@@ -167,10 +167,13 @@ describe('the npm package', () => {
     expect(await run('find', ['tools', '-newer', 'passphrase'])).toBe('');
   });
 
-  it.each([
+  const installations = [
     ['globally', 'bin', () => ['--global', tarball]],
     ['from a git URL', 'node_modules/.bin', () => [`git+file://${at('clone')}`]],
-  ])(
+  ] as const;
+
+  // For a git URL, npm installs all development dependencies again, so only the scheduled run tries it.
+  it.each(IS_LONG ? installations : installations.slice(0, 1))(
     'installs %s',
     async (name, bin, args) => {
       await npm('install', '--prefix', at(name), ...args());

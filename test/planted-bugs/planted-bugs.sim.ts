@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../strict.ts';
+import { IS_LONG } from '../strict.ts';
 import { mechanismsWithBugs, plantedBugs } from './catalogue.ts';
 import { evaluateBugs } from './evaluate.ts';
 import { readLedger } from './ledger.ts';
 
 /** This test searches only for the bug that is caught fastest. `npm run planted-bugs` searches for all of them. */
 const BUGS_PER_MECHANISM = 1;
-const MECHANISMS = mechanismsWithBugs().filter((_, place) => IS_STRICT || place % 4 === 0);
+const MECHANISMS = mechanismsWithBugs().filter((_, place) => IS_LONG || place % 4 === 0);
 
 describe('the fastest planted bug is caught, and the unmodified code passes', () => {
   it.each(MECHANISMS)('%s', async (mechanism) => {

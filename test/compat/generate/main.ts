@@ -1,12 +1,13 @@
 // Writes the fixtures of a release with that release's own programs:
 //   node test/compat/generate/main.ts VERSION
-import { copyFileSync, existsSync } from 'node:fs';
+import { copyFileSync, existsSync, writeFileSync } from 'node:fs';
 import { homedir, hostname } from 'node:os';
 import { join } from 'node:path';
 import { setup } from '../../e2e/harness/shared.ts';
 import { checkOut, CURRENT } from '../checkout.ts';
-import { archivePath, fixture, Scratch, writeArchive, type ArchiveName } from '../fixture.ts';
+import { archivePath, commandLinePath, fixture, Scratch, writeArchive, type ArchiveName } from '../fixture.ts';
 import { isSince020, RELEASES, type Release } from '../releases.ts';
+import { commandLineSurface } from '../surface/command-line.ts';
 import { writeClusters } from './clusters.ts';
 import { writeDelivery } from './delivery.ts';
 import { writeServices } from './services.ts';
@@ -25,6 +26,8 @@ async function generate(release: Release): Promise<void> {
   const root = join(await fixture(release, 'delivery'), 'host');
   if (isSince020(release)) await write('services', (directory) => writeServices(root, directory));
   await write('clusters', (directory) => writeClusters(release, root, directory));
+  const commandLine = await commandLineSurface(await checkOut(release));
+  writeFileSync(commandLinePath(release), `${commandLine.join('\n')}\n`);
 }
 
 const release = RELEASES.find(({ version }) => version === process.argv[2]);

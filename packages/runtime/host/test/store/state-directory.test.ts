@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { IS_LONG } from '../../../../../test/strict.ts';
 import type { CreateNodeOptions } from '../../src/create-node.ts';
 import { durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { Node } from '../../src/node/node.ts';
@@ -116,29 +117,27 @@ it(
   },
 );
 
-it(
-  'a process that is killed at any step of the conversion loses nothing',
-  { tags: ['slow'], timeout: 300_000 },
-  async () => {
-    const [original, plugin] = [await filledDirectory('original', 1), join(folder, 'raft.json')];
-    writeFileSync(plugin, JSON.stringify(raft));
-    const script = fileURLToPath(new URL('../recovery/killed-conversion.ts', import.meta.url));
-    let step = 0;
-    for (let isKilled = true; isKilled;) {
-      const dataDir = join(folder, `step-${++step}`);
-      cpSync(original, dataDir, { recursive: true });
-      const child = spawn(process.execPath, [script, plugin, dataDir, String(step)], { stdio: 'inherit' });
-      const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
-      isKilled = signal === 'SIGKILL';
-      expect(code, `step ${step}`).toBe(isKilled ? null : 0);
-      await withNode(dataDir, async (node) => {
-        expect(await intactKeys(node), `step ${step}`).toBe(KEYS);
-        // Before the stop sign, the operator has to ask again.
-        if (!node.store.isAvailable) await node.migration.start(RAISE);
-        expect([await intactKeys(node), node.store.status?.keys], `step ${step}`).toEqual([KEYS, KEYS]);
-      });
-      rmSync(dataDir, { recursive: true });
-    }
-    expect(step).toBeGreaterThan(7);
-  },
-);
+it('a process that is killed during the conversion loses nothing', { tags: ['slow'], timeout: 300_000 }, async () => {
+  const [original, plugin] = [await filledDirectory('original', 1), join(folder, 'raft.json')];
+  writeFileSync(plugin, JSON.stringify(raft));
+  const script = fileURLToPath(new URL('../recovery/killed-conversion.ts', import.meta.url));
+  let step = 0;
+  for (let isKilled = true; isKilled;) {
+    // The scheduled run tries every step, and other runs every third.
+    step += IS_LONG || step === 0 ? 1 : 3;
+    const dataDir = join(folder, `step-${step}`);
+    cpSync(original, dataDir, { recursive: true });
+    const child = spawn(process.execPath, [script, plugin, dataDir, String(step)], { stdio: 'inherit' });
+    const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
+    isKilled = signal === 'SIGKILL';
+    expect(code, `step ${step}`).toBe(isKilled ? null : 0);
+    await withNode(dataDir, async (node) => {
+      expect(await intactKeys(node), `step ${step}`).toBe(KEYS);
+      // Before the stop sign, the operator has to ask again.
+      if (!node.store.isAvailable) await node.migration.start(RAISE);
+      expect([await intactKeys(node), node.store.status?.keys], `step ${step}`).toEqual([KEYS, KEYS]);
+    });
+    rmSync(dataDir, { recursive: true });
+  }
+  expect(step).toBeGreaterThan(7);
+});
