@@ -38,9 +38,10 @@ async function expectLease(cluster: Cluster): Promise<void> {
 }
 
 describe.for(RELEASES)('the data that $version stored', (release) => {
-  it.concurrent.for(content.storedClusters(release))(
-    '$mechanism at feature version $featureVersion serves all stored data from every node',
-    async ({ name, value }) => {
+  for (const { name, mechanism, featureVersion, value } of content.storedClusters(release)) {
+    const title = `${mechanism} at feature version ${featureVersion} serves all stored data from every node`;
+    // A PBFT backup that times out alone does not become ready again, so other clusters must not starve it.
+    it(title, { concurrent: mechanism !== 'pbft' }, async () => {
       await using cluster = await open(release, name);
       await start(cluster);
       if (value !== undefined) {
@@ -50,8 +51,8 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
       const added = content.entries('after', 5);
       await cluster.write(added);
       await cluster.expectEntries(cluster.ids, new Map([...content.SMALL_ENTRIES, ...added]));
-    },
-  );
+    });
+  }
 
   describe.for(Array.from({ length: release.featureVersion }, (_, i) => i + 1))('at feature version %i', (version) => {
     it('data directories open after a migration and log compaction, and the audit chain continues', async () => {
