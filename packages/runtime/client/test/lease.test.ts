@@ -5,7 +5,11 @@ import { Leases } from '../src/leases.ts';
 import type { StoreAccess } from '../src/store-access.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
-afterEach(() => void vi.useRealTimers());
+afterEach(() => {
+  // Vitest restores spies after the file, which would put the fake setTimeout back for the next file in this worker.
+  vi.restoreAllMocks();
+  vi.useRealTimers();
+});
 
 const after = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 const never = () => new Promise(() => {});
@@ -47,7 +51,7 @@ it('a lease is lost as soon as the cluster does not know it', async () => {
 it('a lease with the longest TTL does not overflow its timer', async () => {
   let requests = 0;
   // Other files in this worker may still set timers, so the next timer to fire need not be the lease's.
-  using timers = vi.spyOn(globalThis, 'setTimeout');
+  const timers = vi.spyOn(globalThis, 'setTimeout');
   await leasesWith(() => requests++).grant(300_000_000);
   await vi.advanceTimersByTimeAsync(1000);
   const longest = Math.max(...timers.mock.calls.map(([, ms = 0]) => ms));
