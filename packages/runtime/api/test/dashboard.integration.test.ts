@@ -110,7 +110,9 @@ describe('the dashboard', () => {
     await page.waitForSelector('header.unknown');
     expect(await page.textContent('.headline')).toMatch(/^The node has not responded for \d+ s\.$/);
     expect(await page.title()).toMatch(/^!/);
-    expect(await page.evaluate("Number(getComputedStyle(document.querySelector('main')).opacity)")).toBeLessThan(1);
+    // The page fades, so its opacity is still 1 in the first frame.
+    const opacity = () => page.evaluate("Number(getComputedStyle(document.querySelector('main')).opacity)");
+    await expect.poll(opacity).toBeLessThan(1);
     await context.setOffline(false);
     await page.waitForSelector('header.healthy');
     await context.close();
