@@ -1,15 +1,21 @@
 import { isBuiltin } from 'node:module';
 
+/** How the bundler begins the call for an external `require`. */
+const REQUIRE = '__require(';
+
 /**
  * Rewrites imports of Node.js built-ins to `process.getBuiltinModule`, to speed up startup. An ES import evaluates
  * every export of a module, including getters that load many others. Bundled `require` calls are rewritten too, which
  * avoids starting the CommonJS loader. Side-effect imports are left alone.
  */
 export async function rewriteBuiltinImports(name: string, code: string): Promise<string> {
-  const { parseSync, Visitor } = await import('rolldown/utils');
-  const parsed = parseSync(name, code, { lang: 'js', sourceType: 'module' });
+  const { parseSync } = await import('rolldown/utils');
+  // The parser lists dynamic imports without building the syntax tree, which takes seconds for the runtime. It is
+  // therefore given a text of the same length in which each call of `require` is a dynamic import.
+  const withImports = code.replaceAll(/(?<![\w$])__require\((?=["'])/g, 'import('.padEnd(REQUIRE.length));
+  const { module } = parseSync(name, withImports, { lang: 'js', sourceType: 'module' });
   const edits: Edit[] = [];
-  for (const { start, end, moduleRequest, entries } of parsed.module.staticImports) {
+  for (const { start, end, moduleRequest, entries } of module.staticImports) {
     if (!isBuiltin(moduleRequest.value) || entries.length === 0) continue;
     const bindings = entries.map(({ importName, localName }): Binding => {
       const isNamed = importName.kind === 'Name' && importName.name !== 'default';
@@ -17,16 +23,10 @@ export async function rewriteBuiltinImports(name: string, code: string): Promise
     });
     edits.push({ start, end, text: declarations(moduleRequest.value, bindings) });
   }
-  // The bundler emits `__require("id")` for an external `require`. Building the AST is slow, so check the text first.
-  if (code.includes('__require(')) {
-    const visitor = new Visitor({
-      CallExpression({ callee, arguments: [id, ...more], start, end }) {
-        if (callee.type !== 'Identifier' || callee.name !== '__require' || more.length > 0) return;
-        if (id?.type === 'Literal' && typeof id.value === 'string' && isBuiltin(id.value))
-          edits.push({ start, end, text: taken(id.value) });
-      },
-    });
-    visitor.visit(parsed.program);
+  for (const { start, end, moduleRequest } of module.dynamicImports) {
+    if (!code.startsWith(REQUIRE, start)) continue;
+    const [, , id = ''] = /^(["'])([\w:/]+)\1\s*\)$/.exec(code.slice(moduleRequest.start, end)) ?? [];
+    if (isBuiltin(id)) edits.push({ start, end, text: taken(id) });
   }
   let [text, done] = ['', 0];
   for (const edit of edits.toSorted((a, b) => a.start - b.start)) {
