@@ -104,18 +104,22 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Starts nodes from the installation at `root` and waits until each is ready. */
-  async start(ids: readonly string[], root: string, ...settings: readonly string[]): Promise<void> {
+  start(ids: readonly string[], root: string, ...settings: readonly string[]): Promise<void> {
+    return this.startWith(ids, (...args) => new Shell().startServer(runtimeOf(root), ...args, ...settings));
+  }
+
+  /** Starts nodes with a function that runs a `hypersync` command line, and waits until each is ready. */
+  async startWith(ids: readonly string[], start: (...args: readonly string[]) => Promise<Stop>): Promise<void> {
     const startOne = async (id: string): Promise<void> => {
       const member = this.#member(id);
       // A read under proof-of-stake waits for finality, which takes longer than the default timeout of one attempt.
-      const flags = ['--protocol-timeout', '30s', ...settings];
-      member.stop = await new Shell().startServer(runtimeOf(root), 'serve', '--config', member.config, ...flags);
+      member.stop = await start('serve', '--config', member.config, '--protocol-timeout', '30s');
     };
     // Wait for every start before failing, so that no process is left running.
     for (const result of await Promise.allSettled(ids.map(startOne))) {
       if (result.status === 'rejected') throw result.reason;
     }
-    for (const id of ids) await eventually(async () => assert.equal((await this.get(id, '/readyz')).status, 200));
+    for (const id of ids) await eventually(() => this.#assertServing(id));
   }
 
   async stop(ids: readonly string[], signal?: NodeJS.Signals): Promise<void> {
@@ -169,6 +173,15 @@ export class Cluster implements AsyncDisposable {
       await eventually(async () => assert.deepEqual({ node: id, lost: await wrongKeys() }, { node: id, lost: [] }));
     };
     await Promise.all(ids.map(check));
+  }
+
+  async #assertServing(id: string): Promise<void> {
+    const { status } = await this.get(id, '/readyz');
+    if (status === 200) return;
+    // A PBFT backup that times out alone stays in its view change. It is not ready then, but it still serves clients.
+    const { mechanism } = (await (await this.get(id, '/v1/cluster/mechanism')).json()) as { mechanism?: string };
+    assert.equal(mechanism, 'pbft', `${id} is not ready`);
+    await (await this.client([id])).read('any key');
   }
 
   #member(id: string): Member {

@@ -1,22 +1,28 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import type { Host } from '@hypersync/host';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Run } from '../e2e/harness/vendor.ts';
 import { Cluster, eventually } from './cluster.ts';
 import * as content from './content.ts';
 import { currentInstallation } from './deployment.ts';
 import { fixture } from './fixture.ts';
+import { openInstallation, startInProcess } from './in-process.ts';
 import { output, runtimeOf } from './programs.ts';
 import { isSince020, RELEASES, type Release } from './releases.ts';
 
 const MIGRATED_ENTRIES = new Map([...content.SMALL_ENTRIES, ...content.LARGE_ENTRIES]);
+
+let host: Host;
+beforeAll(async () => void (host = await openInstallation(await currentInstallation())));
+afterAll(() => host?.close());
 
 async function open(release: Release, name: string): Promise<Cluster> {
   return Cluster.open(join(await fixture(release, 'clusters'), name), await currentInstallation());
 }
 
 async function start(cluster: Cluster): Promise<void> {
-  await cluster.start(cluster.ids, await currentInstallation());
+  await cluster.startWith(cluster.ids, (...args) => startInProcess(host, ...args));
 }
 
 async function hypersync(...args: readonly string[]): Promise<Run['json']> {
@@ -40,8 +46,7 @@ async function expectLease(cluster: Cluster): Promise<void> {
 describe.for(RELEASES)('the data that $version stored', (release) => {
   for (const { name, mechanism, featureVersion, value } of content.storedClusters(release)) {
     const title = `${mechanism} at feature version ${featureVersion} serves all stored data from every node`;
-    // A PBFT backup that times out alone does not become ready again, so other clusters must not starve it.
-    it(title, { concurrent: mechanism !== 'pbft' }, async () => {
+    it.concurrent(title, async () => {
       await using cluster = await open(release, name);
       await start(cluster);
       if (value !== undefined) {
@@ -61,7 +66,8 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
       const { audit } = recordedOutput(cluster);
       expect(await hypersync('audit', 'verify', ...flags)).toMatchObject(audit);
       expect(globSync('n1/data/**/*.image', { cwd: cluster.directory })).not.toEqual([]);
-      await start(cluster);
+      // These nodes are processes of the installed runtime, so that the bundled code reads old data too.
+      await cluster.start(cluster.ids, await currentInstallation());
       expect(await (await cluster.get('n1', '/v1/cluster/mechanism')).json()).toMatchObject({ epoch: 2 });
       await cluster.expectEntries(cluster.ids, MIGRATED_ENTRIES);
       if (version >= 2) {
