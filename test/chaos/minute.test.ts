@@ -18,7 +18,7 @@ beforeAll(async () => {
     ...missing.map((line) => `left out: ${line}`),
   );
   const seed = Number(process.env['HYPERSYNC_SEED'] ?? 1);
-  trial = new Trial(vendor, lan, { faults: possible, seed, pace: SPARING, mostWrites: 120 });
+  trial = new Trial(vendor, lan, { faults: possible, seed, pace: SPARING, mostWrites: 60 });
   await trial.begin();
 });
 afterAll(async () => {

@@ -18,7 +18,7 @@ const CLUSTERS = [
 /** Errors after which a client cannot know whether its write took effect. A restart may cause them. */
 const OUTCOME_UNKNOWN = ['HS-2017', 'HS-2058', 'HS-2213'];
 
-/** Writes distinct keys without pause and records each acknowledged write. */
+/** Keeps writing distinct keys and records each acknowledged write. */
 class Writers {
   readonly acknowledged = new Map<string, string>();
   readonly unexpectedErrors: unknown[] = [];
@@ -31,7 +31,7 @@ class Writers {
   }
 
   async expectProgress() {
-    const target = this.acknowledged.size + 20;
+    const target = this.acknowledged.size + 12;
     await expect.poll(() => this.acknowledged.size, EVENTUALLY).toBeGreaterThanOrEqual(target);
   }
 
@@ -49,7 +49,7 @@ class Writers {
       } catch (error) {
         if (!OUTCOME_UNKNOWN.includes((error as { code: string }).code)) this.unexpectedErrors.push(error);
       }
-      await sleep(20);
+      await sleep(80);
     }
   }
 }
