@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { toUtf8 } from '@hypersync/base';
 import { commitChange, inParallel, openStore, readObject, readVersion } from '@hypersync/object-store';
 import type { ObjectStore } from '@hypersync/object-store';
 import { memoryMetadataStore, openTrustedCatalog } from '@hypersync/trust';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { isHeadSwap, relay, startProxy } from '../../object-store/test/proxy.ts';
 import { startSeaweed, type StoreServer } from '../../object-store/test/servers.ts';
 import { readState, STATE_PATH } from '../src/tree/catalog-state.ts';
@@ -42,23 +42,30 @@ async function releaseIn(store: ObjectStore, { workspace, clock }: VendorBox): P
   return (await catalog.tierManifest('core')).manifest.release;
 }
 
+interface Interruption {
+  /** The number of requests that the publisher had sent. */
+  readonly requests: number;
+  /** Whether the head was replaced. */
+  readonly hasSwapped: boolean;
+}
+
 /**
- * Runs `hyper-publish publish` as a process, and kills it once the store has carried out request number `fatal`.
- * Returns whether the head was replaced, which is the last request.
+ * Runs `hyper-publish publish` as a process. Kills it once the store has carried out request number `fatal`, or the
+ * last request, which replaces the head.
  */
-async function publishUntil(fatal: number, vendor: VendorBox, server: StoreServer): Promise<boolean> {
+async function publishUntil(fatal: number, vendor: VendorBox, server: StoreServer): Promise<Interruption> {
   let [requests, hasSwapped] = [0, false];
   await using proxy = await startProxy(server.endpoint, async (exchange) => {
     const number = ++requests;
     if (number > fatal) return;
     const answer = await exchange.forward();
     hasSwapped ||= isHeadSwap(exchange);
-    if (number === fatal) child.kill('SIGKILL');
+    if (number === fatal || hasSwapped) child.kill('SIGKILL');
     else answer();
   });
   const sameClock = `--import=data:text/javascript,Date.now=()=>${vendor.clock.now()}`;
   const args = [sameClock, MAIN, 'publish', '--workspace', vendor.workspace.directory, '--passphrase-stdin'];
-  const cache = { NODE_COMPILE_CACHE: join(vendor.box, 'compile-cache') };
+  const cache = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
   const env = { ...server.env, ...cache, HYPERSYNC_STORE_ENDPOINT: proxy.endpoint };
   const child = spawn(process.execPath, args, { env, stdio: ['pipe', 'ignore', 'pipe'] });
   let stderr = '';
@@ -66,7 +73,7 @@ async function publishUntil(fatal: number, vendor: VendorBox, server: StoreServe
   child.stdin.end(vendor.passphrase.reveal());
   const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
   expect(signal ?? code, stderr).toBe('SIGKILL');
-  return hasSwapped;
+  return { requests, hasSwapped };
 }
 
 describe('a tree on SeaweedFS', () => {
@@ -96,18 +103,24 @@ describe('a tree on SeaweedFS', () => {
   it('holds the old or the new release if the publisher is killed at any request, and a rerun completes it', async () => {
     const { vendor, store } = await movedVendor();
     const { workspace, passphrase } = vendor;
-    let fatal = 0;
-    for (let hasSwapped = false; !hasSwapped;) {
-      fatal++;
-      await vendor.build(`1.0.${10 + fatal}`, ['gossip']);
+    let release = 1;
+    const killAndRerun = async (fatal: number): Promise<Interruption> => {
+      release++;
+      await vendor.build(`1.0.${10 + release}`, ['gossip']);
       const before = await readVersion(store);
-      hasSwapped = await publishUntil(fatal, vendor, server);
-      if (hasSwapped) expect(await releaseIn(store, vendor)).toBe(fatal + 1);
+      const { requests, hasSwapped } = await publishUntil(fatal, vendor, server);
+      if (hasSwapped) expect(await releaseIn(store, vendor)).toBe(release);
       else expect(await readVersion(store)).toEqual(before);
       expect(await publish(workspace, passphrase)).toMatchObject({ recovered: hasSwapped, written: !hasSwapped });
-      expect(await releaseIn(store, vendor)).toBe(fatal + 1);
-    }
-    expect(fatal).toBeGreaterThan(10);
+      expect(await releaseIn(store, vendor)).toBe(release);
+      return { requests, hasSwapped };
+    };
+    const { requests } = await killAndRerun(Infinity);
+    expect(requests).toBeGreaterThan(10);
+    // The publisher reads, uploads the files, uploads their index and replaces the head. The sample has one of each.
+    const everyEarlier = Array.from({ length: requests - 1 }, (_, index) => index + 1);
+    for (const fatal of IS_LONG ? everyEarlier : [1, Math.floor(requests / 2), requests - 1])
+      expect(await killAndRerun(fatal)).toMatchObject({ hasSwapped: false });
     expect(await download(store)).toEqual(workingCopy(vendor));
     expect(isInterrupted(workspace.paths.tree)).toBe(false);
   }, 600_000);
