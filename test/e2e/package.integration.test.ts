@@ -7,6 +7,8 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
@@ -21,6 +23,7 @@ import { writeSequencer } from '../../packages/delivery/publisher/test/mechanism
 import { BackgroundProcess } from '../harness/process.ts';
 import { IS_LONG } from '../strict.ts';
 import { removeTree } from './harness/shared.ts';
+import { copyTree, Vendor } from './harness/vendor.ts';
 
 const CHECKOUT = ownCheckout();
 const NPM_TIMEOUT_MS = 600_000;
@@ -47,8 +50,6 @@ async function run(program: string, args: readonly string[], cwd = box): Promise
 const npm = (...args: string[]) => run('npm', [...args, '--no-audit', '--no-fund', '--prefer-offline']);
 const VENDOR = ['-w', 'vendor', '--passphrase-file', 'passphrase'];
 const publisher = (...args: string[]) => run(installed('hyper-publish'), [...args, ...VENDOR]);
-const publisherOfCheckout = (...args: string[]) =>
-  run(process.execPath, [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...args, ...VENDOR]);
 
 /** Makes a repository of the checkout's current files, with nothing installed. */
 async function makeClone(folder: string): Promise<void> {
@@ -66,6 +67,16 @@ async function copyDependencies(folder: string): Promise<void> {
   mkdirSync(to);
   const flags = statSync(from).dev === statSync(to).dev ? '-al' : '-a';
   await run('cp', [flags, ...names, to], from);
+}
+
+/** Copies the workspace that the checkout's own publisher built and published, its passphrase and its installer. */
+async function copyVendorOfCheckout(): Promise<void> {
+  const vendor = await Vendor.create();
+  copyTree(vendor.folder, at('from-checkout'));
+  await vendor.close();
+  renameSync(at('from-checkout/vendor'), at('vendor'));
+  writeFileSync(at('passphrase'), readFileSync(at('from-checkout/pass')), { mode: 0o600 });
+  rmSync(at('from-checkout/pass'));
 }
 
 /** Starts a registry and waits for its first line. It stops at the end of the test. */
@@ -111,28 +122,38 @@ describe('the npm package', () => {
     tarball = at((await run('npm', ['pack', '--silent', '--pack-destination', box], at('clone'))).trim());
     await npm('install', '--prefix', at('tools'), '--ignore-scripts', tarball);
     await run('chmod', ['-R', 'a-w', at('tools')]);
-    writeFileSync(at('passphrase'), 'a passphrase for one test run\n', { mode: 0o600 });
-    await publisher('init', '--vendor', 'Acme', '--registry', `http://127.0.0.1:${port}`);
-    await publisher('build');
-    await publisher('publish');
-    await publisher('installer', '--out', 'dist');
+    await copyVendorOfCheckout();
   }, NPM_TIMEOUT_MS);
   afterAll(() => removeTree(box));
 
+  it('creates a workspace', async () => {
+    const workspace = ['-w', 'new', '--passphrase-file', 'passphrase'];
+    await run(installed('hyper-publish'), [
+      'init',
+      '--vendor',
+      'Acme',
+      '--registry',
+      `http://127.0.0.1:${port}`,
+      ...workspace,
+    ]);
+    expect(JSON.parse(readFileSync(at('new/vendor.json'), 'utf8'))).toMatchObject({ vendor: 'Acme' });
+  });
+
   it('builds the same packages and installer as the checkout', async () => {
-    const { packages, skipped } = JSON.parse(await publisherOfCheckout('build', '--output', 'json'));
+    // A build is skipped if it differs from the published one.
+    const { packages, skipped } = JSON.parse(await publisher('build', '--output', 'json'));
     expect([packages.length, skipped]).toEqual([buildable(CHECKOUT).length, []]);
-    await publisherOfCheckout('installer', '--out', 'from-checkout');
+    await publisher('installer', '--out', 'dist');
     expect(await run('diff', ['-r', 'dist', 'from-checkout'])).toBe('');
   });
 
   it('serves a vendor’s own mechanism, which the single-file installer installs and the runtime runs', async () => {
-    await publisher('build', writeSequencer(at('sequencer')));
-    await publisher('build', 'runtime', '--version', '9.0.0');
+    await publisher('build', writeSequencer(at('sequencer')), 'runtime', '--version', '9.0.0');
     await publisher('publish');
     const file = (await publisher('installer', '--out', 'dist', '--platform', `linux-${process.arch}`)).trim();
     await serveInstalled();
-    await run('env', [`XDG_CACHE_HOME=${at('cache')}`, file, '--tier', 'CORE', '--root', at('host')]);
+    const flags = ['--tier', 'CORE', '--root', at('host'), '--registry', `http://127.0.0.1:${port}`];
+    await run('env', [`XDG_CACHE_HOME=${at('cache')}`, file, ...flags]);
     const args = ['run', '--mechanism', 'sequencer', '--nodes', '3', '--propose', 'hello'];
     expect(await run(at('host/bin/hypersync'), args)).toContain('hello');
   });
