@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { BackgroundProcess } from '../harness/process.ts';
+import { IS_LONG } from '../strict.ts';
 import { CAN_ISOLATE, Sandbox } from './cloud/sandbox.ts';
 import { copyInstallation } from './harness/installation.ts';
 import { blocksOf } from './harness/manual.ts';
@@ -18,11 +19,13 @@ const beside = (path: string): string => fileURLToPath(new URL(path, import.meta
 
 let sandbox: Sandbox;
 let vendor: Vendor;
+/** The variables that select a running AWS provider. In the scheduled run, OpenTofu starts its own for each command. */
+let awsProvider: Record<string, string> = {};
 const read = (...path: string[]): string => readFileSync(sandbox.path(...path), 'utf8');
 
 /** Runs a script that must succeed, and returns its output. */
 async function succeed(folder: string, script: string): Promise<string> {
-  const { code, stdout, stderr } = await sandbox.run(folder, script);
+  const { code, stdout, stderr } = await sandbox.run(folder, script, awsProvider);
   expect(code, `${stdout.slice(-600)}${stderr}`).toBe(0);
   return stdout;
 }
@@ -37,11 +40,21 @@ function resources(type: string): any[] {
   return state.resources.flatMap((one) => (one.type === type ? one.instances.map(({ attributes }) => attributes) : []));
 }
 
+/** Boots an instance that runs until the end of the test. */
 function boot(name: string, userData: string): BackgroundProcess {
   mkdirSync(sandbox.path(name));
   writeFileSync(sandbox.path(name, 'user-data'), userData);
   const namespaces = ['--mount', '--pid', '--fork', '--kill-child'];
-  return sandbox.start('unshare', ...namespaces, 'sh', beside('cloud/instance.sh'), sandbox.path(name), SERVICES);
+  const instance = sandbox.start(
+    'unshare',
+    ...namespaces,
+    'sh',
+    beside('cloud/instance.sh'),
+    sandbox.path(name),
+    SERVICES,
+  );
+  onTestFinished(() => instance.stop('SIGKILL'));
+  return instance;
 }
 
 /** Evaluates the module that both clouds share, which needs no provider. `changes` overrides the manual's settings. */
@@ -118,6 +131,7 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
     [sandbox, vendor] = await Promise.all([Sandbox.create(), Vendor.create()]);
     await prepare();
     await startServices();
+    if (!IS_LONG) awsProvider = await sandbox.startAwsProvider(AWS);
   }, 600_000);
   afterAll(() => Promise.all([sandbox?.close(), vendor?.close()]));
 
@@ -134,6 +148,12 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
     expect([code, stderr.replaceAll(/\s+/g, ' ')]).toEqual([1, expect.stringContaining(message)]);
   });
 
+  it('accept the installed version of the AWS provider', async () => {
+    // This uses a copy, because a lock file would make every later command hash the provider.
+    const { stdout } = await sandbox.run(AWS, 'mkdir ../copy; cp *.tf ../copy; cd ../copy; tofu init');
+    expect(stdout).toMatch(/Installed .*hashicorp\/aws v6/);
+  });
+
   it('refuse an AWS region, ARN or endpoint of another partition, and change nothing', async () => {
     const settings = [
       'region=us-east-1',
@@ -141,7 +161,7 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
       'permissions_boundary_arn=arn:aws:iam::123456789012:policy/a',
       'endpoints={kms="https://kms.us-west-2.amazonaws.com"}',
     ];
-    const env = { TF_CLI_ARGS_plan: settings.map((one) => `'-var=${one}'`).join(' ') };
+    const env = { ...awsProvider, TF_CLI_ARGS_plan: settings.map((one) => `'-var=${one}'`).join(' ') };
     const { code, stderr } = await sandbox.run(AWS, '../../deploy.sh --cloud . --tier Basic', env);
     expect(code).toBe(78);
     for (const message of [
@@ -166,13 +186,13 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
       `export HYPERSYNC_READY_TIMEOUT=240 TMPDIR=${sandbox.folder}\n${blocksOf(PAGE, 'Deploy')[0]}`,
     );
     const booted = async (): Promise<void> => {
-      // The third member boots with the script for Azure.
-      await boot('n3', (await evaluateShared('')).stdout).until(BOOTED);
+      const forAzure = (await evaluateShared('')).stdout;
       await expect.poll(() => resources('aws_instance').length, { timeout: 400_000, interval: 500 }).toBe(3);
       // Keep the plan that deploy.sh applied, for the search below.
       await succeed('.', 'cp tmp.*/plan plan');
-      const instances = resources('aws_instance').slice(0, 2);
-      await Promise.all(instances.map((one, index) => boot(`n${index + 1}`, one.user_data).until(BOOTED)));
+      const [first, second] = resources('aws_instance');
+      const scripts: string[] = [first.user_data, second.user_data, forAzure];
+      await Promise.all(scripts.map((script, index) => boot(`n${index + 1}`, script).until(BOOTED)));
     };
     const [output] = await Promise.all([deployed, booted()]);
     expect(output).toContain('No changes.');

@@ -1,6 +1,6 @@
 /** @file A network namespace with only loopback, in which OpenTofu, the emulators and the instances run. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { BackgroundProcess } from '../../harness/process.ts';
@@ -63,6 +63,28 @@ export class Sandbox {
   /** Starts a program that runs until the sandbox is closed. */
   start(...command: string[]): BackgroundProcess {
     return this.#spawn('nsenter', [...this.#enter, ...command]);
+  }
+
+  /**
+   * Starts the AWS provider as a server, and returns the variables with which OpenTofu uses it. Otherwise each command
+   * hashes the provider's 1.3 GB and starts it up to four times. It resolves relative paths in `folder`.
+   */
+  async startAwsProvider(folder: string): Promise<Record<string, string>> {
+    const [program] = globSync('registry.terraform.io/hashicorp/aws/*/*/terraform-provider-*', {
+      cwd: providerMirror(),
+    });
+    if (program === undefined) throw new Error(`The AWS provider is not in ${providerMirror()}.`);
+    const variables = ['TF_LOG_SDK=off', 'TF_LOG_PROVIDER_AWS=off', `TMPDIR=${this.folder}`];
+    const provider = this.start(
+      'env',
+      `--chdir=${this.path(folder)}`,
+      ...variables,
+      join(providerMirror(), program),
+      '-debug',
+    );
+    await provider.until("}'");
+    const [, address = ''] = /TF_REATTACH_PROVIDERS='(.*)'/.exec(provider.output()) ?? [];
+    return { TF_REATTACH_PROVIDERS: address };
   }
 
   async close(): Promise<void> {
