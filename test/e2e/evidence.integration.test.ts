@@ -1,7 +1,7 @@
 /** @file QM Imperium with all of its evidence, from a vendor's HSM through an object store to a host. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { startSeaweed } from '../../packages/delivery/object-store/test/servers.ts';
@@ -14,7 +14,7 @@ import {
 import { makeToken, PIN } from '../../packages/delivery/publisher/test/signing/softhsm.ts';
 import { BackgroundProcess } from '../harness/process.ts';
 import { removeTree } from './harness/shared.ts';
-import { run, type Run } from './harness/vendor.ts';
+import { run, Vendor, type Run } from './harness/vendor.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
 
@@ -43,6 +43,16 @@ async function startRegistry(location: string, port: number, env: Record<string,
   return server;
 }
 
+/** Copies the shared vendor's plugins. Unlike the runtime, which contains the trust anchor, they suit every vendor. */
+async function copyPluginBuilds(builds: string): Promise<void> {
+  const shared = await Vendor.create();
+  cpSync(shared.path('vendor/builds'), builds, {
+    recursive: true,
+    filter: (path) => !basename(path).startsWith('runtime-'),
+  });
+  await shared.close();
+}
+
 /** Runs the vendor's services, publishes, and calls `use`. No service is running when it returns. */
 async function withVendor(folder: string, use: () => Promise<void>): Promise<void> {
   const path = (name: string): string => join(folder, name);
@@ -60,7 +70,8 @@ async function withVendor(folder: string, use: () => Promise<void>): Promise<voi
   await publisher('init', '--vendor', 'Acme', '--registry', `http://127.0.0.1:${port}`, '--token', token.uri);
   await publisher(...sigstore.configure, ...sigstore.keyless);
   await publisher('tree', 'move', '--to', location);
-  await publisher('build');
+  await copyPluginBuilds(path('vendor/builds'));
+  await publisher('build', 'runtime');
   await publisher('publish');
   await publisher('installer', '--out', folder);
   await publisher('license', 'issue', '--customer', 'Globex', '--tier', 'QM Imperium', '--out', path('license.jwt'));
