@@ -6,11 +6,13 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runProgram, type Finished } from '../../deployment/quickstart/programs.ts';
+import { Vendor } from '../e2e/harness/vendor.ts';
 import { Project, startLab, type PublishedPackage, type RunningLab } from './lab.ts';
 
 let lab: RunningLab;
 beforeAll(async () => {
-  lab = await startLab();
+  const vendor = await Vendor.create();
+  lab = await startLab(vendor.folder).finally(() => vendor.close());
 });
 afterAll(() => lab?.[Symbol.dispose]());
 

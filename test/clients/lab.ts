@@ -2,7 +2,7 @@
 // directory. `node test/clients/lab.ts` prints the locations and runs until its stdin closes; benchmarks start it that
 // way because they may not import test code.
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -48,7 +48,8 @@ export interface RunningLab extends Lab, Disposable {
   fillVerdaccio(): Promise<void>;
 }
 
-export async function startLab(): Promise<RunningLab> {
+/** @param published The folder of a vendor that has published everything, to copy instead of building one. */
+export async function startLab(published?: string): Promise<RunningLab> {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-clients-'));
   const servers = new Set<number>();
   const end = (): void => {
@@ -57,7 +58,7 @@ export async function startLab(): Promise<RunningLab> {
     removeTree(folder);
   };
   try {
-    const lab = await build(folder, servers);
+    const lab = await build(folder, servers, published);
     const { address, tokenFile } = lab.verdaccio;
     const fillVerdaccio = (): Promise<void> =>
       publisherOf(folder)('publish', '--to-npm', address, '--token-file', tokenFile);
@@ -74,7 +75,7 @@ const PUBLISHER_MS = 180_000;
 type Publisher = (...args: readonly string[]) => Promise<void>;
 
 function publisherOf(folder: string): Publisher {
-  const where = ['-w', join(folder, 'vendor'), '--passphrase-file', join(folder, 'passphrase')];
+  const where = ['-w', join(folder, 'vendor'), '--passphrase-file', join(folder, 'pass')];
   return async (...args) => {
     const line = [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...args, ...where];
     const { code, stdout, stderr } = await runToCompletion(process.execPath, line, { timeout: PUBLISHER_MS });
@@ -83,11 +84,18 @@ function publisherOf(folder: string): Publisher {
   };
 }
 
-async function build(folder: string, servers: Set<number>): Promise<Lab> {
+async function createVendor(folder: string, address: string): Promise<void> {
+  writeFileSync(join(folder, 'pass'), `${randomBytes(24).toString('base64url')}\n`, { mode: 0o600 });
+  const publish = publisherOf(folder);
+  await publish('init', '--vendor', 'Clients (development keys)', '--registry', address);
+  await publish('build');
+  await publish('publish');
+  await publish('installer', '--out', folder);
+}
+
+async function build(folder: string, servers: Set<number>, published: string | undefined): Promise<Lab> {
   const tools = stockTools();
   const address = `http://127.0.0.1:${await freePort()}`;
-  const passphrase = join(folder, 'passphrase');
-  writeFileSync(passphrase, `${randomBytes(24).toString('base64url')}\n`, { mode: 0o600 });
   const publish = publisherOf(folder);
   const licenses = {
     Advanced: join(folder, 'advanced.jwt'),
@@ -95,15 +103,13 @@ async function build(folder: string, servers: Set<number>): Promise<Lab> {
     Basic: join(folder, 'basic.jwt'),
   };
   const verdaccio = startEmptyVerdaccio(tools, join(folder, 'verdaccio'), servers);
-  await publish('init', '--vendor', 'Clients (development keys)', '--registry', address);
-  await publish('build');
-  await publish('publish');
+  if (published === undefined) await createVendor(folder, address);
+  else cpSync(published, folder, { recursive: true });
   for (const [tier, file] of Object.entries(licenses)) {
     await publish('license', 'issue', '--customer', 'Clients', '--tier', tier, '--out', file);
   }
-  await publish('installer', '--out', folder);
   const tree = join(folder, 'vendor/tree');
-  const serve = ['serve', '--tree', tree, '--port', new URL(address).port, '--log-level', 'warn'];
+  const serve = ['serve', '--tree', tree, '--port', new URL(address).port, '--origin', address, '--log-level', 'warn'];
   const server = await startServer(join(CHECKOUT, 'registry/src/main.ts'), serve, /^Serving /);
   servers.add(server.pid ?? 0);
   return {
