@@ -5,6 +5,8 @@ import { openApi } from '../src/index.ts';
 import { catalog, startRunning, tokenFor, type Running } from './running.ts';
 
 const PAGES = ['', 'members', 'mechanism', 'migration', 'governance', 'keys', 'events', 'tiers', 'trust', 'choose'];
+/** What a page says in place of data that it is still waiting for. */
+const PLACEHOLDER = /not (reported|loaded) [a-z ]*yet\.|are loading\.|Loading …/;
 
 /** Tests the dashboard in a real browser. */
 describe('the dashboard', () => {
@@ -65,6 +67,8 @@ describe('the dashboard', () => {
     });
     await page.goto(address);
     await page.waitForSelector('.measures');
+    // A body that is requested after this point would fail when the context closes.
+    page.removeAllListeners('response');
     const total = (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
     expect(total).toBeGreaterThan(10_000);
     expect(total).toBeLessThan(100_000);
@@ -82,6 +86,7 @@ describe('the dashboard', () => {
       await page.evaluate(`location.hash = '#/${name}'`);
       await page.waitForSelector(`nav a[href="#/${name}"][aria-current=page]`);
       await page.waitForSelector('main > :not(h1)');
+      await expect.poll(() => page.textContent('main'), { message: name }).not.toMatch(PLACEHOLDER);
       const complaints = await accessibilityProblems(page);
       expect(complaints, name).toEqual([]);
     }
@@ -99,7 +104,8 @@ describe('the dashboard', () => {
     expect(await focused()).toBe('Mechanism');
     await page.keyboard.press('Enter');
     await page.waitForSelector('h1:text("Mechanism")');
-    expect(await page.evaluate('document.activeElement.id')).toBe('content');
+    // A refresh can draw the new page before the handler that moves the focus runs.
+    await expect.poll(() => page.evaluate('document.activeElement.id')).toBe('content');
     await context.close();
   });
 
@@ -108,8 +114,8 @@ describe('the dashboard', () => {
     await page.waitForSelector('header.healthy');
     await context.setOffline(true);
     await page.waitForSelector('header.unknown');
-    expect(await page.textContent('.headline')).toMatch(/^The node has not responded for \d+ s\.$/);
-    expect(await page.title()).toMatch(/^!/);
+    await expect.poll(() => page.textContent('.headline')).toMatch(/^The node has not responded for \d+ s\.$/);
+    await expect.poll(() => page.title()).toMatch(/^!/);
     // The page fades, so its opacity is still 1 in the first frame.
     const opacity = () => page.evaluate("Number(getComputedStyle(document.querySelector('main')).opacity)");
     await expect.poll(opacity).toBeLessThan(1);
@@ -155,22 +161,24 @@ describe('the dashboard', () => {
     await page.waitForSelector(`.headline:text('The cluster is running without node "${gone.id}".')`);
     await page.click('nav a:text("Members")');
     await page.waitForSelector(`tr:has-text("${gone.id}") .bad`);
-    const cells = await page.locator('tr:has(.bad)').locator('th, td').allTextContents();
-    expect(cells).toEqual([
-      gone.id,
-      expect.stringMatching(/^unreachable/),
-      left.peers.find(({ id }) => id === gone.id)!.address,
-      `${running.host.runtimeVersion}, plugin ${gone.descriptor.version}`,
-      expect.stringMatching(/^\d+$/),
-      '33%',
-    ]);
+    const cells = () => page.locator('tr:has(.bad)').locator('th, td').allTextContents();
+    await expect
+      .poll(cells)
+      .toEqual([
+        gone.id,
+        expect.stringMatching(/^unreachable/),
+        left.peers.find(({ id }) => id === gone.id)!.address,
+        `${running.host.runtimeVersion}, plugin ${gone.descriptor.version}`,
+        expect.stringMatching(/^\d+$/),
+        '33%',
+      ]);
     const colorOf = (selector: string) =>
       page.evaluate(`getComputedStyle(document.querySelector('${selector}')).color`);
-    expect(await colorOf('td .bad')).not.toBe(await colorOf('td'));
+    await expect.poll(async () => (await colorOf('td .bad')) === (await colorOf('td'))).toBe(false);
     await page.click('nav a:text("Mechanism")');
     const leaders = page.locator('table:has-text("Leader history") tbody tr > :first-child');
     await expect.poll(async () => (await leaders.allTextContents())[0] === left.leader).toBe(true);
-    expect(await leaders.allTextContents()).toContain(gone.id);
+    await expect.poll(() => leaders.allTextContents()).toContain(gone.id);
     await page.click('nav a:text("Migration")');
     await page.waitForSelector('.lead:text("Epoch 1 runs Raft. No migration is in progress.")');
     await left.migration.start({ mechanism: 'paxos' });

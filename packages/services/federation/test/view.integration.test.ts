@@ -55,6 +55,8 @@ describe('the federation view', () => {
   }
 
   const headline = (page: Page) => expect.poll(() => page.textContent('.headline'));
+  // One slow response replaces the whole banner until the next, so no part of it can be read only once.
+  const reason = (page: Page) => expect.poll(() => page.textContent('.reason'));
 
   it('follows an election and a failover without a reload', async () => {
     const { page, faults, client, elect, skip } = await open();
@@ -62,14 +64,14 @@ describe('the federation view', () => {
     await client.heartbeat(beat('web-2'));
     await elect('web-1');
     await headline(page).toBe('Node "web-1" leads.');
-    expect(await page.textContent('.reason')).toBe('Two nodes are active.');
+    await reason(page).toBe('Two nodes are active.');
 
     skip(200_000);
     await client.heartbeat(beat('web-2'));
     skip(200_000);
     await elect('web-2');
     await headline(page).toBe('Node "web-2" leads.');
-    expect(await page.textContent('.reason')).toBe('One node is stale.');
+    await reason(page).toBe('One node is stale.');
     expect(await page.textContent('tr:has(th:text("web-1")) td')).toBe('stale');
     expect(await page.locator('.timeline .key').allTextContents()).toEqual(['web-1', 'web-2']);
     expect(await page.locator('td:text("became the leader")').allTextContents()).toEqual([
@@ -88,14 +90,14 @@ describe('the federation view', () => {
     await client.heartbeat(beat('web-1', { leadingTerm }));
     await client.heartbeat(beat('web-2', { leadingTerm, ledOffline: { startedMsAgo: 5000, endedMsAgo: 0 } }));
     await headline(page).toBe('The environment has a split brain.');
-    expect(await page.textContent('.reason')).toContain('"web-1", "web-2"');
-    expect(await page.title()).toMatch(/^!/);
+    await reason(page).toContain('"web-1", "web-2"');
+    await expect.poll(() => page.title()).toMatch(/^!/);
     expect(await accessibilityProblems(page)).toEqual([]);
 
     skip(1000);
     await client.heartbeat(beat('web-2'));
     await headline(page).toBe('Node "web-1" leads.');
-    expect(await page.locator('td:text("The split brain ended.")').count()).toBe(1);
+    await expect.poll(() => page.locator('td:text("The split brain ended.")').count()).toBe(1);
     expect(await accessibilityProblems(page)).toEqual([]);
   });
 
