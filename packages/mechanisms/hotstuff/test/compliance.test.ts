@@ -3,4 +3,4 @@ import { IS_LONG } from '../../../../test/strict.ts';
 import { simulation, threeChain } from './simulation.ts';
 
 mechanismCompliance({ ...simulation, short: !IS_LONG });
-mechanismCompliance(threeChain);
+mechanismCompliance({ ...threeChain, short: !IS_LONG });

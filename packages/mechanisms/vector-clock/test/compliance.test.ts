@@ -1,4 +1,5 @@
 import { mechanismCompliance } from '@hypersync/testkit/consensus';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { simulation } from './simulation.ts';
 
-mechanismCompliance(simulation);
+mechanismCompliance(IS_LONG ? simulation : { ...simulation, duration: 1_500_000 });

@@ -3,7 +3,7 @@ import { colluders } from '../attackers/twins.ts';
 import { runSimulation } from '../simulator/simulate.ts';
 import { VIOLATION_KINDS } from '../simulator/violation.ts';
 import { sizeWithFaulty } from './campaign.ts';
-import { simulationOf, type ComplianceOptions } from './options.ts';
+import { scaled, simulationOf, type ComplianceOptions } from './options.ts';
 
 /** The interval in which the halves of the honest nodes are partitioned. They use the rest of the run to find proof. */
 const PARTITION_WINDOW: readonly [Micros, Micros] = [50_000, 1_500_000];
@@ -34,9 +34,9 @@ export function checkAccountability<G extends Guarantee>(
     const report = runSimulation({
       ...simulationOf(options, nodes, seed),
       faults: 'none',
-      duration: DURATION,
-      recoverWithin: RECOVERY_TIME,
-      cutHonest: PARTITION_WINDOW,
+      duration: scaled(options, DURATION),
+      recoverWithin: scaled(options, RECOVERY_TIME),
+      cutHonest: [PARTITION_WINDOW[0], scaled(options, PARTITION_WINDOW[1])],
       attackers: colluders(f + 1),
       // Beyond the fault bound, only accountability is still guaranteed.
       ignore: VIOLATION_KINDS.filter((kind) => kind !== 'accountability'),

@@ -11,6 +11,7 @@ import type {
   Token,
 } from '@hypersync/interface';
 import { Disk } from '../simulator/disk.ts';
+import type { SimulationOptions } from '../simulator/options.ts';
 import { runSimulation } from '../simulator/simulate.ts';
 import { type ComplianceOptions, simulationOf } from './options.ts';
 
@@ -51,6 +52,11 @@ class Recorder<G extends Guarantee> {
   #applied = 0;
   #written: Token = 0;
 
+  /** Whether it has recorded as many steps and messages as it keeps. */
+  get isFull(): boolean {
+    return this.steps.length === STEPS_KEPT && this.wire.length === MESSAGES_KEPT;
+  }
+
   before(inner: ConsensusMechanism<G>, init: MechanismInit, now: Micros, inputs: readonly Input<G>[]): void {
     if (++this.seen > STEPS_BEFORE && this.copied === null) {
       const mechanism = inner.clone();
@@ -76,6 +82,17 @@ class Recorder<G extends Guarantee> {
  * state checks therefore test a state that the protocol really reaches.
  */
 export function capture<G extends Guarantee>(options: ComplianceOptions<G>, nodes: number, seed: number): Captured<G> {
+  const run = simulationOf(options, nodes, seed);
+  // Most mechanisms take the recorded steps early in a run.
+  const brief = options.short === true ? record(options, { ...run, duration: Math.ceil(run.duration! / 4) }) : null;
+  const { copied, seen, steps, wire } = brief?.isFull === true ? brief : record(options, run);
+  if (copied === null)
+    throw new Error(`Node "n1" took only ${seen} steps in a fault-free run, which is too few to capture its state.`);
+  const peers = Array.from({ length: nodes - 1 }, (_, i) => `n${i + 2}`);
+  return { ...copied, steps, wire, peers };
+}
+
+function record<G extends Guarantee>(options: ComplianceOptions<G>, base: SimulationOptions<G>): Recorder<G> {
   const recorder = new Recorder<G>();
   const tap = (inner: ConsensusMechanism<G>, init: MechanismInit): ConsensusMechanism<G> => ({
     descriptor: inner.descriptor,
@@ -96,12 +113,7 @@ export function capture<G extends Guarantee>(options: ComplianceOptions<G>, node
     ...options.plugin,
     create: (init, image) => tap(options.plugin.create(init, image), init),
   };
-  const base = simulationOf(options, nodes, seed);
   const report = runSimulation({ ...base, plugin, faults: 'none', workload: { ...base.workload, think: [500, 5000] } });
   if (report.violation !== null) throw new Error(`The fault-free run failed: ${report.violation.message}`);
-  const { copied, seen, steps, wire } = recorder;
-  if (copied === null)
-    throw new Error(`Node "n1" took only ${seen} steps in a fault-free run, which is too few to capture its state.`);
-  const peers = Array.from({ length: nodes - 1 }, (_, i) => `n${i + 2}`);
-  return { ...copied, steps, wire, peers };
+  return recorder;
 }

@@ -44,6 +44,14 @@ function runsOf(options: ComplianceOptions, usual: number): number {
   return options.plugin.descriptor.faults.model === 'byzantine' ? usual / 2 : usual;
 }
 
+/**
+ * Undoes the halved duration of the short form. Some runs need the time to make progress under faults, to expose an
+ * attacker, or for an absence to outlast the retained log.
+ */
+function atFullDuration<G extends Guarantee>(options: ComplianceOptions<G>): ComplianceOptions<G> {
+  return { ...options, short: false };
+}
+
 function staticTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   const { plugin } = options;
 
@@ -131,7 +139,7 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('keeps its guarantee under faults and recovers when they end', () => {
     const reports: SimulationReport[] = [];
     for (const seed of seedsOf(options.short ? 3 : (options.seeds ?? runsOf(options, 16)))) {
-      const base = simulationOf(options, sizesOf(options)[seed % sizesOf(options).length]!, seed);
+      const base = simulationOf(atFullDuration(options), sizesOf(options)[seed % sizesOf(options).length]!, seed);
       const faults = seed % 3 === 0 ? BAD_NETWORK : 'swarm';
       reports.push(simulate({ ...base, faults, core: seed % 2 === 0, replay: replayOf('faults') }));
     }
@@ -162,7 +170,8 @@ function attackTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
       for (const seed of seedsOf(runs)) {
         const f = seed % 4 === 0 ? 2 : 1;
         const attackers = Array.from({ length: f }, () => attacker);
-        simulate({ ...simulationOf(options, sizeWithFaulty(options, f), seed), attackers, replay: replayOf(name) });
+        const base = simulationOf(atFullDuration(options), sizeWithFaulty(options, f), seed);
+        simulate({ ...base, attackers, replay: replayOf(name) });
       }
     });
   }
@@ -180,7 +189,7 @@ function snapshotTest<G extends Guarantee>(options: ComplianceOptions<G>): void 
   it('brings a node up to date with a snapshot after a long absence', () => {
     const seeds = seedsOf(options.short ? 2 : 4);
     const reports = seeds.map((seed) => {
-      const base = simulationOf(options, sizesOf(options)[0]!, seed);
+      const base = simulationOf(atFullDuration(options), sizesOf(options)[0]!, seed);
       const workload = { readPercent: 10, ...base.workload };
       return simulate({ ...base, workload, faults: { absence: 1 }, replay: replayOf('brings') });
     });

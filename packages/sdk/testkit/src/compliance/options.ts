@@ -54,7 +54,8 @@ export interface ComplianceOptions<G extends Guarantee = Guarantee> extends Shar
   readonly restarts?: number;
   /**
    * Runs every test with the fewest seeds that cover its scenarios: one per attacker, and two or three otherwise. It
-   * overrides `seeds` and `restarts`. Use it for a slow mechanism whose full suite runs on a schedule.
+   * overrides `seeds` and `restarts`, and halves `duration` except in the tests of random faults, attackers and
+   * snapshots. Use it for a slow mechanism whose full suite runs on a schedule.
    * @default false
    */
   readonly short?: boolean;
@@ -121,6 +122,11 @@ export function seedsOf(count: number): readonly number[] {
   return Array.from({ length: count * factor }, (_, i) => i + 1);
 }
 
+/** Returns a span of simulated time, halved in the short form. */
+export function scaled({ short }: Pick<ComplianceOptions, 'short'>, time: Micros): Micros {
+  return short === true ? Math.ceil(time / 2) : time;
+}
+
 export function simulationOf<G extends Guarantee>(
   options: ComplianceOptions<G>,
   nodes: number,
@@ -132,7 +138,7 @@ export function simulationOf<G extends Guarantee>(
     plugin,
     nodes,
     seed,
-    duration: duration ?? 3_000_000,
+    duration: scaled(options, duration ?? 3_000_000),
     ...(config === undefined ? {} : { config }),
     ...(recoverWithin === undefined ? {} : { recoverWithin }),
     ...(workload === undefined ? {} : { workload }),
