@@ -236,7 +236,7 @@ it('a replica with much to fetch does not keep backing off when peers exhaust th
   for (let i = 0; i < 40; i++) cluster.decide('n1', 'x'.repeat(2 ** 20 - 10) + i);
   cluster.passes = () => true;
   const until = (count: number) => {
-    while (cluster.values('n4').length < count && cluster.now < 100 * TIMEOUT) cluster.advance(10_000);
+    while (cluster.host('n4').delivered.length < count && cluster.now < 100 * TIMEOUT) cluster.advance(10_000);
     return cluster.now;
   };
   const first = until(1); // by then it has heard what the others have

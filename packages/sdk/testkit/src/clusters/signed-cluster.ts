@@ -289,10 +289,10 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
 
   #transmit(host: Host<R>, send: Send): void {
     const targets = send.to === 'all' ? this.ids.filter((id) => id !== host.id) : [send.to];
+    const message = this.decode(send.bytes);
+    if (message === null || typeof message === 'string')
+      throw new Error(`Node "${host.id}" sent a message that cannot be decoded: ${String(message)}`);
     for (const to of targets) {
-      const message = this.decode(send.bytes);
-      if (message === null || typeof message === 'string')
-        throw new Error(`Node "${host.id}" sent a message that cannot be decoded: ${String(message)}`);
       const flight = { from: host.id, to, message };
       this.sent.push(flight);
       if (this.passes(flight)) this.#links.push({ from: host.id, to, bytes: send.bytes });
