@@ -1,9 +1,9 @@
-import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { Documents, SchemaId } from './documents.ts';
-import { parseYaml } from '@hypersync/document-parser';
+import { parseYaml, type YamlLimits } from '@hypersync/document-parser';
 import { checkRules } from './rules.ts';
 import { TIERS, tierCovers, tierName, type TierId } from './tier.ts';
 import { validateDocument } from './validate.ts';
@@ -57,9 +57,21 @@ function readSource<S extends SchemaId>(directory: string, file: string, schema:
     throw new HyperSyncError(codes.manifestMisplaced, `${source} is missing.`, { cause, details: { source } });
   }
   const limits = { maxBytes: LIMITS.manifestBytes, maxDepth: LIMITS.manifestDepth, source };
-  const value = file.endsWith('.json') ? parseJson(bytes, limits) : parseYaml(bytes, limits);
+  const value = file.endsWith('.json') ? parseJson(bytes, limits) : parseYamlCached(file, bytes, limits);
   validateDocument(schema, value, source);
   return value as unknown as Documents[S];
+}
+
+/** The latest content of each YAML file, by its path within the catalog. Parsing takes most of the time of a load. */
+const parsedFiles = new Map<string, { readonly bytes: Uint8Array; readonly value: JsonValue }>();
+
+/** Parses a file unless its bytes are the same as the last time. The caller gets its own copy. */
+function parseYamlCached(file: string, bytes: Uint8Array, limits: YamlLimits): JsonValue {
+  const last = parsedFiles.get(file);
+  const isUnchanged = last !== undefined && Buffer.compare(last.bytes, bytes) === 0;
+  const value = isUnchanged ? last.value : parseYaml(bytes, limits);
+  parsedFiles.set(file, { bytes, value });
+  return structuredClone(value);
 }
 
 function readTier(directory: string, { id, maxNodes }: TierMapping['tiers'][number], mapping: TierMapping): TierSource {
