@@ -182,9 +182,19 @@ function renamed(names: ReadonlyMap<string, Inode>, copies: ReadonlyMap<Inode, I
   return new Map([...names].map(([name, inode]) => [name, copies.get(inode) as Inode]));
 }
 
+/** The buffers that `withBytes` allocated. Each holds one file's content, followed by room to grow. */
+const growable = new WeakSet<ArrayBufferLike>();
+
+/** Returns the content after a write, and may reuse its memory. Copying for each append would take quadratic time. */
 function withBytes(content: Buffer, bytes: Uint8Array, at: number): Buffer {
-  const next = Buffer.alloc(Math.max(content.length, at + bytes.length));
-  next.set(content);
+  const length = Math.max(content.length, at + bytes.length);
+  const fits = growable.has(content.buffer) && content.byteOffset + length <= content.buffer.byteLength;
+  const next = fits
+    ? Buffer.from(content.buffer, content.byteOffset, length)
+    : Buffer.from(new ArrayBuffer(2 * length), 0, length);
+  if (fits) next.fill(0, content.length);
+  else next.set(content);
+  growable.add(next.buffer);
   next.set(bytes, at);
   return next;
 }
