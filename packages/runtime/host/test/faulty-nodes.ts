@@ -7,10 +7,18 @@ import { ChangeNotifier } from '../src/primitives/notifier.ts';
 import type { NodeDeps } from '../src/lifecycle/deps.ts';
 import { memoryStorage } from '../src/datadir/node-storage.ts';
 import { Node } from '../src/node/node.ts';
-import { DEFAULT_LIMITS } from '../src/sandbox/plugin-worker.ts';
+import { DEFAULT_LIMITS, type Realm } from '../src/sandbox/plugin-worker.ts';
 import { realmSource } from '../src/plugins/realms.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { systemTime } from '../src/primitives/time.ts';
+
+/** The warm-up before a migration only compiles code, and costs more than the few steps that these tests take. */
+function withoutWarmUp({ call, release }: Realm): Realm {
+  return {
+    call: async (operation, ...request) => (operation === 'rehearse' ? new Uint8Array() : call(operation, ...request)),
+    release,
+  };
+}
 
 /**
  * Starts n1, n2 and n3 in this process, with automatic restarts. `inject` overrides a node's dependencies to inject
@@ -32,7 +40,7 @@ export async function faultyNodes(
       joins: false,
       plugin: (wanted) => host.plugin(wanted),
       admit: () => {},
-      openRealm: realms.open,
+      openRealm: async (plugin) => withoutWarmUp(await realms.open(plugin)),
       storage: memoryStorage(),
       addressOf: () => '',
       network: async (handlers) => network.open(id, handlers),

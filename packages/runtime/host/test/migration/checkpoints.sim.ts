@@ -25,6 +25,11 @@ const CASES: readonly (readonly [string, (typeof KINDS)[number]])[] = IS_LONG ? 
 const FILE_STEP = /blob|root/;
 const MISSED = 120;
 
+/** Returns a number of missed writes after which a member needs a checkpoint. PBFT retains the longest log. */
+function writesToMiss(mechanism: string): number {
+  return IS_LONG || mechanism === 'pbft' ? MISSED : 64;
+}
+
 /** Waits until a node has every acknowledged write, and then compares all nodes. */
 async function assertCaughtUp(world: World, id: string, { acknowledged }: Writer): Promise<void> {
   const hasAll = (): boolean => (commandsOf(world.node(id))?.length ?? 0) >= acknowledged.length;
@@ -43,13 +48,14 @@ function countTransfers(world: World, id: string): () => number {
 
 describe.each(CASES)('%s with the %s state', (mechanism, state) => {
   const options = { ...storeCluster(mechanism), ...STATES[state] };
+  const missed = writesToMiss(mechanism);
 
   it('a member that missed many checkpoints catches up, although it crashes at each of the first steps', () =>
     inWorld(options, async (world) => {
       const [writer, transfers] = [new Writer(world), countTransfers(world, 'd')];
       await writer.write('a', 8);
       world.kill('d');
-      await writer.write('a', MISSED);
+      await writer.write('a', missed);
       // What a transfer has stored stays, so alternating between the steps before and after a write makes progress.
       let crashes = 0;
       for (let isThrough = false; !isThrough; crashes++) {
@@ -57,7 +63,7 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
         world.onBoundary = (node, what) =>
           void (node === 'd' && FILE_STEP.test(what) && steps-- === 0 && world.kill('d'));
         await world.restart('d');
-        const isOver = (): boolean => world.isDead('d') || commandsOf(world.node('d'))?.length === MISSED + 8;
+        const isOver = (): boolean => world.isDead('d') || commandsOf(world.node('d'))?.length === missed + 8;
         await world.waitFor(isOver, PATIENCE_MS, 'd does not catch up');
         isThrough = !world.isDead('d');
       }
@@ -97,6 +103,7 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
 
 describe.each(CASES)('%s with the %s state', (mechanism, state) => {
   const options = { ...storeCluster(mechanism), ...STATES[state] };
+  const missed = writesToMiss(mechanism);
 
   it('a new member joins after the checkpoint with which its epoch began has been deleted', () =>
     inWorld({ ...options, joiners: ['e'] }, async (world) => {
@@ -147,7 +154,7 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
         return encodePeerMessage({ ...message, bytes: wrong });
       };
       world.kill('d');
-      await writer.write('a', MISSED);
+      await writer.write('a', missed);
       await world.restart('d');
       await assertCaughtUp(world, 'd', writer);
       expect(forged).toBeGreaterThan(0);

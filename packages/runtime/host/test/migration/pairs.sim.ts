@@ -1,5 +1,5 @@
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Cluster } from '../../src/embedded/cluster.ts';
 import type { Host } from '../../src/plugins/host.ts';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
@@ -17,15 +17,13 @@ async function made(id: string): Promise<PluginFixture> {
 
 describe('a migration with the real sandbox and signatures', () => {
   let host: Host;
-  const clusters: Cluster[] = [];
   beforeAll(async () => {
     host = await fixtureHost(await Promise.all(['raft', 'pbft', 'quorum', 'crdt', 'merkle-tree'].map(made)));
   });
-  afterAll(() => Promise.all(clusters.map((cluster) => cluster.stop({ drainMs: 0 }))));
 
   const start = async (mechanism: string): Promise<Cluster> => {
     const cluster = await startCluster({ host, mechanism, nodes: 4 });
-    clusters.push(cluster);
+    onTestFinished(() => cluster.stop({ drainMs: 0 }));
     return cluster;
   };
 

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -35,9 +35,12 @@ async function withNode<T>(dataDir: string, use: (node: Node) => Promise<T>, mor
   }
 }
 
+/** Returns a copy of a data directory that is filled once for each feature version. */
 async function filledDirectory(name: string, featureVersion: number): Promise<string> {
+  const template = join(folder, `template-${featureVersion}`);
+  if (!existsSync(template)) await withNode(template, (node) => fill(node, KEYS), { featureVersion });
   const dataDir = join(folder, name);
-  await withNode(dataDir, (node) => fill(node, KEYS), { featureVersion });
+  cpSync(template, dataDir, { recursive: true });
   return dataDir;
 }
 

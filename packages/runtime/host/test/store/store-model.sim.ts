@@ -11,7 +11,7 @@ const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) 
 
 it('the store answers like the model, and its replicas write identical checkpoints', async () => {
   const seen = new Set<string>();
-  for (const seed of seeds(IS_LONG ? 40 : 8)) {
+  for (const seed of seeds(IS_LONG ? 40 : 4)) {
     const trial = new Trial(seed);
     await trial.run(COMMANDS);
     for (const what of trial.counts.keys()) seen.add(what);

@@ -133,8 +133,15 @@ export class SimulatedDataDirectory {
 /**
  * Runs a plugin on this thread, with the sandbox's encoding but no isolation. As from a worker, replies are
  * asynchronous and ordered, and stop after release.
+ *
+ * @param wrap Turns the plugin into that of a Byzantine node.
  */
-export async function openRealm(simulation: Simulation, plugin: MechanismPlugin): Promise<Realm> {
+export async function openRealm(
+  simulation: Simulation,
+  honest: MechanismPlugin,
+  wrap = (plugin: MechanismPlugin) => plugin,
+): Promise<Realm> {
+  const plugin = wrap(honest);
   await simulation.take('start');
   const dispatcher = new Dispatcher(plugin);
   const writer = new AbiWriter(64 * 1024 * 1024);
@@ -144,7 +151,8 @@ export async function openRealm(simulation: Simulation, plugin: MechanismPlugin)
     call: async (operation, request) => {
       if (ended !== null) throw ended;
       writer.reset();
-      dispatcher.dispatch(OPERATIONS[operation], request)(writer);
+      if (operation === 'rehearse') warmUpOnce(honest, request);
+      else dispatcher.dispatch(OPERATIONS[operation], request)(writer);
       const reply = writer.written().slice();
       const { clock } = simulation;
       busyUntil = Math.max(busyUntil, clock.now) + simulation.delay('call');
@@ -154,6 +162,15 @@ export async function openRealm(simulation: Simulation, plugin: MechanismPlugin)
     },
     release: async (reason) => void (ended ??= reason),
   };
+}
+
+const warmedUp = new WeakSet<MechanismPlugin>();
+
+/** A warm-up has no reply and leaves only compiled code, which all realms of a plugin share on this thread. */
+function warmUpOnce(plugin: MechanismPlugin, request: Uint8Array): void {
+  if (warmedUp.has(plugin)) return;
+  new Dispatcher(plugin).dispatch(OPERATIONS.rehearse, request);
+  warmedUp.add(plugin);
 }
 
 /**

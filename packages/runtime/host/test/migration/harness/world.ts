@@ -236,7 +236,6 @@ export class World {
     const epoch = { number: 1, mechanism, config, members, ...nextFeatures(null, { featureVersion, store }) };
     const { descriptor } = host.plugin(mechanism);
     const first = governEpoch(withGovernance(epoch, descriptor, null, this.#options.governance), descriptor, null);
-    const wrap = faulty?.[id] ?? ((honest) => honest);
     const node = new Node(
       {
         self: id,
@@ -244,7 +243,7 @@ export class World {
         joins: !nodes.includes(id),
         plugin: (wanted) => host.plugin(wanted),
         admit: () => {},
-        openRealm: (plugin) => openRealm(simulation, wrap(plugins.get(plugin.id)!)),
+        openRealm: (plugin) => openRealm(simulation, plugins.get(plugin.id)!, faulty?.[id]),
         storage: await this.#folders.get(id)!.open(incarnation),
         addressOf: () => '',
         network: async (handlers) => this.#noticed(incarnation, this.#network.open(id, handlers)),
