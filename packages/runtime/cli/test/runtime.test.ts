@@ -1,20 +1,18 @@
 import { execFile } from 'node:child_process';
-import { chmodSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { systemClock, toUtf8 } from '@hypersync/base';
+import { systemClock } from '@hypersync/base';
 import { nodeFileSystem, openStore } from '@hypersync/store';
-import { createFakeVendor, installFake, type FakeVendor } from '@hypersync/testkit';
+import { createFakeVendor, installFake } from '@hypersync/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openHost } from '@hypersync/host';
-import { SEQUENCER_DESCRIPTOR, sequencerSource } from '../../host/test/sequencer.ts';
-import { runtimeBundle } from './runtime-bundle.ts';
+import { sharedInstallation, standInPlugin } from './shared-installation.ts';
 
 /** A real installation: signed, stored, linked; its runtime is the bundled one, started as a process. */
 const root = mkdtempSync(join(tmpdir(), 'hypersync host '));
 const run = promisify(execFile);
-let vendor: FakeVendor;
 
 async function runtime(...args: string[]): Promise<{ code: number; stdout: string; stderr: string }> {
   const entry = join(root, 'current', 'runtime', 'runtime.mjs');
@@ -25,24 +23,7 @@ async function runtime(...args: string[]): Promise<{ code: number; stdout: strin
   }
 }
 
-beforeAll(async () => {
-  vendor = await createFakeVendor({ mechanisms: [], tiers: ['core'] });
-  const descriptor = { ...SEQUENCER_DESCRIPTOR, id: 'simple-bft' };
-  const source = sequencerSource((text) =>
-    text
-      .replace(/const descriptor = .*/, `const descriptor = ${JSON.stringify(descriptor)};`)
-      .replace("!== 'tickMs'", '=== 0'),
-  );
-  const files = new Map(
-    Object.entries({ 'plugin.mjs': source, 'descriptor.json': JSON.stringify(descriptor, null, 2), LICENSE: 'x' }),
-  );
-  const bytes = (texts: ReadonlyMap<string, string>) => new Map([...texts].map(([path, text]) => [path, toUtf8(text)]));
-  await vendor.addPlugin('simple-bft', '1.0.0', { files: bytes(files) });
-  await vendor.addRuntime('1.0.1', { files: await runtimeBundle(vendor.anchor, '1.0.1') });
-  vendor.publish();
-  await installFake(vendor, 'core', root);
-});
-
+beforeAll(async () => cpSync(await sharedInstallation(), root, { recursive: true, verbatimSymlinks: true }));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 it('refuses a runtime without its worker, which plugins need for their sandbox', async () => {
@@ -53,11 +34,19 @@ it('refuses a runtime without its worker, which plugins need for their sandbox',
 });
 
 it('keeps the installer from removing the generation while it is open', async () => {
-  const store = openStore({ root, fs: nodeFileSystem, clock: systemClock });
-  const gc = () => store.write('gc', (session) => session.collectGarbage(0));
-  const host = await openHost({ root, anchor: vendor.anchor });
+  const vendor = await createFakeVendor({ mechanisms: [], tiers: ['core'] });
+  const names = ['runtime.mjs', 'worker.mjs', 'prelude.mjs'];
+  const files = new Map(names.map((name) => [name, readFileSync(join(root, 'current/runtime', name))]));
+  await vendor.addPlugin('simple-bft', '1.0.0', { files: standInPlugin() });
+  await vendor.addRuntime('1.0.1', { files });
   vendor.publish();
-  await installFake(vendor, 'core', root);
+  const own = join(root, 'own');
+  await installFake(vendor, 'core', own);
+  const store = openStore({ root: own, fs: nodeFileSystem, clock: systemClock });
+  const gc = () => store.write('gc', (session) => session.collectGarbage(0));
+  const host = await openHost({ root: own, anchor: vendor.anchor });
+  vendor.publish();
+  await installFake(vendor, 'core', own);
   expect((await gc()).generations).toEqual([]);
   host.close();
   expect((await gc()).generations).toEqual([host.generation]);

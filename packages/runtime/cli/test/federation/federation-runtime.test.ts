@@ -1,6 +1,15 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -8,9 +17,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { writeFiles } from '../../../../delivery/publisher/src/build/write-files.ts';
 import { PATIENT } from './federation-workspace.ts';
-import { runtimeBundle } from '../runtime-bundle.ts';
+import { sharedInstallation } from '../shared-installation.ts';
 
 const MODULES = fileURLToPath(new URL('../../../../../node_modules', import.meta.url));
 const run = promisify(execFile);
@@ -38,7 +46,7 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'hypersync-federation-'));
     runtime = join(folder, 'node_modules/@hypersync/runtime');
-    writeFiles(runtime, await runtimeBundle({ vendor: 'v', root: '{}', registry: 'http://127.0.0.1:1', floor: 0 }));
+    cpSync(realpathSync(join(await sharedInstallation(), 'current/runtime')), runtime, { recursive: true });
   }, 120_000);
   afterAll(() => rmSync(folder, { recursive: true }));
 
