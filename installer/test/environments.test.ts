@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import type { FileSystem } from '@hypersync/store';
 import { createFakeVendor, faultyDisk } from '@hypersync/testkit';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { COMPILE_CACHE } from '../../test/runner/compile-cache.ts';
 import { unsupportedPlatform } from '../src/platform.ts';
 import { Host, ROOT } from './fixture.ts';
 import { removeAll } from './real-host.ts';
@@ -38,7 +39,9 @@ async function lab() {
     removeAll(cwd);
   });
   writeFileSync(join(cwd, 'anchor.json'), JSON.stringify(served.vendor.anchor));
-  const command = `TEST_ANCHOR='${cwd}/anchor.json' exec '${process.execPath}' --import '${WITH_ANCHOR}' '${MAIN}' "$@"`;
+  // The scripts run with a bare environment. Without the cache, each start would compile the installer's sources.
+  const variables = `NODE_COMPILE_CACHE='${COMPILE_CACHE}' TEST_ANCHOR='${cwd}/anchor.json'`;
+  const command = `${variables} exec '${process.execPath}' --import '${WITH_ANCHOR}' '${MAIN}' "$@"`;
   writeFileSync(join(cwd, 'hi'), `#!/bin/sh\nunset PWD\n${command}\n`, { mode: 0o755 });
   const sh = async (script: string, prefix: readonly string[] = []): Promise<string> => {
     const env = { PATH: process.env['PATH'], HI: join(cwd, 'hi') };

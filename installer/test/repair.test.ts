@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createFakeVendor, type FakeVendor } from '@hypersync/testkit';
+import { createFakeVendor, rememberSignatures, type FakeVendor } from '@hypersync/testkit';
 import { beforeAll, expect, it } from 'vitest';
 import { IS_LONG } from '../../test/strict.ts';
 import { writeSecret } from './fixture.ts';
@@ -18,6 +18,7 @@ import { RealHost, removeAll } from './real-host.ts';
 const DAY = 86_400_000;
 let vendor: FakeVendor;
 let license: string;
+beforeAll(rememberSignatures);
 beforeAll(async () => {
   vendor = await createFakeVendor({ mechanisms: ['gossip'], tiers: ['core', 'pro'] });
   Object.assign(vendor.repository.lifetimes, { snapshot: 60, timestamp: 30 });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { openStore } from '@hypersync/store';
-import { faultyDisk, memoryLockFiles, type DiskFault } from '@hypersync/testkit';
+import { faultyDisk, memoryLockFiles, rememberSignatures, type DiskFault } from '@hypersync/testkit';
 import { failed, passed, type Run } from '../../installer/test/fixture.ts';
 import type { SelfTestOutcome } from '@hypersync/installer';
 import { hitEveryOperation, type Fault } from '../crash/model.ts';
@@ -20,6 +20,7 @@ function everywhere(command: 'upgrade' | 'rollback', fault: Fault): AttackCase {
     command: () =>
       asRun(async () => {
         const box = mkdtempSync(join(tmpdir(), 'hypersync-attack-'));
+        const forgetSignatures = rememberSignatures();
         try {
           const scenarios = await makeScenarios(box, 'basic', ['gossip', 'crdt']);
           const scenario = scenarios.find((one) => one.name === command);
@@ -27,6 +28,7 @@ function everywhere(command: 'upgrade' | 'rollback', fault: Fault): AttackCase {
           const { points } = await hitEveryOperation(scenario, fault);
           if (points === 0) throw new Error('nothing was hit');
         } finally {
+          forgetSignatures();
           rmSync(box, { recursive: true, force: true });
         }
       }),

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
+import { COMPILE_CACHE } from '../../../test/runner/compile-cache.ts';
 import { serveSilence } from '../../../packages/delivery/registry-client/test/loopback.ts';
 import { serve, testAuthority } from '../../../packages/delivery/registry-client/test/servers.ts';
 import { openBench } from '../../../registry/test/fixture.ts';
@@ -27,7 +28,8 @@ function start(anchor: object, env: Record<string, string>, ...argv: string[]) {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'anchor.json'), JSON.stringify(anchor));
   const args = ['--import', WITH_ANCHOR, MAIN, 'plan', '--tier', 'core', '--root', join(folder, 'root'), ...argv];
-  const child = spawn(process.execPath, args, { env: { ...env, TEST_ANCHOR: join(folder, 'anchor.json') } });
+  const own = { NODE_COMPILE_CACHE: COMPILE_CACHE, TEST_ANCHOR: join(folder, 'anchor.json') };
+  const child = spawn(process.execPath, args, { env: { ...env, ...own } });
   onTestFinished(() => void child.kill('SIGKILL'));
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += String(text)));
