@@ -31,14 +31,21 @@ const ROOT = '/var/lib/hypersync';
 /**
  * Runs the command on an in-memory disk once to list its operations, then once per operation with the fault injected
  * there.
+ *
+ * @param isChosen Narrows the operations to a sample, by their index.
  */
-export async function hitEveryOperation(scenario: Scenario, fault: Fault): Promise<Tally> {
+export async function hitEveryOperation(
+  scenario: Scenario,
+  fault: Fault,
+  isChosen: (index: number) => boolean = () => true,
+): Promise<Tally> {
   const start = new MemoryDisk();
   for (const { release, argv } of scenario.before) await succeed(release, argv, start);
   const dry = faultyDisk(start.clone(), { ...fault, at: Infinity });
   await undisturbed(scenario, dry);
   const tally: Tally = { points: 0, old: 0, new: 0 };
   for (const [at, operation] of dry.log.entries()) {
+    if (!isChosen(at)) continue;
     if (fault.kind === 'torn' && !operation.startsWith('writeFile')) continue;
     const disk = start.clone();
     const faulty = faultyDisk(disk, { ...fault, at });

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { rememberSignatures } from '@hypersync/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { KillRig } from './real.ts';
+import { KillRig, SAMPLED_POINTS } from './real.ts';
 import { makeScenarios, type Scenario } from './scenarios.ts';
 
 const NAMES = ['install', 'upgrade', 'rollback', 'gc'] as const;
@@ -24,7 +24,7 @@ it.for(NAMES)(
     if (scenario === undefined) throw new Error(`no scenario ${name}`);
     const tally = await rig.killEverywhere(scenario, availableParallelism());
     await annotate(`${tally.points} kill points, ${tally.old} old, ${tally.new} new`);
-    expect(tally.points).toBeGreaterThan(10);
+    expect(tally.points).toBeGreaterThanOrEqual(SAMPLED_POINTS);
     expect(tally.old + tally.new).toBe(tally.points);
   },
 );

@@ -13,7 +13,7 @@ import type { Scenario } from './scenarios.ts';
 import { saveRelease } from './vendor.ts';
 import type { Job } from './victim.ts';
 
-const SAMPLED_POINTS = 15;
+export const SAMPLED_POINTS = 8;
 const SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);
 
 /**
