@@ -1,6 +1,6 @@
-import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core';
+import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { accessibilityProblems, executablePath } from '../../web/test/chromium.ts';
+import { accessibilityProblems, launchChromium } from '../../web/test/chromium.ts';
 import { openApi } from '../src/index.ts';
 import { catalog, startRunning, tokenFor, type Running } from './running.ts';
 
@@ -15,7 +15,7 @@ describe('the dashboard', () => {
   beforeAll(async () => {
     running = await startRunning({ mechanisms: ['raft', 'paxos'] });
     await running.nodes[0]!.propose({ key: 'color', value: 'red' }, { timeoutMs: 20_000 });
-    browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
+    browser = await launchChromium();
   });
   afterAll(async () => {
     await browser.close();

@@ -1,7 +1,6 @@
 import type { Node } from '@hypersync/host';
-import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { executablePath } from '../../web/test/chromium.ts';
+import { launchChromium } from '../../web/test/chromium.ts';
 import { openApi, type Api } from '../src/index.ts';
 import { catalog, startRunning, type Running } from './running.ts';
 
@@ -19,7 +18,7 @@ afterAll(() => running[Symbol.asyncDispose]());
 it('an EventSource in Chromium misses nothing while its node restarts', async () => {
   const node = running.nodes[0]!;
   const before = await open(node);
-  await using browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
+  await using browser = await launchChromium();
   const page = await browser.newPage();
   await page.goto(before.address);
   await page.evaluate(`new Promise((resolve) => {

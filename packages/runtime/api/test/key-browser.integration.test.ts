@@ -1,7 +1,7 @@
 import { toUtf8 } from '@hypersync/base';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { accessibilityProblems, executablePath } from '../../web/test/chromium.ts';
+import { accessibilityProblems, launchChromium } from '../../web/test/chromium.ts';
 import { startRunning, type Running } from './running.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
@@ -22,7 +22,7 @@ describe('keys in a browser', () => {
     await running.nodes[0]!.store.execute({ type: 'grant', lease: 77, ttlSeconds: 600 });
     await put(`odd/${MARKUP}\u202e`, `${MARKUP}\n\u001b`, 77);
     await put(Uint8Array.of(...toUtf8('odd/'), 0xff), Uint8Array.of(0xff, 0, 0x3c));
-    browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
+    browser = await launchChromium();
     page = await browser.newPage();
     await page.goto(running.apis[0]!.address);
   });

@@ -1,6 +1,5 @@
-import { chromium } from 'playwright-core';
 import { expect, it, vi } from 'vitest';
-import { accessibilityProblems, executablePath } from '../../web/test/chromium.ts';
+import { accessibilityProblems, launchChromium } from '../../web/test/chromium.ts';
 import { startRunning } from './running.ts';
 
 const additionalEvidence = {
@@ -16,7 +15,7 @@ it('the trust page shows each plugin’s evidence', { timeout: 60_000 }, async (
   await using running = await startRunning({ nodes: 1 });
   const raft = running.host.plugin('raft');
   vi.spyOn(running.host, 'plugin').mockReturnValue({ ...raft, additionalEvidence });
-  await using browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
+  await using browser = await launchChromium();
   const page = await browser.newPage();
   await page.goto(`${running.apis[0]!.address}#/trust`);
   const row = page.locator('tr:has-text("ml-dsa-87")');

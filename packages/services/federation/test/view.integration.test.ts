@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { accessibilityProblems, executablePath } from '../../../runtime/web/test/chromium.ts';
+import { accessibilityProblems, launchChromium } from '../../../runtime/web/test/chromium.ts';
 import { startForge } from '../src/forge/forge.ts';
 import { ForgeClient } from '../src/protocol/forge-client.ts';
 import type { Heartbeat } from '../src/protocol/messages.ts';
@@ -26,7 +26,7 @@ const beat = (nodeId: string, more: Partial<Heartbeat> = {}): Heartbeat => ({
 
 describe('the federation view', () => {
   let browser: Browser;
-  beforeAll(async () => void (browser = await chromium.launch({ executablePath })));
+  beforeAll(async () => void (browser = await launchChromium()));
   afterAll(() => browser.close());
 
   /** Starts a forge on a clock that the test advances, and opens its view. */
