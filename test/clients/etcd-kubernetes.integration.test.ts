@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ControlPlane, eventually } from '../../deployment/test/kubernetes/control-plane.ts';
 import { NodeHost, type Served } from '../e2e/harness/nodes.ts';
+import { IS_LONG } from '../strict.ts';
 import { KubernetesClient } from './etcd/kubernetes-client.ts';
 import { startHyperSync } from './etcd/servers.ts';
 
@@ -9,13 +10,21 @@ const MEMBERS = ['n1', 'n2', 'n3', 'n4'];
 /** The least number of objects of each kind that are created after each disruption. */
 const OBJECTS_PER_PHASE = 4;
 const LISTS = 6;
+/**
+ * With these features, the API server writes or checks many default objects at each start. Those are more
+ * requests of the same types, so only the scheduled run has them.
+ */
+const FEATURES = [
+  `--authorization-mode=${IS_LONG ? 'RBAC' : 'AlwaysAllow'}`,
+  `--enable-priority-and-fairness=${IS_LONG}`,
+];
 
 describe('kube-apiserver on four members', () => {
   let host: NodeHost;
   let plane: ControlPlane;
   let nodes: readonly Served[];
   let clients: readonly KubernetesClient[] = [];
-  let storage: readonly string[];
+  let flags: readonly string[];
   const names: string[] = [];
 
   beforeAll(async () => {
@@ -23,15 +32,16 @@ describe('kube-apiserver on four members', () => {
     const { addresses, tls, ...cluster } = await startHyperSync(host, MEMBERS);
     nodes = cluster.nodes;
     plane = new ControlPlane(host.folder);
-    storage = [
+    flags = [
       `--etcd-servers=${addresses.map((address) => `https://${address}`).join()}`,
       `--etcd-cafile=${tls.ca}`,
       `--etcd-certfile=${tls.cert}`,
       `--etcd-keyfile=${tls.key}`,
       // Config maps are served from the API server's cache. Each list and watch of secrets reaches the store.
       '--watch-cache-sizes=secrets#0',
+      ...FEATURES,
     ];
-    await plane.startApiOn(storage);
+    await plane.startApiOn(flags);
     await plane.run(['kubectl', 'create', 'namespace', 'shop']);
     clients = ['configmaps', 'secrets'].map((resource) => new KubernetesClient(plane, 'shop', resource));
     await Promise.all(clients.map((client) => client.startWatch()));
@@ -117,7 +127,7 @@ describe('kube-apiserver on four members', () => {
     expect(await listOld()).not.toContain('newer');
     for (const client of clients) client.close();
     await plane.killApi();
-    await plane.startApiOn([...storage, '--etcd-compaction-interval=1s']);
+    await plane.startApiOn([...flags, '--etcd-compaction-interval=1s']);
     await eventually(() => expect(listOld()).rejects.toThrow('too old'));
     expect(await plane.run(['kubectl', 'get', path])).toContain('newer');
   });

@@ -1,8 +1,11 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { closeSync, openSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { request } from 'node:https';
 import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
@@ -20,6 +23,15 @@ export async function eventually<T>(body: () => T | Promise<T>): Promise<T> {
   }
 }
 
+export interface Pod {
+  readonly metadata: { readonly name: string; readonly uid: string };
+  readonly spec: {
+    readonly serviceAccountName: string;
+    readonly initContainers: readonly { readonly env: readonly { readonly name: string; readonly value: string }[] }[];
+  };
+  readonly status: { readonly podIP?: string };
+}
+
 /** etcd, kube-apiserver and kube-controller-manager on loopback, with their files and logs in one folder. */
 export class ControlPlane {
   address = '';
@@ -29,7 +41,7 @@ export class ControlPlane {
   readonly #folder: string;
   readonly #servers = new Map<string, ChildProcess>();
   readonly #stopped = new AbortController();
-  #storage: readonly string[] = [];
+  #flags: readonly string[] = [];
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -43,7 +55,7 @@ export class ControlPlane {
       `--advertise-client-urls=${etcd}`,
       `--listen-peer-urls=http://127.0.0.1:${await freePort()}`,
     ]);
-    await this.startApiOn([`--etcd-servers=${etcd}`]);
+    await this.startApiOn([`--etcd-servers=${etcd}`, '--authorization-mode=RBAC']);
     this.#serve('kube-controller-manager', [
       '--kubeconfig=kubeconfig',
       '--secure-port=0',
@@ -52,29 +64,28 @@ export class ControlPlane {
     ]);
   }
 
-  /** Starts kube-apiserver for the first time. `storage` has the flags that say where its etcd API is. */
-  async startApiOn(storage: readonly string[]): Promise<void> {
+  /** Starts kube-apiserver for the first time. `flags` must say where its etcd API is. */
+  async startApiOn(flags: readonly string[]): Promise<void> {
     this.address = `https://127.0.0.1:${await freePort()}`;
-    this.#storage = storage;
+    this.#flags = flags;
     this.#writeCredentials();
     await this.startApi();
   }
 
   async startApi(): Promise<void> {
     this.#serve('kube-apiserver', [
-      ...this.#storage,
+      ...this.#flags,
       `--secure-port=${new URL(this.address).port}`,
       '--bind-address=127.0.0.1',
       '--advertise-address=127.0.0.1',
       '--endpoint-reconciler-type=none',
       '--cert-dir=.',
-      '--authorization-mode=RBAC',
       '--token-auth-file=tokens.csv',
       `--service-account-issuer=${this.address}`,
       '--service-account-key-file=accounts.key',
       '--service-account-signing-key-file=accounts.key',
     ]);
-    await eventually(() => this.run(['kubectl', 'get', '--raw=/readyz']));
+    await eventually(() => this.#call('GET', '/readyz'));
   }
 
   async killApi(): Promise<void> {
@@ -93,6 +104,29 @@ export class ControlPlane {
     const running = promisify(execFile)(program, args, { env, timeout: PATIENCE_MS, signal: this.#stopped.signal });
     running.child.stdin?.end(input);
     return (await running).stdout;
+  }
+
+  /** Lists the pods of a namespace in the order of their names. */
+  async pods(namespace: string): Promise<readonly Pod[]> {
+    return JSON.parse(await this.#call('GET', `/api/v1/namespaces/${namespace}/pods`)).items;
+  }
+
+  /** Reports a pod's status, as a kubelet would. */
+  async patchStatus(namespace: string, pod: string, status: object): Promise<void> {
+    await this.#call('PATCH', `/api/v1/namespaces/${namespace}/pods/${pod}/status`, { status });
+  }
+
+  /** Calls the API as the administrator. Polling with kubectl would start hundreds of processes. */
+  async #call(method: string, path: string, patch?: object): Promise<string> {
+    const headers = { authorization: `Bearer ${this.token}`, 'content-type': 'application/strategic-merge-patch+json' };
+    const signal = AbortSignal.timeout(PATIENCE_MS);
+    const options = { method, headers, signal, ca: readFileSync(this.certificate), agent: false };
+    const sent = request(this.address + path, options).end(JSON.stringify(patch));
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    const body = await readText(response);
+    if (response.statusCode !== 200)
+      throw new Error(`${method} ${path} had the status ${response.statusCode}: ${body}`);
+    return body;
   }
 
   #serve(program: string, args: readonly string[]): void {

@@ -24,15 +24,6 @@ if (missing.length > 0) {
   process.exit(process.env['HYPERSYNC_STRICT'] === '1' ? 1 : 0);
 }
 
-interface Pod {
-  readonly metadata: { readonly name: string };
-  readonly spec: {
-    readonly serviceAccountName: string;
-    readonly initContainers: readonly { readonly env: readonly { readonly name: string; readonly value: string }[] }[];
-  };
-  readonly status: { readonly podIP?: string };
-}
-
 const folder = mkdtempSync(join(tmpdir(), 'hypersync-kubernetes-'));
 const plane = new ControlPlane(folder);
 process.once('exit', (status) => {
@@ -44,7 +35,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(sign
 
 const kubectl = (words: string, input?: string) =>
   plane.run(['kubectl', '--namespace=ours', ...words.split(' ')], input);
-const pods = async (): Promise<readonly Pod[]> => JSON.parse(await kubectl('get pods --output=json')).items;
+const pods = () => plane.pods('ours');
 const passed = (what: string) =>
   process.stdout.write(`${(performance.now() / 1000).toFixed(0).padStart(4)} s  ${what}\n`);
 
@@ -57,7 +48,7 @@ async function playKubelet(): Promise<void> {
       podIP: `192.0.2.${++addresses}`,
       conditions: [{ type: 'Ready', status: 'True' }],
     };
-    await kubectl(`patch pod ${metadata.name} --subresource=status --patch=${JSON.stringify({ status })}`);
+    await plane.patchStatus('ours', metadata.name, status);
   }
 }
 

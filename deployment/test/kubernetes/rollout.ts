@@ -28,13 +28,13 @@ class Release {
 
   /** Returns the UID of each pod, by ordinal. */
   async uids(): Promise<string[]> {
-    return (await this.run('kubectl', 'get', 'pods', '--output=jsonpath={.items[*].metadata.uid}')).split(' ');
+    return (await this.#plane.pods(this.#name)).map(({ metadata }) => metadata.uid);
   }
 
   async mark(ready: 'True' | 'False', ...ordinals: number[]): Promise<void> {
-    const patch = JSON.stringify({ status: { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] } });
+    const status = { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] };
     for (const pod of ordinals.map((ordinal) => `${this.#name}-${ordinal}`))
-      await eventually(() => this.run('kubectl', 'patch', 'pod', pod, '--subresource=status', `--patch=${patch}`));
+      await eventually(() => this.#plane.patchStatus(this.#name, pod, status));
   }
 
   /** Waits until one pod is replaced, and checks that no other follows. Returns the new UIDs. */
