@@ -12,7 +12,8 @@ import { Project, startLab, type PublishedPackage, type RunningLab } from './lab
 let lab: RunningLab;
 beforeAll(async () => {
   const vendor = await Vendor.create();
-  lab = await startLab(vendor.folder).finally(() => vendor.close());
+  await using _vendor = { [Symbol.asyncDispose]: () => vendor.close() };
+  lab = await startLab(vendor.folder);
 });
 afterAll(() => lab?.[Symbol.dispose]());
 
