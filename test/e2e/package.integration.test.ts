@@ -51,11 +51,14 @@ const npm = (...args: string[]) => run('npm', [...args, '--no-audit', '--no-fund
 const VENDOR = ['-w', 'vendor', '--passphrase-file', 'passphrase'];
 const publisher = (...args: string[]) => run(installed('hyper-publish'), [...args, ...VENDOR]);
 
-/** Makes a repository of the checkout's current files, with nothing installed. */
-async function makeClone(folder: string): Promise<void> {
+/** Copies the checkout's current files, with nothing installed. */
+async function copyCheckout(folder: string): Promise<void> {
   const listed = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], CHECKOUT);
   for (const path of listed.split('\0').filter((name) => name !== '' && existsSync(join(CHECKOUT, name))))
     cpSync(join(CHECKOUT, path), join(folder, path));
+}
+
+async function makeRepository(folder: string): Promise<void> {
   const commit = ['-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '-qm', 'test'];
   for (const args of [['init', '-q'], ['add', '-A'], commit]) await run('git', args, folder);
 }
@@ -116,7 +119,8 @@ describe('the npm package', () => {
   beforeAll(async () => {
     box = mkdtempSync(join(tmpdir(), 'hypersync package '));
     port = String(await freePort());
-    await makeClone(at('clone'));
+    await copyCheckout(at('clone'));
+    if (IS_LONG) await makeRepository(at('clone'));
     // Packing installs the dependencies if they are missing. Only the scheduled run waits for that.
     if (!IS_LONG) await copyDependencies(at('clone'));
     tarball = at((await run('npm', ['pack', '--silent', '--pack-destination', box], at('clone'))).trim());
