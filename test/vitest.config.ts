@@ -10,6 +10,17 @@ const WORKERS = Math.max(3, availableParallelism() - 1);
 const PRELOAD = `--import=${new URL('runner/preload.ts', import.meta.url).href}`;
 /** Simulations allocate many short-lived objects, and the other workers leave no core for parallel collection. */
 const SIMULATION_FLAGS = ['--max-semi-space-size=64', '--single-threaded-gc'];
+/**
+ * The other tests run much code briefly and allocate many buffers. Fewer full collections and later optimization save
+ * about a tenth of their CPU time. The programs that they start keep the defaults.
+ */
+const SHORT_RUN_FLAGS = [
+  '--single-threaded-gc',
+  '--external-memory-accounted-in-global-limit',
+  '--initial-old-space-size=256',
+  '--min-semi-space-size=16',
+  '--invocation-count-for-turbofan=30000',
+];
 
 function project({ name, include, exclude = [], timeoutSeconds }: Suite): TestProjectInlineConfiguration {
   const isIntegration = name === 'integration';
@@ -34,7 +45,7 @@ function project({ name, include, exclude = [], timeoutSeconds }: Suite): TestPr
       isolate: false,
       // Let Node load TypeScript. Vite turns each use of an import into a getter, which slows simulations by a third.
       experimental: { viteModuleRunner: false },
-      execArgv: [PRELOAD, ...(name === 'sim' ? SIMULATION_FLAGS : [])],
+      execArgv: [PRELOAD, ...(name === 'sim' ? SIMULATION_FLAGS : SHORT_RUN_FLAGS)],
     },
   };
 }
