@@ -1,8 +1,10 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Host } from '@hypersync/host';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { AT_ONCE } from '../e2e/harness/nodes.ts';
 import type { Run } from '../e2e/harness/vendor.ts';
+import { IS_LONG } from '../strict.ts';
 import { Cluster, eventually } from './cluster.ts';
 import * as content from './content.ts';
 import { currentInstallation } from './deployment.ts';
@@ -10,6 +12,8 @@ import { fixture } from './fixture.ts';
 import { openInstallation, startInProcess } from './in-process.ts';
 import { output, runtimeOf } from './programs.ts';
 import { isSince020, RELEASES, type Release } from './releases.ts';
+
+vi.setConfig(AT_ONCE);
 
 const MIGRATED_ENTRIES = new Map([...content.SMALL_ENTRIES, ...content.LARGE_ENTRIES]);
 
@@ -43,8 +47,22 @@ async function expectLease(cluster: Cluster): Promise<void> {
   expect(await client.kv.get(content.LEASED_KEY)).toBeUndefined();
 }
 
+/**
+ * Returns the stored clusters of a release that this run opens. Every run opens Raft and PBFT from all releases. The
+ * seed assigns each other mechanism to one release, so that their time does not grow with the number of releases.
+ */
+function sampledClusters(release: Release): readonly content.StoredCluster[] {
+  const seed = Number(process.env['HYPERSYNC_SEED'] ?? 1);
+  return content
+    .storedClusters(release)
+    .filter(
+      ({ mechanism }, i) =>
+        IS_LONG || ['raft', 'pbft'].includes(mechanism) || RELEASES[(seed + i) % RELEASES.length] === release,
+    );
+}
+
 describe.for(RELEASES)('the data that $version stored', (release) => {
-  for (const { name, mechanism, featureVersion, value } of content.storedClusters(release)) {
+  for (const { name, mechanism, featureVersion, value } of sampledClusters(release)) {
     const title = `${mechanism} at feature version ${featureVersion} serves all stored data from every node`;
     it.concurrent(title, async () => {
       await using cluster = await open(release, name);
