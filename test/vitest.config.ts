@@ -6,7 +6,7 @@ import { INTEGRATION_FILES, SUITES, type Suite } from './runner/suites.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 /** Vitest defaults to one worker fewer than there are cores. Cluster tests mostly wait, so two cores can run three. */
-const WORKERS = Math.max(3, availableParallelism() - 1);
+const WORKERS = Number(process.env['HYPERSYNC_WORKERS'] ?? Math.max(3, availableParallelism() - 1));
 const PRELOAD = `--import=${new URL('runner/preload.ts', import.meta.url).href}`;
 /** Simulations allocate many short-lived objects, and the other workers leave no core for parallel collection. */
 const SIMULATION_FLAGS = ['--max-semi-space-size=64', '--single-threaded-gc'];
