@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { systemClock, systemRandom } from '@hypersync/base';
 import { openHost, type Host, type TrustAnchor } from '@hypersync/host';
-import { programWith } from '../../packages/runtime/cli/test/program.ts';
+import type { Environment } from '../../packages/runtime/cli/src/environment.ts';
+import { programWith, type Finished } from '../../packages/runtime/cli/test/program.ts';
 import type { Stop } from './programs.ts';
 
 /** Verifies and opens an installation with the trust anchor of its own runtime. */
@@ -13,21 +14,28 @@ export async function openInstallation(root: string): Promise<Host> {
   return openHost({ root, anchor });
 }
 
-/** Starts a server with the plugins of `host`, and resolves once it has printed its first line. `host` stays open. */
+/** Runs a command with `--output json` and returns its result. Throws if it fails. */
+export async function outputInProcess(host: Host, ...args: readonly string[]): Promise<unknown> {
+  const { code, out, err } = await run(host, [...args, '--output', 'json']);
+  if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}:\n${out}${err}`);
+  return JSON.parse(out);
+}
+
+/** Starts a server with the plugins of `host`, and resolves once it has printed its first line. */
 export async function startInProcess(host: Host, ...args: readonly string[]): Promise<Stop> {
   const interrupted = new AbortController();
   const started = Promise.withResolvers<void>();
-  const environment = {
-    clock: systemClock,
-    random: systemRandom,
-    interrupted: interrupted.signal,
-    stdout: { write: () => started.resolve() },
-  };
-  const ended = programWith(environment, Promise.resolve({ ...host, close() {} }), ...args);
+  const ended = run(host, args, { interrupted: interrupted.signal, stdout: { write: () => started.resolve() } });
   void ended.then(({ code, err }) => started.reject(new Error(`${args.join(' ')} exited with ${code}:\n${err}`)));
   await started.promise;
   return async () => {
     interrupted.abort();
     await ended;
   };
+}
+
+/** Runs a command line on the real clock. The commands share `host`, so none may close it. */
+function run(host: Host, args: readonly string[], changes: Partial<Environment> = {}): Promise<Finished> {
+  const shared = Promise.resolve({ ...host, close() {} });
+  return programWith({ clock: systemClock, random: systemRandom, ...changes }, shared, ...args);
 }

@@ -9,8 +9,7 @@ import { Cluster, eventually } from './cluster.ts';
 import * as content from './content.ts';
 import { currentInstallation } from './deployment.ts';
 import { fixture } from './fixture.ts';
-import { openInstallation, startInProcess } from './in-process.ts';
-import { output, runtimeOf } from './programs.ts';
+import { openInstallation, outputInProcess, startInProcess } from './in-process.ts';
 import { isSince020, RELEASES, type Release } from './releases.ts';
 
 vi.setConfig(AT_ONCE);
@@ -29,8 +28,8 @@ async function start(cluster: Cluster): Promise<void> {
   await cluster.startWith(cluster.ids, (...args) => startInProcess(host, ...args));
 }
 
-async function hypersync(...args: readonly string[]): Promise<Run['json']> {
-  return output(runtimeOf(await currentInstallation()), ...args);
+function hypersync(...args: readonly string[]): Promise<Run['json']> {
+  return outputInProcess(host, ...args);
 }
 
 /** Returns what the released runtime printed about the cluster's snapshot and audit log. */

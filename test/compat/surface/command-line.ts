@@ -1,13 +1,16 @@
 /** @file Lists the commands, flags and flag values that the programs of a checkout offer in their help. */
 import { join } from 'node:path';
+import { readCommandLine } from '../../../packages/runtime/cli/src/program.ts';
 import { run } from '../../e2e/harness/vendor.ts';
-import type { Checkout } from '../checkout.ts';
+import { CURRENT, type Checkout } from '../checkout.ts';
 
 /** Returns one line per command, flag and allowed flag value, such as `hypersync read --output json`. */
 export async function commandLineSurface(checkout: Checkout): Promise<readonly string[]> {
   const lines: string[] = [];
   const visit = async (script: string, program: string, command: readonly string[]): Promise<void> => {
-    const help = await helpOf(process.execPath, script, ...command);
+    // `hypersync` has most of the commands, and a process for each would take much longer.
+    const isLoaded = checkout === CURRENT && program === 'hypersync';
+    const help = isLoaded ? hypersyncHelp(command) : await helpOf(process.execPath, script, ...command);
     const name = [program, ...command].join(' ');
     lines.push(name, ...flagsIn(help).map((flag) => `${name} ${flag}`));
     for (const subcommand of subcommandsIn(help)) await visit(script, program, [...command, subcommand]);
@@ -18,6 +21,13 @@ export async function commandLineSurface(checkout: Checkout): Promise<readonly s
     lines.push(script, ...[...help.matchAll(/--[a-z][\w-]*/g)].map(([flag]) => `${script} ${flag}`));
   }
   return lines;
+}
+
+function hypersyncHelp(command: readonly string[]): string {
+  let text = '';
+  const output = { write: (part: string): void => void (text += part) };
+  if (readCommandLine([...command, '--help'], output, output) !== 0) throw new Error(text);
+  return text;
 }
 
 async function helpOf(interpreter: string, ...args: readonly string[]): Promise<string> {
