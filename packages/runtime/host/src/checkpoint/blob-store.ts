@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { corruptionError } from '../storage/storage-error.ts';
+import { damagedBlob, type DamageListener } from './damage.ts';
 
 /** Identifies an immutable blob by its content. */
 export interface BlobRef {
@@ -13,7 +13,7 @@ export function refOf(bytes: Uint8Array): BlobRef {
 }
 
 /** Content-addressed storage for checkpoints, with one mutable root that names the latest. */
-export interface BlobStore {
+export interface BlobStore extends DamageListener {
   /** The SQLite file in which the built-in store may keep its index, or `:memory:`. */
   readonly indexFile: string;
   /** Returns the hashes of all blobs. Call it first: it also discards what a crash left incomplete. */
@@ -41,14 +41,8 @@ export interface BlobStore {
  */
 export function readVerified(blobs: BlobStore, ref: BlobRef): Buffer {
   const bytes = blobs.read(ref.hash, 0, ref.size);
-  if (refOf(bytes).hash !== ref.hash) throw damagedBlob(ref.hash, 0, 'it does not match its hash');
+  if (refOf(bytes).hash !== ref.hash) throw damagedBlob(blobs, ref.hash, 0, 'it does not match its hash');
   return bytes;
-}
-
-export function damagedBlob(hash: string, offset: number, what: string): Error {
-  const hint =
-    'Stop the node, move the directory state/ out of its data directory, and start it. It fetches the state from the other members.';
-  return corruptionError(`The file state/${hash} in the data directory`, offset, what, hint);
 }
 
 /** Returns a blob store for clusters that end with their process. */
@@ -57,11 +51,12 @@ export function memoryBlobs(): BlobStore {
   let root: Uint8Array | null = null;
   return {
     indexFile: ':memory:',
+    onDamage: () => {},
     list: async () => [...blobs.keys()],
     write: async (hash, bytes) => void blobs.set(hash, Buffer.from(bytes)),
     read(hash, offset, length) {
       const blob = blobs.get(hash);
-      if (blob === undefined) throw damagedBlob(hash, 0, 'it is missing');
+      if (blob === undefined) throw damagedBlob(this, hash, 0, 'it is missing');
       return blob.subarray(offset, offset + length);
     },
     remove: async (hash) => void blobs.delete(hash),

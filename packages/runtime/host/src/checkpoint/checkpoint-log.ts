@@ -1,5 +1,5 @@
 import type { LogPosition } from '@hypersync/network';
-import { damagedBlob, readVerified, refOf, type BlobRef, type BlobStore } from './blob-store.ts';
+import { readVerified, refOf, type BlobRef, type BlobStore } from './blob-store.ts';
 import {
   decodeCheckpoint,
   decodeHead,
@@ -9,6 +9,7 @@ import {
   type Checkpoint,
   type Head,
 } from './checkpoint.ts';
+import { damagedBlob } from './damage.ts';
 import type { Capture, Persistence } from './persistence.ts';
 
 /** The blobs of this many checkpoints are kept, because a mechanism may offer an older one than the latest. */
@@ -102,7 +103,7 @@ export class CheckpointLog {
     return this.#enqueue(async () => {
       const { dedup, meta, blobs } = this.headOf(checkpoint);
       const missing = blobs.find((ref) => !this.has(ref));
-      if (missing !== undefined) throw damagedBlob(missing.hash, 0, 'it is missing');
+      if (missing !== undefined) throw damagedBlob(this.blobs, missing.hash, 0, 'it is missing');
       await this.#commit(checkpoint, blobs);
       await machine.open(meta, blobs);
       return dedup;

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { createAtomically, readDurable, replaceDurably } from '../storage/durable-file.ts';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
-import { damagedBlob, type BlobStore } from './blob-store.ts';
+import type { BlobStore } from './blob-store.ts';
+import { damagedBlob } from './damage.ts';
 
 /** Enough for the segments of the largest state, since a scan in key order reads from all of them. */
 const OPEN_FILES = 4096;
@@ -21,6 +22,7 @@ const HASH = /^[0-9a-f]{64}$/;
  */
 export class DirectoryBlobs implements BlobStore {
   readonly indexFile: string;
+  onDamage: BlobStore['onDamage'] = () => {};
   readonly #directory: string;
   /** File descriptors by hash, in the order in which they were opened. */
   readonly #open = new Map<string, number>();
@@ -50,7 +52,7 @@ export class DirectoryBlobs implements BlobStore {
     try {
       return bytes.subarray(0, readSync(this.#descriptor(hash), bytes, 0, length, offset));
     } catch (thrown) {
-      if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') throw damagedBlob(hash, 0, 'it is missing');
+      if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') throw damagedBlob(this, hash, 0, 'it is missing');
       throw storageError(thrown, `Cannot read ${this.#path(hash)}`);
     }
   }

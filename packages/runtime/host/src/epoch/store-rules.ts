@@ -2,7 +2,7 @@ import { WeightedVotingSystem } from '@hypersync/governance';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import type { EpochRules } from '../store/store-state.ts';
 import type { Epoch } from './epoch.ts';
-import { mechanismConfigOf, storeSettingsOf } from './features.ts';
+import { featureVersionOf, mechanismConfigOf, storeSettingsOf } from './features.ts';
 import { quorumOf } from './quorum.ts';
 
 /** Under the Byzantine fault model, a lease expires only on the word of more than a third of the voting weight. */
@@ -12,7 +12,7 @@ export function storeRulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
   const mayExpire = (ids: readonly NodeId[]): boolean =>
     descriptor.faults.model === 'crash' ||
     3 * voters.reduce((sum, { id, weight }) => (ids.includes(id) ? sum + weight : sum), 0) > total;
-  return { ...storeSettingsOf(epoch), mayExpire };
+  return { ...storeSettingsOf(epoch), featureVersion: featureVersionOf(epoch), mayExpire };
 }
 
 /** The weights must follow from the epoch record alone, so capped stakes count without reputation and uptime. */

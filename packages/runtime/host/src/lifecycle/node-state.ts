@@ -6,7 +6,7 @@ import { streamedPersistence, type Persistence } from '../checkpoint/persistence
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { Epoch, Genesis, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember, MemberDeps } from '../epoch/epoch-member.ts';
-import { hasCheckpoints, hasPackedEntries } from '../epoch/features.ts';
+import { featureVersionOf, hasCheckpoints, hasPackedEntries } from '../epoch/features.ts';
 import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { KeyValue } from '../state/key-value.ts';
@@ -131,7 +131,7 @@ export class NodeState {
     const { epoch, transferred } = genesis;
     const { machine, persistence, log } = checkpointed;
     const first = transferred.kind === 'checkpoint' ? transferred.checkpoint : null;
-    state.enter(epoch.number, hasPackedEntries(epoch));
+    state.enter(epoch.number, hasPackedEntries(epoch), featureVersionOf(epoch));
     if (first !== null && isSameCheckpoint(this.#final, first)) {
       state.resume(0, log.headOf(first).dedup);
       return first;
@@ -179,7 +179,7 @@ function inlineStateAt({ epoch, transferred }: Genesis, machine: StateMachine): 
       { hint: 'Register the same state machine on every member.' },
     );
   const state = new ReplicatedState(machine);
-  state.enter(epoch.number, hasPackedEntries(epoch));
+  state.enter(epoch.number, hasPackedEntries(epoch), featureVersionOf(epoch));
   if (transferred.kind === 'application') state.restore(0, transferred.snapshot);
   if (transferred.kind === 'keyed') machine.load?.(transferred.entries);
   if (transferred.kind === 'awaited') state.awaitOffer();

@@ -150,7 +150,7 @@ export class DedupTable {
     }
   }
 
-  static read(reader: AbiReader, maxBytes?: number): DedupTable {
+  static read(reader: AbiReader, maxBytes?: number, _featureVersion?: number): DedupTable {
     const answers = new DedupTable(maxBytes);
     reader.list(() => {
       const session = reader.uint();

@@ -23,6 +23,7 @@ export class ReplicatedState {
   machine: StateMachine;
   #epoch = 0;
   #isPacking = false;
+  #featureVersion = 1;
   #applied = 0;
   #logIndex = 0;
   /** How many writes of the next entry are done, because the state machine threw in the middle of it. */
@@ -50,13 +51,19 @@ export class ReplicatedState {
     return this.#logIndex;
   }
 
+  /** Whether the state is exactly that after the entry at `logIndex`, with no part of the next one applied. */
+  get isBetweenEntries(): boolean {
+    return this.#entryOffset === 0;
+  }
+
   /** Whether the log of this epoch may have packed entries. */
   get isPacking(): boolean {
     return this.#isPacking;
   }
 
   /** Starts a new epoch, whose decisions are indexed from 1 again. The state is kept. */
-  enter(epoch: number, isPacking = false): void {
+  enter(epoch: number, isPacking = false, featureVersion = isPacking ? 2 : 1): void {
+    this.#featureVersion = featureVersion;
     this.#epoch = epoch;
     this.#isPacking = isPacking;
     this.#applied = this.#logIndex = 0;
@@ -88,7 +95,7 @@ export class ReplicatedState {
   /** Continues from a checkpoint that the machine has loaded, with its last log entry and its deduplication table. */
   resume(index: number, encoded: Uint8Array): void {
     const reader = new AbiReader(encoded, true);
-    const dedup = DedupTable.read(reader, CHECKPOINTED_RESULT_BYTES);
+    const dedup = DedupTable.read(reader, CHECKPOINTED_RESULT_BYTES, this.#featureVersion);
     this.#adopt(index, readNumbering(reader, index, dedup), dedup);
     this.#isLoading = false;
   }

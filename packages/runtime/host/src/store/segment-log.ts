@@ -1,5 +1,6 @@
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
-import { damagedBlob, readVerified, refOf, type BlobRef, type BlobStore } from '../checkpoint/blob-store.ts';
+import { readVerified, refOf, type BlobRef, type BlobStore } from '../checkpoint/blob-store.ts';
+import { damagedBlob } from '../checkpoint/damage.ts';
 import type { WriteBlob } from '../checkpoint/persistence.ts';
 import { HEADER_BYTES, isIntact, lengthAt, lengthOf, readRecord, SEGMENT_SPAN, writeRecord } from './record.ts';
 import type { Locator, LogRecord, NewRecord } from './record.ts';
@@ -55,6 +56,11 @@ export class SegmentLog {
   /** The locator that the next record gets, unless the segment is sealed first. */
   get end(): Locator {
     return this.#number * SEGMENT_SPAN + this.#length;
+  }
+
+  /** A view of the open segment. It starts with the hash of the last sealed one, and so identifies the whole log. */
+  get openSegment(): Uint8Array {
+    return this.#open.subarray(0, this.#length);
   }
 
   get bytes(): number {
@@ -115,7 +121,7 @@ export class SegmentLog {
     let bytes = this.#blobs.read(segment.hash, offset, READ_AHEAD_BYTES);
     const length = bytes.length < HEADER_BYTES ? 0 : Math.min(lengthAt(bytes, 0), segment.size);
     if (length > bytes.length) bytes = this.#blobs.read(segment.hash, offset, length);
-    if (!isIntact(bytes, 0)) throw damagedBlob(segment.hash, offset, 'the checksum of a record is wrong');
+    if (!isIntact(bytes, 0)) throw damagedBlob(this.#blobs, segment.hash, offset, 'the checksum of a record is wrong');
     return readRecord(bytes, 0, locator);
   }
 

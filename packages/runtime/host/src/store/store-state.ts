@@ -17,6 +17,7 @@ import { UptimeReports } from './uptime-reports.ts';
 
 /** What the current epoch contributes to the results of commands. */
 export interface EpochRules extends StoreSettings {
+  readonly featureVersion: number;
   /** Whether the votes of these members suffice to expire a lease. */
   readonly mayExpire: (voters: readonly NodeId[]) => boolean;
 }
@@ -128,7 +129,7 @@ export class StoreState {
     keyspace.hasSealed = this.#wantsCleaning = false;
   }
 
-  /** Encodes everything but the segments. Call it after `seal`. */
+  /** Encodes everything but the records. A checkpoint calls it after `seal`. */
   encode(): Uint8Array {
     const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 16 * 1024);
     writeKeyspace(writer, this.keyspace.state);

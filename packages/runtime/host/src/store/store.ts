@@ -26,7 +26,7 @@ export class Store extends BuiltInMachine implements Persistence {
   readonly interval: Persistence['interval'];
   readonly watchers = new Watchers();
   /** Set when an epoch starts. */
-  rules: EpochRules = { ...DEFAULT_STORE_SETTINGS, mayExpire: () => true };
+  rules: EpochRules = { ...DEFAULT_STORE_SETTINGS, featureVersion: 2, mayExpire: () => true };
   /** The revision that `load` must exceed, so that revisions keep growing across epochs without total order. */
   revisionFloor = 0;
   /** Called after a command that may have made background work necessary. */
@@ -125,8 +125,13 @@ export class Store extends BuiltInMachine implements Persistence {
     };
   }
 
-  async open(meta: Uint8Array, segments: readonly BlobRef[]): Promise<void> {
+  /** Refuses all use until the state has been replaced. Watches wait meanwhile. */
+  suspend(): void {
     this.#unusable = new HyperSyncError(codes.nodeNotRunning, 'The node is loading its state.');
+  }
+
+  async open(meta: Uint8Array, segments: readonly BlobRef[]): Promise<void> {
+    this.suspend();
     await this.close();
     const state = StoreState.decode(this.#resources, meta, segments);
     this.#replaced.push(state.keyspace.index);
