@@ -25,11 +25,7 @@ export function instrument(deps: NodeDeps, stats: NodeStats): NodeDeps {
       ),
     keys: (members) => instrumentKeys(keys(members), stats, seconds),
     storage: {
-      storageIds: storage.storageIds,
-      blobs: storage.blobs,
-      latest: () => storage.latest(),
-      begin: (entry) => storage.begin(entry),
-      retire: (before) => storage.retire(before),
+      ...storage,
       openDisk: async (epoch) => instrumentDisk(await storage.openDisk(epoch), stats, seconds),
     },
   };
