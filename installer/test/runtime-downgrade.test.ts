@@ -21,6 +21,11 @@ it('a rollback warns if the older runtime does not support feature version 2', a
   expect((await host.run('rollback', '--to', '3')).stderr).not.toContain('feature version');
 });
 
+it('a rollback to runtime 0.2.0 warns of feature version 3', async () => {
+  const host = await hostThatRan('0.2.0', '0.3.0');
+  expect((await host.run('rollback')).stderr).toMatch(/runtime 0\.2\.0 cannot start .* at feature version 3/);
+});
+
 it('the installation of an older runtime warns before it asks for confirmation', async () => {
   const host = await hostThatRan('0.2.0');
   await host.vendor.addRuntime('0.1.0');

@@ -1,7 +1,10 @@
 import { isOlderVersion } from '@hypersync/manifest';
 
 /** The first runtime that can open a data directory of each feature version, newest first. */
-const FIRST_RUNTIMES = [{ featureVersion: 2, runtime: '0.2.0' }] as const;
+const FIRST_RUNTIMES = [
+  { featureVersion: 3, runtime: '0.3.0' },
+  { featureVersion: 2, runtime: '0.2.0' },
+] as const;
 
 /**
  * Returns a warning if switching between these runtimes drops support for a feature version; otherwise null. The
@@ -11,5 +14,5 @@ export function featureVersionWarning(from: string | null, to: string): string |
   if (from === null) return null;
   const lost = FIRST_RUNTIMES.findLast(({ runtime }) => isOlderVersion(to, runtime) && !isOlderVersion(from, runtime));
   if (lost === undefined) return null;
-  return `runtime ${to} cannot start a node whose cluster is at feature version ${lost.featureVersion}, as is every cluster that runtime ${from} has formed or raised; it refuses the data directory and leaves it unchanged. Check with hypersync status before you restart a node`;
+  return `runtime ${to} cannot start a node whose cluster is at feature version ${lost.featureVersion} or later, as is every cluster that runtime ${from} has formed or raised; it refuses the data directory and leaves it unchanged. Check with hypersync status before you restart a node`;
 }

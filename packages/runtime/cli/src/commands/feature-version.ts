@@ -1,4 +1,4 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { FEATURE_VERSION } from '@hypersync/host';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import { usageError, type Context } from '../context.ts';
@@ -26,7 +26,12 @@ interface Readiness {
 }
 
 const READY: Readiness = { problems: {}, reason: null };
-const CONSEQUENCE = 'This cannot be undone: afterwards, no member can be rolled back to release 0.1.0.';
+const CONSEQUENCE = 'This cannot be undone: afterwards, no member can be rolled back to a release before 0.3.0.';
+/** What each feature version adds, worded to follow its number. */
+const ADDITIONS: ReadonlyMap<number, string> = new Map([
+  [2, 'keeps the state on disk, and adds revisions, transactions, leases and key watches'],
+  [3, 'recognizes a retry whose result is gone, keeps the remaining time of leases, and frees disk space when idle'],
+]);
 
 /** Shows the cluster feature version and whether it can be raised. The action `raise` raises it to the newest. */
 export async function featureVersion(context: Context, flags: FeatureVersionFlags, action?: string): Promise<number> {
@@ -61,15 +66,28 @@ export async function featureVersion(context: Context, flags: FeatureVersionFlag
 
 /** Has every member run its preflight checks for the newest feature version. */
 async function readinessOf(remote: Remote, { mechanism, featureVersion: current }: InUse): Promise<Readiness> {
-  if (current !== undefined)
-    return remote.request('POST', '/v1/cluster/migration/plan', { mechanism, featureVersion: FEATURE_VERSION });
+  if (current === undefined) return outdatedNode(remote);
+  try {
+    return await remote.request('POST', '/v1/cluster/migration/plan', { mechanism, featureVersion: FEATURE_VERSION });
+  } catch (error) {
+    // The version is the only setting in the request that a node can find invalid.
+    if (isHyperSyncError(error) && error.code === codes.invalidConfiguration) return outdatedNode(remote);
+    throw error;
+  }
+}
+
+/** Returns the readiness of a cluster whose answering node does not know the newest feature version. */
+async function outdatedNode(remote: Remote): Promise<Readiness> {
   const { node } = await remote.request<{ readonly node: string }>('GET', '/v1/cluster');
-  const problem = 'runs a release without feature versions, and cannot check the other members';
+  const problem = `runs a release that does not support feature version ${FEATURE_VERSION}, and cannot check the other members`;
   return { problems: { [node]: problem }, reason: `Node "${node}" ${problem}` };
 }
 
 function readinessText(current: number, { problems, reason }: Readiness): string {
-  const head = `The cluster is at feature version ${current}. Version ${FEATURE_VERSION} keeps the state on disk, and adds revisions, transactions, leases and key watches.`;
+  const additions = [...ADDITIONS].flatMap(([version, what]) =>
+    version > current ? `Version ${version} ${what}.` : [],
+  );
+  const head = [`The cluster is at feature version ${current}.`, ...additions].join('\n');
   if (reason === null)
     return `${head}\nEvery member is ready. ${CONSEQUENCE}\nTo raise it, run: hypersync feature-version raise --yes`;
   const members = Object.entries(problems).map(([id, why]) => plain(`  node "${id}" ${why}`));

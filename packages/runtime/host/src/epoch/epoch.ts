@@ -54,7 +54,7 @@ export interface Epoch {
 }
 
 /** The newest feature version that this runtime supports. New clusters start with it. */
-export const FEATURE_VERSION = 2;
+export const FEATURE_VERSION = 3;
 
 /**
  * The state that an epoch takes over from its predecessor.
@@ -132,7 +132,7 @@ export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
     );
   if (featureVersion === undefined && isEpoch(value) && value.store === undefined && value.governance === undefined)
     return value;
-  if (featureVersion === FEATURE_VERSION && isEpoch(epoch) && hasValidFeatures(epoch))
+  if (isCount(featureVersion) && featureVersion >= 2 && isEpoch(epoch) && hasValidFeatures(epoch))
     return { ...(epoch as Epoch), featureVersion };
   throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid epoch record.`);
 }

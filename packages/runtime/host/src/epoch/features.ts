@@ -5,6 +5,8 @@
  * 1. The state is in memory, and snapshots pass through the mechanism.
  * 2. The state is on disk, in checkpoints. The built-in store has revisions, transactions, leases and key watches.
  *    A log entry can hold several writes.
+ * 3. The deduplication table keeps an operation when it drops its result. Leases keep their remaining time across
+ *    restarts, and disk space returns without further writes.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';
@@ -17,6 +19,14 @@ export const featureVersionOf = (epoch: Pick<Epoch, 'featureVersion'>): number =
 export const hasCheckpoints = (epoch: Pick<Epoch, 'featureVersion'>): boolean => featureVersionOf(epoch) >= 2;
 
 export const hasPackedEntries = (epoch: Pick<Epoch, 'featureVersion'>): boolean => featureVersionOf(epoch) >= 2;
+
+/**
+ * Returns the newest feature version that this runtime and another one both support. Every runtime that reports its
+ * version supports feature version 2.
+ */
+export function commonFeatureVersion(ownRuntime: string, otherRuntime: string): number {
+  return otherRuntime !== ownRuntime && otherRuntime.startsWith('0.2.') ? 2 : FEATURE_VERSION;
+}
 
 /**
  * Returns the fields with which an epoch record changes the feature version or the store's settings. A cluster that is

@@ -458,9 +458,9 @@ export class Migration {
 /** Returns an error's message without its final period, to be embedded in a longer sentence. */
 const asClause = ({ message }: Error): string => message.replace(/\.$/, '');
 
-/** Rewords the answer of release 0.1.0 to an epoch record with a feature version. */
+/** Rewords the answer of an older release to an epoch record with a feature version that it does not know. */
 function explained(answer: string, to: Epoch): string {
-  return hasCheckpoints(to) && answer.includes('describes no epoch')
+  return hasCheckpoints(to) && /describes no epoch|but this runtime supports only up to/.test(answer)
     ? `runs a release that does not support feature version ${featureVersionOf(to)}`
     : answer;
 }

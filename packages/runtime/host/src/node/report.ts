@@ -1,7 +1,6 @@
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import { FEATURE_VERSION } from '../epoch/epoch.ts';
-import { featureVersionOf } from '../epoch/features.ts';
+import { commonFeatureVersion, featureVersionOf } from '../epoch/features.ts';
 import type { Health, MemberHealth } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
@@ -76,13 +75,18 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     health,
     migrationTarget: node.migrationTarget,
     featureVersion: featureVersionOf(epoch),
-    availableFeatureVersion: health.members.every(isUpgraded) ? FEATURE_VERSION : featureVersionOf(epoch),
+    availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node.id, health)),
     state,
   };
 }
 
-/** Runtimes report their versions since the release that introduced feature version 2. */
-const isUpgraded = ({ state, versions }: MemberHealth): boolean => state === 'up' && versions !== null;
+/** Returns the highest feature version that every member is known to support. Release 0.1.0 reports no versions. */
+function supportedByAll(self: NodeId, { members }: Health): number {
+  const ownRuntime = members.find(({ id }) => id === self)?.versions?.runtime ?? '';
+  const supportedBy = ({ state, versions }: MemberHealth): number =>
+    state === 'up' && versions !== null ? commonFeatureVersion(ownRuntime, versions.runtime) : 1;
+  return Math.min(...members.map(supportedBy));
+}
 
 function withCondition(peer: PeerState, { state, problem }: MemberHealth): PeerState {
   return state === 'up' ? peer : { ...peer, connected: false, problem };
