@@ -1,132 +1,175 @@
+import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import type { BlobStore } from '../checkpoint/blob-store.ts';
+import { damagedIndex } from '../checkpoint/damage.ts';
 import { endOfTurn } from '../primitives/time.ts';
 import { IndexFile } from './index-file.ts';
-import { Memtable, merged, type Bounds, type IndexEntry } from './memtable.ts';
-import { versionOf, type Key, type Version } from './record.ts';
+import { isInUse, type IndexProgress, type Obsolete } from './index-root.ts';
+import type { Change } from './index-tree.ts';
+import { mayExistAt, Memtable, merged, type Bounds, type IndexEntry, type Selection } from './memtable.ts';
+import { DELETED, SEGMENT_SPAN, versionOf, type Key, type Version } from './record.ts';
 import type { Segment, SegmentLog } from './segment-log.ts';
 import type { Geometry } from './settings.ts';
 
-/** Rows written per turn of the event loop, which takes about 10 ms. */
-const SLICE_ROWS = 2048;
+/** Entries written or removed per turn of the event loop. That takes about 20 ms if each is in another block. */
+const SLICE_ENTRIES = 1024;
 /**
  * Entries go to the file in sorted batches. A batch ends after this many segments, or at half as many keys as they can
- * hold. Random keys touch most pages of the file, so writing each segment by itself would saturate the disk.
+ * hold. Random keys touch most blocks of the file, so writing each segment by itself would saturate the disk.
  */
 const BATCH_SEGMENTS = 16;
-
-/** The entries of consecutive segments. */
-interface Batch {
-  readonly table: Memtable;
-  readonly first: number;
-  last: Segment;
-}
-
-/** The entries that the index no longer needs. */
-export interface Obsolete {
-  /** Keys deleted before this revision. */
-  readonly deletedBefore: number;
-  /** The key spaces in use, in ascending order. */
-  readonly spaces: readonly number[];
-}
+/** The removal of obsolete entries gives way to a batch after this many slices, which is twice what a batch adds. */
+const REMOVAL_SLICES = 128;
 
 /**
  * Maps each key to its latest record, which may be a delete. Recent entries are in memory, and move to the index file
  * some time after their segment has become part of a durable checkpoint. The index is local: nothing replicated may
  * depend on whether it still has an obsolete entry.
+ *
+ * Whatever happens to the file, a lookup gives the right answer or throws. The first finding of damage is reported to
+ * the blob store and deletes the file. From then on every lookup throws, and the state must be opened again.
  */
 export class KeyIndex {
-  readonly #onBackgroundWriteFailed = backgroundErrorHandler('Updating the key index');
-  readonly #path: string;
+  readonly #warn = backgroundErrorHandler('Updating the key index');
+  readonly #blobs: BlobStore;
   readonly #batchEntries: number;
+  readonly #currentObsolete: () => Obsolete;
+  readonly #memtables = new Map<number, Memtable>();
   /** Null if no entry has been written yet. */
   #file: IndexFile | null = null;
-  #active = new Memtable();
-  /** The tables of sealed segments that are not durable yet, newest first. */
-  #frozen: readonly { readonly table: Memtable; readonly segment: Segment }[] = [];
-  /** The batch that is being filled, and the one before it while that is being written. */
-  #filling: Batch | null = null;
-  #writing: Batch | null = null;
+  /** The sealed segments that are not obsolete, oldest first. */
+  #segments: Segment[] = [];
+  /** The page checksums that the file does not have yet. */
+  readonly #unwrittenChecksums = new Map<Segment, Buffer>();
+  /** The last segment of the latest durable checkpoint, and what that checkpoint no longer needs. */
+  #durable: { readonly last: Segment; readonly obsolete: Obsolete } | null = null;
+  /** The number of the last segment in the latest batch, and the keys that the memtables have gained since. */
+  #batched = 0;
+  #added = 0;
   #background: Promise<void> = Promise.resolve();
+  #isBatchWaiting = false;
+  #isRemovalQueued = false;
+  #damage: HyperSyncError | null = null;
   #isClosed = false;
 
-  constructor(path: string, { records }: Geometry) {
-    this.#path = path;
+  /** @param currentObsolete Returns what the state no longer needs. */
+  constructor(blobs: BlobStore, { records }: Geometry, currentObsolete: () => Obsolete) {
+    this.#blobs = blobs;
     this.#batchEntries = (BATCH_SEGMENTS / 2) * records;
+    this.#currentObsolete = currentObsolete;
   }
 
   get(space: number, key: Key): Version | undefined {
-    let found = this.#active.get(space, key);
-    for (let i = 0; found === undefined && i < this.#frozen.length; i++) found = this.#frozen[i]!.table.get(space, key);
-    return (
-      found ??
-      this.#filling?.table.get(space, key) ??
-      this.#writing?.table.get(space, key) ??
-      this.#file?.get(space, key)
-    );
+    this.#checkUsable();
+    return this.#memtables.get(space)?.get(key) ?? this.#file?.get(space, key);
   }
 
   set(key: Key, version: Version): void {
-    this.#active.set(key, version);
+    const { space, size, locator } = version;
+    const stored = size === DELETED ? this.#file?.get(space, key) : undefined;
+    let memtable = this.#memtables.get(space);
+    if (memtable === undefined) this.#memtables.set(space, (memtable = new Memtable()));
+    const hides = stored !== undefined && stored.size !== DELETED;
+    if (memtable.set(key, version, hides, Math.floor(locator / SEGMENT_SPAN) * SEGMENT_SPAN)) this.#added++;
   }
 
-  /** Yields entries in key order. The index must not change until the scan has ended. */
-  scan(space: number, bounds: Bounds): Generator<IndexEntry> {
-    return merged(this.#sources.map((source) => source.scan(space, bounds)));
+  /**
+   * Yields the latest versions in key order, except for deletes up to a revision. It skips runs of those without reading
+   * them. The index must not change until the scan has ended.
+   */
+  *scan(space: number, bounds: Bounds, revision = Number.POSITIVE_INFINITY): Generator<IndexEntry> {
+    this.#checkUsable();
+    const memtable = this.#memtables.get(space) ?? EMPTY_MEMTABLE;
+    const recent = memtable.scan(bounds, revision);
+    if (this.#file === null) return yield* recent;
+    const stored = this.#file.scan(
+      space,
+      bounds,
+      ({ live, newestDelete }, range) => newestDelete > revision || !memtable.hidesAll(range, live),
+    );
+    for (const entry of merged(recent, stored))
+      if (mayExistAt(entry[1], revision) && mayExistAt(memtable.get(entry[0]) ?? entry[1], revision)) yield entry;
   }
 
   /** Returns a superset of the keys that have this lease, sorted. */
   leased(lease: number): Key[] {
-    return [...new Set(this.#sources.flatMap((source) => [...source.leased(lease)]))].sort();
+    this.#checkUsable();
+    const keys = new Set(this.#file?.leased(lease));
+    for (const memtable of this.#memtables.values()) for (const key of memtable.leased(lease)) keys.add(key);
+    return [...keys].sort();
+  }
+
+  /** Returns the page checksums of a segment, if the file has them. */
+  checksumsOf(segment: Segment): Buffer | undefined {
+    this.#checkUsable();
+    return this.#file?.checksumsOf(segment);
   }
 
   /** Call when a segment has been sealed. */
-  freeze(segment: Segment): void {
-    this.#frozen = [{ table: this.#active, segment }, ...this.#frozen];
-    this.#active = new Memtable();
+  addSegment(segment: Segment, checksums: Buffer): void {
+    this.#segments.push(segment);
+    this.#unwrittenChecksums.set(segment, checksums);
   }
 
   /**
    * Call when the segments up to a number are durable. A full batch is written in the background; only the next one
-   * waits for it. Calls must not overlap.
+   * waits for it. Obsolete entries are removed in the background too, without further calls. Calls must not overlap.
    */
   async flush(upTo: number, obsolete: Obsolete): Promise<void> {
-    for (const { table, segment } of this.#frozen.filter((one) => one.segment.number <= upTo).reverse()) {
-      const batch = this.#extend(segment);
-      for (const [key, version] of table.unsorted()) batch.table.set(key, version);
-      this.#frozen = this.#frozen.slice(0, -1);
-    }
-    const batch = this.#filling;
-    if (batch === null) return;
-    if (this.#file === null) return this.#writeFirst(batch);
-    if (batch.table.size < this.#batchEntries && batch.last.number - batch.first + 1 < BATCH_SEGMENTS) return;
-    await this.#background;
-    // A batch that is still there has failed. This time its error reaches the caller.
-    if (this.#writing !== null) await this.#write(this.#writing);
-    [this.#writing, this.#filling] = [batch, null];
-    this.#background = this.#write(batch)
-      .then(() => this.#remove(obsolete))
-      .catch(this.#onBackgroundWriteFailed);
+    if (this.#damage !== null) throw this.#damage;
+    const last = this.#segments.findLast(({ number }) => number <= upTo);
+    if (last === undefined || this.#isClosed) return;
+    this.#markDurable(last, obsolete);
+    // The first batch is written whatever its size, so that a file which SQLite cannot use is noticed early.
+    if (this.#file === null) await this.#writeBatchNow(last);
+    else if (this.#added >= this.#batchEntries || last.number - this.#batched >= BATCH_SEGMENTS)
+      return this.#startBatch(last);
+    this.#queueRemoval();
   }
 
   /**
-   * Opens the file and adds the segments that it lacks. It starts over if the file is unreadable, belongs to another
-   * history, or has missed segments that no longer exist.
+   * Opens the file and adds the segments that it lacks. It starts over if the file is damaged, belongs to another
+   * history, has missed segments that no longer exist, or has dropped entries that this state needs.
    */
   async open(log: SegmentLog): Promise<void> {
-    if (log.segments.length === 0) return;
+    const last = log.segments.at(-1);
+    if (last === undefined) return;
     try {
       await this.#catchUp(log);
     } catch (thrown) {
-      if (this.#file?.isDamaged !== true) throw thrown;
+      if (this.#damage === null) throw thrown;
       await this.#closeFile();
-      await this.#catchUp(log);
+      this.#damage = null;
+      await this.#catchUp(log, false);
     }
+    await this.flush(last.number, this.#currentObsolete());
+  }
+
+  /**
+   * Verifies the file as it is on disk, a small part in each step, and yields the number of bytes that the step read.
+   * The index may change between steps. The scrub ends early if the index is closed.
+   *
+   * @throws HS-2024 if the file is damaged.
+   */
+  *scrub(): Generator<number> {
+    const steps = this.#file?.scrub(() => this.#segments);
+    while (!this.#isClosed) {
+      this.#checkUsable();
+      const step = steps?.next();
+      if (step === undefined || step.done === true) return;
+      yield step.value;
+    }
+  }
+
+  /** Resolves when the background work that has been started so far has ended. */
+  idle(): Promise<void> {
+    return this.#background;
   }
 
   /** Abandons a write in progress, which the next `open` repeats. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#background;
+    await this.idle();
     await this.#closeFile();
   }
 
@@ -136,79 +179,162 @@ export class KeyIndex {
     await file?.close();
   }
 
-  get #sources(): readonly (Memtable | IndexFile)[] {
-    const older = [this.#filling?.table, this.#writing?.table, this.#file].filter((source) => source != null);
-    return [this.#active, ...this.#frozen.map(({ table }) => table), ...older];
+  #checkUsable(): void {
+    if (this.#damage !== null) throw this.#damage;
+    if (this.#isClosed) throw new HyperSyncError(codes.nodeNotRunning, 'The key index has been closed.');
   }
 
-  /** The first batch is written whatever its size, so that a file which SQLite cannot use is noticed early. */
-  async #writeFirst(batch: Batch): Promise<void> {
-    await this.#write(batch);
-    this.#filling = null;
-  }
-
-  #extend(segment: Segment): Batch {
-    this.#filling ??= { table: new Memtable(), first: segment.number, last: segment };
-    this.#filling.last = segment;
-    return this.#filling;
-  }
-
-  async #catchUp(log: SegmentLog): Promise<void> {
-    const through = await this.#resume(log);
-    this.#filling = null;
-    for (const segment of log.segments.filter(({ number }) => number > through)) {
-      const batch = this.#extend(segment);
-      for (const record of log.records(segment.number)) batch.table.set(record.key, versionOf(record, record.locator));
-      await endOfTurn();
-      if (batch.table.size < 2 * this.#batchEntries) continue;
-      await this.#write(batch);
-      this.#filling = null;
-    }
-    if (this.#file === null && this.#filling !== null) await this.#writeFirst(this.#filling);
-  }
-
-  /** Returns the number of the last segment that need not be indexed. */
-  async #resume(log: SegmentLog): Promise<number> {
-    const beforeFirst = log.segments[0]!.number - 1;
+  /** Deletes the file at once, so that even a restart does not open it again. */
+  readonly #damaged = (what: string): HyperSyncError => {
+    if (this.#damage !== null) return this.#damage;
     try {
-      this.#file = new IndexFile(this.#path);
-      const { progress } = this.#file;
-      if (progress !== null && progress.through >= beforeFirst && log.segment(progress.upTo)?.hash === progress.hash)
-        return progress.through;
-    } catch {
-      // The file is rebuilt. If the disk is at fault, that reports the error.
+      IndexFile.remove(this.#blobs.indexFile);
+    } catch (thrown) {
+      this.#warn(thrown);
     }
-    await this.#closeFile();
-    return beforeFirst;
+    return (this.#damage = damagedIndex(this.#blobs, what));
+  };
+
+  /** Damage has been reported already. */
+  readonly #onBackgroundWriteFailed = (thrown: unknown): void => {
+    if (thrown !== this.#damage) this.#warn(thrown);
+  };
+
+  #markDurable(last: Segment, obsolete: Obsolete): void {
+    const { firstSegment } = obsolete;
+    this.#durable = { last, obsolete };
+    this.#segments = this.#segments.filter(({ number }) => number >= firstSegment);
+    for (const segment of this.#unwrittenChecksums.keys())
+      if (segment.number < firstSegment) this.#unwrittenChecksums.delete(segment);
+    for (const space of this.#memtables.keys()) if (!isInUse(obsolete, space)) this.#memtables.delete(space);
   }
 
-  async #write({ table, first, last: { number, hash } }: Batch): Promise<void> {
-    if (this.#file === null) IndexFile.remove(this.#path);
-    const file = (this.#file ??= new IndexFile(this.#path));
-    const entries = [...table.entries()];
-    // An interrupted rebuild may have written entries of even later segments.
-    const known = file.progress;
-    const reach =
-      known !== null && known.upTo > number ? { upTo: known.upTo, hash: known.hash } : { upTo: number, hash };
-    for (let at = 0; at < entries.length; at += SLICE_ROWS) {
+  async #catchUp(log: SegmentLog, mayResume = true): Promise<void> {
+    const obsolete = this.#currentObsolete();
+    if (mayResume) await this.#resume(log, obsolete);
+    const through = this.#file?.progress.through ?? 0;
+    this.#memtables.clear();
+    this.#segments = log.segments.filter(({ number }) => number <= through);
+    this.#batched = through;
+    this.#added = 0;
+    this.#markDurable(log.segments.at(-1)!, obsolete);
+    for (const segment of log.segments.filter(({ number }) => number > through)) {
+      for (const record of log.records(segment.number))
+        if (isInUse(obsolete, record.space)) this.set(record.key, versionOf(record, record.locator));
+      this.addSegment(segment, log.computeChecksums(segment));
       await endOfTurn();
-      if (this.#isClosed) return;
-      const isLast = at + SLICE_ROWS >= entries.length;
-      file.write(entries.slice(at, at + SLICE_ROWS), { ...reach, through: isLast ? number : first - 1 });
+      if (this.#added >= 2 * this.#batchEntries) await this.#writeBatchNow(segment);
+      this.#checkUsable();
     }
-    this.#writing = null;
+  }
+
+  /** Opens the file if it can be continued. */
+  async #resume(log: SegmentLog, obsolete: Obsolete): Promise<void> {
+    this.#file = await IndexFile.open(this.#blobs.indexFile, this.#damaged).catch((thrown: unknown) => {
+      if (this.#damage !== null) throw thrown;
+      // The file is rebuilt. If the disk is at fault, that reports the error.
+      return null;
+    });
+    if (this.#file === null) return;
+    const { through, upTo, hash } = this.#file.progress;
+    const isOfThisLog = through >= obsolete.firstSegment - 1 && log.segment(upTo)?.hash === hash;
+    if (!isOfThisLog || !this.#file.retains(obsolete) || this.#isClosed) await this.#closeFile();
+  }
+
+  async #startBatch(last: Segment): Promise<void> {
+    this.#isBatchWaiting = true;
+    await this.#background;
+    this.#isBatchWaiting = false;
+    // If the previous batch has failed, the error reaches the caller this time.
+    if ((this.#file?.progress.through ?? 0) < this.#batched) await this.#writeBatchNow(last);
+    else this.#background = this.#writeBatch(last).catch(this.#onBackgroundWriteFailed);
+    this.#queueRemoval(true);
+  }
+
+  /** Writes a batch for a caller who waits for it and receives its error. `close` waits for it as well. */
+  async #writeBatchNow(last: Segment): Promise<void> {
+    const batch = this.#writeBatch(last);
+    this.#background = batch.catch(() => {});
+    await batch;
+  }
+
+  /** Moves all entries up to the end of a durable segment to the file. */
+  async #writeBatch(last: Segment): Promise<void> {
+    if (!(await this.#nextSlice())) return;
+    this.#batched = last.number;
+    this.#added = 0;
+    const file = (this.#file ??= IndexFile.create(this.#blobs.indexFile, this.#obsolete, this.#damaged));
+    if (!(await this.#moveEntries(file, { before: (last.number + 1) * SEGMENT_SPAN }))) return;
+    const checksums = [...this.#unwrittenChecksums].filter(([{ number }]) => number <= last.number);
+    file.write({ obsolete: this.#obsolete, progress: this.#progress(last.number), checksums });
+    for (const [segment] of checksums) this.#unwrittenChecksums.delete(segment);
     await file.checkpoint();
   }
 
-  /** Removes a bounded number of obsolete entries, about twice as many as a batch adds. */
-  async #remove({ deletedBefore, spaces }: Obsolete): Promise<void> {
+  /** Returns false if the index was closed first. */
+  async #moveEntries(file: IndexFile, selection: Selection): Promise<boolean> {
+    for (const [space, memtable] of this.#memtables) {
+      const write = (entries: readonly IndexEntry[]): void => {
+        const obsolete = this.#obsolete;
+        const changes = entries.map((entry): Change => {
+          const [key, { size, modRevision }] = entry;
+          return size === DELETED && modRevision < obsolete.deletedBefore ? [key, null] : entry;
+        });
+        file.write({ obsolete, progress: this.#progress(file.progress.through), entries: { space, changes } });
+      };
+      for (let from: Key | null = ''; from !== null && this.#memtables.has(space);) {
+        from = memtable.moveOut(from, SLICE_ENTRIES, selection, write);
+        if (!(await this.#nextSlice())) return false;
+      }
+    }
+    return true;
+  }
+
+  /** @param followsBatch Whether a batch is being written, which may add obsolete entries. */
+  #queueRemoval(followsBatch = false): void {
+    if (this.#isRemovalQueued || !(followsBatch || this.#hasObsolete)) return;
+    this.#isRemovalQueued = true;
+    this.#background = this.#background.then(() => this.#removeObsolete()).catch(this.#onBackgroundWriteFailed);
+  }
+
+  get #hasObsolete(): boolean {
+    const obsolete = this.#obsolete;
+    const isInMemory = this.#memtables.values().some((memtable) => memtable.hasDeleteBefore(obsolete.deletedBefore));
+    return isInMemory || this.#file?.hasObsolete(obsolete) === true;
+  }
+
+  /** Compacted deletes that are still in memory do not wait for their batch, which may never fill. */
+  async #removeObsolete(): Promise<void> {
+    this.#isRemovalQueued = false;
     const file = this.#file;
-    if (file === null) return;
-    const removals = [
-      () => file.removeDeleted(deletedBefore, SLICE_ROWS),
-      ...spaces.map((space, i) => () => file.removeSpaces((spaces[i - 1] ?? -1) + 1, space, SLICE_ROWS)),
-    ];
-    for (const remove of removals)
-      for (let slice = 0; slice < 64 && !this.#isClosed && remove() === SLICE_ROWS; slice++) await endOfTurn();
+    if (file === null || !this.#hasObsolete || !(await this.#nextSlice())) return;
+    const { last, obsolete } = this.#durable!;
+    const selection = { before: (last.number + 1) * SEGMENT_SPAN, deletedBefore: obsolete.deletedBefore };
+    if (!(await this.#moveEntries(file, selection))) return;
+    for (let slice = 0; file.hasObsolete(this.#obsolete); slice++) {
+      if (this.#isBatchWaiting && slice >= REMOVAL_SLICES) break;
+      file.removeObsolete(this.#obsolete, SLICE_ENTRIES);
+      if (!(await this.#nextSlice())) return;
+    }
+    await file.checkpoint();
+  }
+
+  /** Lets other work run. Returns false if the index has been closed. */
+  async #nextSlice(): Promise<boolean> {
+    await endOfTurn();
+    if (this.#damage !== null) throw this.#damage;
+    return !this.#isClosed;
+  }
+
+  get #obsolete(): Obsolete {
+    return this.#durable!.obsolete;
+  }
+
+  /** Ties the file to the latest durable segment, which covers whatever has been written or removed. */
+  #progress(through: number): IndexProgress {
+    const { number, hash } = this.#durable!.last;
+    return { through, upTo: number, hash };
   }
 }
+
+const EMPTY_MEMTABLE = new Memtable();

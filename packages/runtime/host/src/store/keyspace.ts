@@ -1,12 +1,14 @@
 import type { KeyEntry, KeyRange } from '@hypersync/kv-model';
 import type { BlobStore } from '../checkpoint/blob-store.ts';
-import { KeyIndex, type Obsolete } from './key-index.ts';
+import type { Obsolete } from './index-root.ts';
+import { KeyIndex } from './key-index.ts';
 import { merged, type Bounds, type IndexEntry } from './memtable.ts';
-import { bytesOfKey, DELETED, keyOf, versionOf } from './record.ts';
+import { bytesOfKey, DELETED, keyOf, SEGMENT_SPAN, versionOf } from './record.ts';
 import type { Key, Locator, LogRecord, NewRecord, Version } from './record.ts';
 import { Refusal } from './refusal.ts';
 import { SegmentLog } from './segment-log.ts';
 import { KEY_OVERHEAD, type Geometry } from './settings.ts';
+import { ShadowedRanges } from './shadowed-ranges.ts';
 
 /** The number and the quota size of some keys. */
 export interface Usage {
@@ -71,6 +73,9 @@ export function count(usage: Usage, sign: 1 | -1, key: Key, version: Pick<Versio
  */
 const MAX_FILL = 1.25;
 
+/** A scan remembers a run of deleted keys in the former space if it has at least this many. */
+const MIN_SHADOWED_KEYS = 16;
+
 const NO_VALUE = new Uint8Array();
 
 /** The keys with their history, on a log and an index. It checks no limits; its callers do. */
@@ -82,10 +87,11 @@ export class Keyspace {
   onChange: (key: Key, locator: Locator, revision: number) => void = () => {};
   /** Whether a segment has been sealed since the last checkpoint. */
   hasSealed = false;
+  #shadowed = new ShadowedRanges(0);
 
   constructor(blobs: BlobStore, geometry: Geometry, state: KeyspaceState) {
-    this.log = new SegmentLog(blobs, geometry);
-    this.index = new KeyIndex(blobs.indexFile, geometry);
+    this.index = new KeyIndex(blobs, geometry, () => this.obsolete);
+    this.log = new SegmentLog(blobs, geometry, (segment) => this.index.checksumsOf(segment));
     this.state = state;
   }
 
@@ -108,8 +114,9 @@ export class Keyspace {
       ...(staged === null ? [] : [staged.space.id]),
       nextSpace,
     ];
+    const firstSegment = this.log.segments[0]?.number ?? Math.floor(this.log.end / SEGMENT_SPAN);
     // During a merge, a deleted key must go on hiding its namesake in the former space.
-    return { deletedBefore: isMerging ? 0 : compactRevision, spaces };
+    return { deletedBefore: isMerging ? 0 : compactRevision, compactRevision, spaces, firstSegment };
   }
 
   /** Returns the current version of a key, if it exists. */
@@ -120,7 +127,7 @@ export class Keyspace {
 
   /** Yields the keys that exist, or existed at an available revision, in order. Nothing may be written meanwhile. */
   *scan(bounds: Bounds, revision = Number.POSITIVE_INFINITY): Generator<IndexEntry> {
-    for (const [key, latest] of this.#scanLatest(bounds)) {
+    for (const [key, latest] of this.#scanLatest(bounds, revision)) {
       let version: (Version & { readonly previous?: Locator }) | null = latest;
       if (version.modRevision > revision) version = this.recordAt(version.locator);
       while (version !== null && version.modRevision > revision) version = this.recordAt(version.previous!);
@@ -186,7 +193,7 @@ export class Keyspace {
   seal(): void {
     const segment = this.log.seal(this.state.revision);
     if (segment === null) return;
-    this.index.freeze(segment);
+    this.index.addSegment(segment, this.log.computeChecksums(segment));
     this.hasSealed = true;
   }
 
@@ -197,17 +204,43 @@ export class Keyspace {
     return found === undefined ? undefined : this.#dated(found);
   }
 
-  *#scanLatest({ from, to }: Bounds): Generator<IndexEntry> {
+  /** Yields the latest versions. It may leave out deletes up to the revision. */
+  *#scanLatest(bounds: Bounds, revision: number): Generator<IndexEntry> {
+    const { from, to } = bounds;
     if (to === `${from}\0`) {
       const only = this.#latest(from);
       if (only !== undefined) yield [from, only];
       return;
     }
-    const { active, former, mergeCursor } = this.state;
-    const scans = [this.index.scan(active.id, { from, to })];
-    if (mergeCursor !== null)
-      scans.push(this.index.scan(former.id, { from: from > mergeCursor ? from : mergeCursor, to }));
-    for (const [key, version] of scans.length === 1 ? scans[0]! : merged(scans)) yield [key, this.#dated(version)];
+    const { active, mergeCursor } = this.state;
+    const own = this.index.scan(active.id, bounds, revision);
+    const entries =
+      mergeCursor === null ? own : this.#withFormer(own, { from: from > mergeCursor ? from : mergeCursor, to });
+    for (const entry of entries) yield entry[1].modRevision === 0 ? [entry[0], this.#dated(entry[1])] : entry;
+  }
+
+  /**
+   * Adds the keys that show through from the former space to a scan of the active one. Those that have been deleted
+   * since the restore are read only by the first scan that meets them.
+   */
+  *#withFormer(own: Generator<IndexEntry>, bounds: Bounds): Generator<IndexEntry> {
+    const { active, former } = this.state;
+    if (this.#shadowed.space !== former.id) this.#shadowed = new ShadowedRanges(former.id);
+    const inherited = this.#shadowed.gaps(bounds).flatMap((gap) => this.index.scan(former.id, gap));
+    let runStart = bounds.from;
+    let runLength = 0;
+    for (const entry of merged(own, inherited)) {
+      const [key, { space }] = entry;
+      if (space === former.id && this.index.get(active.id, key) !== undefined) {
+        runLength++;
+        continue;
+      }
+      if (runLength >= MIN_SHADOWED_KEYS) this.#shadowed.add({ from: runStart, to: key });
+      if (key >= bounds.from) runStart = `${key}\0`;
+      runLength = 0;
+      yield entry;
+    }
+    if (runLength >= MIN_SHADOWED_KEYS) this.#shadowed.add({ from: runStart, to: bounds.to });
   }
 
   /** Fills in the revisions of a restored key, which were not known yet when its record was written. */

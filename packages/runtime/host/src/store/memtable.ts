@@ -1,4 +1,4 @@
-import type { Key, Version } from './record.ts';
+import { DELETED, type Key, type Locator, type Version } from './record.ts';
 
 export type IndexEntry = readonly [Key, Version];
 
@@ -10,92 +10,264 @@ export interface Bounds {
 
 export const isWithin = ({ from, to }: Bounds, key: Key): boolean => key >= from && (to === null || key < to);
 
-/** The latest versions of the keys in one key space. It sorts the keys only when they are scanned. */
-class SortedVersions {
-  readonly versions = new Map<Key, Version>();
-  #sorted: Key[] = [];
-  #added: Key[] = [];
+/** Whether a key whose latest version is this one may have existed at a revision. */
+export const mayExistAt = ({ size, modRevision }: Version, revision: number): boolean =>
+  size !== DELETED || modRevision > revision;
 
-  set(key: Key, version: Version): void {
-    const { size } = this.versions;
-    if (this.versions.set(key, version).size > size) this.#added.push(key);
+/** A chunk is split when it reaches this size, which bounds the cost of an insertion. */
+const CHUNK_ENTRIES = 256;
+
+/** An earlier version of a key, which may become durable before the later ones. */
+interface Earlier {
+  readonly version: Version;
+  earlier: Earlier | null;
+}
+
+interface Entry {
+  readonly key: Key;
+  version: Version;
+  /** The last version in each earlier segment, newest first. */
+  earlier: Earlier | null;
+  /** Whether this is the delete of a key that exists according to the index file. */
+  hides: boolean;
+}
+
+/** Consecutive entries, with a summary that lets a scan skip them. */
+class Chunk {
+  readonly entries: Entry[];
+  live = 0;
+  hiding = 0;
+  /** Bounds on the revisions of its deletes. They stay as they are when a delete is overwritten. */
+  oldestDelete = Number.POSITIVE_INFINITY;
+  newestDelete = 0;
+
+  constructor(entries: Entry[]) {
+    this.entries = entries;
+    for (const entry of entries) this.count(entry, 1);
   }
 
-  get keys(): readonly Key[] {
-    if (this.#added.length > 32) this.#sorted = [...this.#sorted, ...this.#added].sort();
-    else for (const key of this.#added) this.#sorted.splice(lowerBound(this.#sorted, key), 0, key);
-    this.#added = [];
-    return this.#sorted;
+  count({ version, hides }: Entry, sign: 1 | -1): void {
+    if (version.size !== DELETED) {
+      this.live += sign;
+      return;
+    }
+    if (hides) this.hiding += sign;
+    this.oldestDelete = Math.min(this.oldestDelete, version.modRevision);
+    this.newestDelete = Math.max(this.newestDelete, version.modRevision);
+  }
+
+  /** Returns the index of the first entry whose key is not less than this one. */
+  lowerBound(key: Key): number {
+    const { entries } = this;
+    let low = 0;
+    let high = entries.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (entries[middle]!.key < key) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 }
 
-function lowerBound(keys: readonly Key[], key: Key): number {
-  let [low, high] = [0, keys.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (keys[middle]! < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+/** Which versions to move to the index file. */
+export interface Selection {
+  /** The latest version before this locator, for each key that has one. */
+  readonly before: Locator;
+  /** If set, only deletes before this revision. */
+  readonly deletedBefore?: number;
 }
 
-/** Index entries that have not been written to the index file yet. */
+/** The entries of one key space that have not been written to the index file yet. They are always sorted. */
 export class Memtable {
-  readonly #spaces = new Map<number, SortedVersions>();
+  readonly #entries = new Map<Key, Entry>();
+  /** There is always one. Only the first may be empty. */
+  readonly #chunks = [new Chunk([])];
+  /** The lowest key that belongs in each chunk. */
+  readonly #starts: Key[] = [''];
   readonly #leased = new Map<number, Set<Key>>();
+  #hiding = 0;
 
   get size(): number {
-    return this.#spaces.values().reduce((sum, { versions }) => sum + versions.size, 0);
+    return this.#entries.size;
   }
 
-  get(space: number, key: Key): Version | undefined {
-    return this.#spaces.get(space)?.versions.get(key);
+  get(key: Key): Version | undefined {
+    return this.#entries.get(key)?.version;
   }
 
-  set(key: Key, version: Version): void {
-    let space = this.#spaces.get(version.space);
-    if (space === undefined) this.#spaces.set(version.space, (space = new SortedVersions()));
-    space.set(key, version);
-    const { lease } = version;
-    if (lease !== 0) this.#leased.set(lease, (this.#leased.get(lease) ?? new Set<Key>()).add(key));
+  /**
+   * Returns whether the key is new.
+   *
+   * @param hides Whether this deletes a key that exists according to the index file.
+   * @param segmentStart The locator at which the version's segment starts.
+   */
+  set(key: Key, version: Version, hides: boolean, segmentStart: Locator): boolean {
+    const entry = this.#entries.get(key);
+    this.#moveLease(key, entry?.version.lease ?? 0, version.lease);
+    if (entry === undefined) {
+      this.#insert({ key, version, earlier: null, hides });
+      return true;
+    }
+    if (entry.version.locator < segmentStart) entry.earlier = { version: entry.version, earlier: entry.earlier };
+    // Overwriting a key that exists changes no summary, so it needs no search.
+    const chunk = entry.version.size === DELETED || version.size === DELETED ? this.#chunks[this.#chunkOf(key)] : null;
+    this.#hiding += Number(hides) - Number(entry.hides);
+    chunk?.count(entry, -1);
+    entry.version = version;
+    entry.hides = hides;
+    chunk?.count(entry, 1);
+    return false;
   }
 
-  /** Yields entries in key order. The table must not change until the scan has ended. */
-  *scan(space: number, bounds: Bounds): Generator<IndexEntry> {
-    const found = this.#spaces.get(space);
-    if (found === undefined) return;
-    const { keys, versions } = found;
-    for (let i = lowerBound(keys, bounds.from); i < keys.length && isWithin(bounds, keys[i]!); i++)
-      yield [keys[i]!, versions.get(keys[i]!)!];
+  /** Yields the keys that may have existed at a revision, in order. The table must not change meanwhile. */
+  *scan({ from, to }: Bounds, revision: number): Generator<IndexEntry> {
+    const first = this.#chunkOf(from);
+    const last = to === null ? this.#chunks.length - 1 : this.#chunkOf(to);
+    for (let at = first; at <= last; at++) {
+      const chunk = this.#chunks[at]!;
+      if (chunk.live === 0 && chunk.newestDelete <= revision) continue;
+      const end = at === last && to !== null ? chunk.lowerBound(to) : chunk.entries.length;
+      for (let index = at === first ? chunk.lowerBound(from) : 0; index < end; index++) {
+        const { key, version } = chunk.entries[index]!;
+        if (mayExistAt(version, revision)) yield [key, version];
+      }
+    }
   }
 
-  *unsorted(): Generator<IndexEntry> {
-    for (const { versions } of this.#spaces.values()) yield* versions;
+  /** Whether it has deleted all keys that exist in a range of the index file, given their number. */
+  hidesAll({ from, to }: Bounds, count: number): boolean {
+    if (count === 0 || count > this.#hiding) return count === 0;
+    const first = this.#chunkOf(from);
+    const last = to === null ? this.#chunks.length - 1 : this.#chunkOf(to);
+    let hidden = -this.#hidingBefore(first, from);
+    for (let at = first; at < last; at++) hidden += this.#chunks[at]!.hiding;
+    return hidden + (to === null ? this.#chunks[last]!.hiding : this.#hidingBefore(last, to)) === count;
   }
 
-  /** Yields all entries, in key order within each space. */
-  *entries(): Generator<IndexEntry> {
-    for (const space of this.#spaces.keys()) yield* this.scan(space, { from: '', to: null });
+  /** Whether it may have a delete from before this revision. */
+  hasDeleteBefore(revision: number): boolean {
+    return this.#chunks.some(({ oldestDelete }) => oldestDelete < revision);
   }
 
-  /** Returns the keys that have had this lease. */
+  /** Returns the keys whose latest version has this lease. */
   leased(lease: number): Iterable<Key> {
     return this.#leased.get(lease) ?? [];
   }
+
+  /**
+   * Passes the selected versions of about `limit` keys to `write`, in key order, and forgets them unless that throws.
+   * Returns the key at which to continue, or null at the end.
+   */
+  moveOut(from: Key, limit: number, selection: Selection, write: (entries: IndexEntry[]) => void): Key | null {
+    const { deletedBefore } = selection;
+    const chunks = this.#chunks;
+    const isRelevant = (chunk: Chunk): boolean => deletedBefore === undefined || chunk.oldestDelete < deletedBefore;
+    let first = this.#chunkOf(from);
+    while (first < chunks.length && !isRelevant(chunks[first]!)) first++;
+    if (first === chunks.length) return null;
+    const entries: Entry[] = [];
+    let end = first;
+    while (end < chunks.length && entries.length < limit) entries.push(...chunks[end++]!.entries);
+    const selected = entries.map((entry) => select(entry, selection));
+    const moved: IndexEntry[] = [];
+    for (const [i, version] of selected.entries()) if (version !== undefined) moved.push([entries[i]!.key, version]);
+    if (moved.length > 0) write(moved);
+    const next = this.#starts[end] ?? null;
+    const kept = entries.filter((entry, i) => this.#forget(entry, selected[i]));
+    this.#replaceChunks(first, end, kept);
+    return next;
+  }
+
+  /** Forgets a version that the file now has, and all earlier ones. Returns whether a later one remains. */
+  #forget(entry: Entry, written: Version | undefined): boolean {
+    if (written === undefined) return true;
+    if (written === entry.version) {
+      this.#entries.delete(entry.key);
+      this.#moveLease(entry.key, written.lease, 0);
+      return false;
+    }
+    let successor: Earlier = entry;
+    while (successor.earlier !== null && successor.earlier.version !== written) successor = successor.earlier;
+    successor.earlier = null;
+    entry.hides = entry.version.size === DELETED && written.size !== DELETED;
+    return true;
+  }
+
+  #insert(entry: Entry): void {
+    const at = this.#chunkOf(entry.key);
+    const chunk = this.#chunks[at]!;
+    this.#entries.set(entry.key, entry);
+    chunk.entries.splice(chunk.lowerBound(entry.key), 0, entry);
+    chunk.count(entry, 1);
+    if (entry.hides) this.#hiding++;
+    if (chunk.entries.length >= CHUNK_ENTRIES) this.#replaceChunks(at, at + 1, chunk.entries);
+  }
+
+  /** Replaces the chunks from `first` up to but excluding `end` with half-full ones that hold these entries. */
+  #replaceChunks(first: number, end: number, entries: readonly Entry[]): void {
+    const chunks: Chunk[] = [];
+    for (let at = 0; at < entries.length; at += CHUNK_ENTRIES / 2)
+      chunks.push(new Chunk(entries.slice(at, at + CHUNK_ENTRIES / 2)));
+    if (first === 0 && chunks.length === 0) chunks.push(new Chunk([]));
+    const starts = chunks.map((chunk, i) => (i === 0 ? this.#starts[first]! : chunk.entries[0]!.key));
+    this.#starts.splice(first, end - first, ...starts);
+    for (const { hiding } of this.#chunks.splice(first, end - first, ...chunks)) this.#hiding -= hiding;
+    for (const { hiding } of chunks) this.#hiding += hiding;
+  }
+
+  #chunkOf(key: Key): number {
+    const starts = this.#starts;
+    let low = 0;
+    let high = starts.length - 1;
+    while (low < high) {
+      const middle = (low + high + 1) >>> 1;
+      if (starts[middle]! <= key) low = middle;
+      else high = middle - 1;
+    }
+    return low;
+  }
+
+  /** Counts the entries of a chunk that come before a key and hide one of the file. */
+  #hidingBefore(at: number, key: Key): number {
+    const chunk = this.#chunks[at]!;
+    if (chunk.hiding === 0) return 0;
+    const end = chunk.lowerBound(key);
+    if (chunk.hiding === chunk.entries.length) return end;
+    let hiding = 0;
+    for (let index = 0; index < end; index++) if (chunk.entries[index]!.hides) hiding++;
+    return hiding;
+  }
+
+  #moveLease(key: Key, from: number, to: number): void {
+    if (from === to) return;
+    const keys = this.#leased.get(from);
+    if (keys?.delete(key) === true && keys.size === 0) this.#leased.delete(from);
+    if (to !== 0) this.#leased.set(to, (this.#leased.get(to) ?? new Set<Key>()).add(key));
+  }
 }
 
-/** Merges scans in key order. Where several have the same key, the first scan wins. */
-export function* merged(scans: readonly Iterator<IndexEntry, unknown>[]): Generator<IndexEntry> {
-  const advance = (scan: Iterator<IndexEntry, unknown>): IndexEntry | undefined => {
-    const next = scan.next();
-    return next.done === true ? undefined : next.value;
-  };
-  const heads = scans.map(advance);
-  for (;;) {
-    let least: IndexEntry | undefined;
-    for (const head of heads) if (head !== undefined && (least === undefined || head[0] < least[0])) least = head;
-    if (least === undefined) return;
-    yield least;
-    for (const [i, head] of heads.entries()) if (head?.[0] === least[0]) heads[i] = advance(scans[i]!);
+function select(entry: Entry, { before, deletedBefore }: Selection): Version | undefined {
+  let candidate: Earlier | null = entry;
+  while (candidate !== null && candidate.version.locator >= before) candidate = candidate.earlier;
+  const version = candidate?.version;
+  if (version === undefined || deletedBefore === undefined) return version;
+  return version.size === DELETED && version.modRevision < deletedBefore ? version : undefined;
+}
+
+/** Merges two scans in key order. Where both have the same key, the first wins. */
+export function* merged(
+  first: Iterator<IndexEntry, unknown>,
+  second: Iterator<IndexEntry, unknown>,
+): Generator<IndexEntry> {
+  let a = first.next();
+  let b = second.next();
+  while (a.done !== true) {
+    const key = a.value[0];
+    for (; b.done !== true && b.value[0] < key; b = second.next()) yield b.value;
+    yield a.value;
+    if (b.done !== true && b.value[0] === key) b = second.next();
+    a = first.next();
   }
+  for (; b.done !== true; b = second.next()) yield b.value;
 }

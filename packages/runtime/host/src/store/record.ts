@@ -106,13 +106,6 @@ export function writeRecord(bytes: Buffer, at: number, record: NewRecord): void 
   bytes.writeUInt32LE(crc32(bytes.subarray(at + 4, at + lengthOf(record))), at);
 }
 
-/** Whether a complete record with a matching checksum is at `at`. */
-export function isIntact(bytes: Buffer, at: number): boolean {
-  if (at + HEADER_BYTES > bytes.length) return false;
-  const end = at + lengthAt(bytes, at);
-  return end <= bytes.length && crc32(bytes.subarray(at + 4, end)) === bytes.readUInt32LE(at);
-}
-
 export function readRecord(bytes: Buffer, at: number, locator: Locator): LogRecord {
   const length = lengthAt(bytes, at);
   const valueAt = at + HEADER_BYTES + bytes.readUInt16LE(at + 8);

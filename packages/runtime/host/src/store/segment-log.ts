@@ -1,8 +1,9 @@
+import { crc32 } from 'node:zlib';
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
 import { readVerified, refOf, type BlobRef, type BlobStore } from '../checkpoint/blob-store.ts';
 import { damagedBlob } from '../checkpoint/damage.ts';
 import type { WriteBlob } from '../checkpoint/persistence.ts';
-import { HEADER_BYTES, isIntact, lengthAt, lengthOf, readRecord, SEGMENT_SPAN, writeRecord } from './record.ts';
+import { HEADER_BYTES, lengthAt, lengthOf, readRecord, SEGMENT_SPAN, writeRecord } from './record.ts';
 import type { Locator, LogRecord, NewRecord } from './record.ts';
 import type { Geometry } from './settings.ts';
 
@@ -18,17 +19,34 @@ export interface Segment extends BlobRef {
 }
 
 const LINK_BYTES = 32;
-/** The first read of a record covers this much, which is enough for most. */
-const READ_AHEAD_BYTES = 2048;
+/** Sealed segments are read in pages of this size, each of which has a CRC-32. */
+const PAGE_BYTES = 2048;
+/** A read covers at least this much from the start of its record, so that most records take one system call. */
+const READ_AHEAD_BYTES = 1152;
+
+/** Consecutive verified pages of a segment. */
+interface Pages {
+  readonly segment: Segment;
+  readonly start: number;
+  readonly bytes: Buffer;
+}
 
 /**
  * The append-only log that holds all keys and values. Its content depends only on the commands, so it is identical on
  * all members. Each segment is hashed once, when it is sealed, which makes a digest of the whole state cheap.
+ *
+ * A record's own checksum cannot show that it is the right record for its place, so reads are verified against page
+ * checksums instead. Those are computed from content that matches the segment's hash, and are kept outside the segment.
  */
 export class SegmentLog {
   readonly #blobs: BlobStore;
   readonly #limits: Geometry;
+  readonly #storedChecksums: (segment: Segment) => Buffer | undefined;
   #segments: Segment[] = [];
+  /** The page checksums of the segments that have been written or read. They take 2 MiB for each GiB. */
+  readonly #checksums = new WeakMap<Segment, Buffer>();
+  /** The pages of the last read. Keys that are listed together were often written together. */
+  #lastRead: Pages | null = null;
   /** The content of sealed segments that are not on disk yet, by hash. */
   readonly #unwritten = new Map<string, Buffer>();
   /** The number of the open segment. */
@@ -38,9 +56,11 @@ export class SegmentLog {
   #records = 0;
   #writtenBytes = 0;
 
-  constructor(blobs: BlobStore, limits: Geometry) {
+  /** @param storedChecksums Returns an earlier result of `computeChecksums`, if one was kept. */
+  constructor(blobs: BlobStore, limits: Geometry, storedChecksums: (segment: Segment) => Buffer | undefined) {
     this.#blobs = blobs;
     this.#limits = limits;
+    this.#storedChecksums = storedChecksums;
   }
 
   /** The sealed segments, oldest first. Their numbers are consecutive. */
@@ -118,11 +138,10 @@ export class SegmentLog {
     if (segment === undefined) return null;
     const unwritten = this.#unwritten.get(segment.hash);
     if (unwritten !== undefined) return readRecord(unwritten, offset, locator);
-    let bytes = this.#blobs.read(segment.hash, offset, READ_AHEAD_BYTES);
-    const length = bytes.length < HEADER_BYTES ? 0 : Math.min(lengthAt(bytes, 0), segment.size);
-    if (length > bytes.length) bytes = this.#blobs.read(segment.hash, offset, length);
-    if (!isIntact(bytes, 0)) throw damagedBlob(this.#blobs, segment.hash, offset, 'the checksum of a record is wrong');
-    return readRecord(bytes, 0, locator);
+    let pages = this.#readPages(segment, offset, offset + HEADER_BYTES);
+    const end = offset + lengthAt(pages.bytes, offset - pages.start);
+    pages = this.#readPages(segment, offset, end);
+    return readRecord(pages.bytes, offset - pages.start, locator);
   }
 
   /** Yields the records of one segment, sealed or open, from an offset on. */
@@ -131,12 +150,17 @@ export class SegmentLog {
     const bytes =
       segment === undefined
         ? this.#open.subarray(0, number === this.#number ? this.#length : 0)
-        : (this.#unwritten.get(segment.hash) ?? readVerified(this.#blobs, segment));
+        : this.#content(segment);
     for (let at = Math.max(from, LINK_BYTES); at < bytes.length;) {
       const record = readRecord(bytes, at, number * SEGMENT_SPAN + at);
       yield record;
       at += record.length;
     }
+  }
+
+  /** Returns the checksums of a segment's pages. It reads the segment unless that has been done before. */
+  computeChecksums(segment: Segment): Buffer {
+    return this.#checksums.get(segment) ?? this.#rememberChecksums(segment, this.#content(segment));
   }
 
   /** Encodes what the segments' blobs do not say. The open segment must be empty. */
@@ -157,6 +181,42 @@ export class SegmentLog {
       writtenBytes: reader.uint(),
       sweptAt: reader.uint(),
     }));
+  }
+
+  #content(segment: Segment): Buffer {
+    const bytes = this.#unwritten.get(segment.hash) ?? readVerified(this.#blobs, segment);
+    this.#rememberChecksums(segment, bytes);
+    return bytes;
+  }
+
+  #rememberChecksums(segment: Segment, content: Buffer): Buffer {
+    let checksums = this.#checksums.get(segment);
+    if (checksums !== undefined) return checksums;
+    checksums = Buffer.alloc(4 * Math.ceil(content.length / PAGE_BYTES));
+    for (let at = 0; at < content.length; at += PAGE_BYTES)
+      checksums.writeUInt32LE(crc32(content.subarray(at, at + PAGE_BYTES)), (4 * at) / PAGE_BYTES);
+    this.#checksums.set(segment, checksums);
+    return checksums;
+  }
+
+  /** Returns verified pages that cover the bytes from `from` up to but excluding `to`. */
+  #readPages(segment: Segment, from: number, to: number): Pages {
+    const last = this.#lastRead;
+    if (last?.segment === segment && from >= last.start && to <= last.start + last.bytes.length) return last;
+    let checksums = this.#checksums.get(segment);
+    if (checksums === undefined) {
+      checksums = this.#storedChecksums(segment) ?? this.computeChecksums(segment);
+      this.#checksums.set(segment, checksums);
+    }
+    const start = from - (from % PAGE_BYTES);
+    const end = Math.min(Math.ceil(Math.max(to, from + READ_AHEAD_BYTES) / PAGE_BYTES) * PAGE_BYTES, segment.size);
+    const bytes = this.#blobs.read(segment.hash, start, end - start);
+    if (start + bytes.length < end)
+      throw damagedBlob(this.#blobs, segment.hash, start + bytes.length, 'it is truncated');
+    for (let at = 0; at < bytes.length; at += PAGE_BYTES)
+      if (crc32(bytes.subarray(at, at + PAGE_BYTES)) !== checksums.readUInt32LE((4 * (start + at)) / PAGE_BYTES))
+        throw damagedBlob(this.#blobs, segment.hash, start + at, 'the checksum of a page is wrong');
+    return (this.#lastRead = { segment, start, bytes });
   }
 
   #begin(link: Uint8Array, capacity: number): void {

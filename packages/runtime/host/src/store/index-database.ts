@@ -1,0 +1,247 @@
+import { once } from 'node:events';
+import { rmSync, statSync } from 'node:fs';
+import type { DatabaseSync, StatementSync } from 'node:sqlite';
+import { pathToFileURL } from 'node:url';
+import { Worker } from 'node:worker_threads';
+import { isHyperSyncError, type HyperSyncError } from '@hypersync/base';
+import { storageError } from '../storage/storage-error.ts';
+
+/** Reports that the index is damaged, and returns the error to throw. */
+export type ReportDamage = (what: string) => HyperSyncError;
+
+const TABLES = ['blocks', 'root', 'segments'] as const;
+export type Table = (typeof TABLES)[number];
+
+/** The only row of the table `root`. */
+export const ROOT_ID = 1;
+
+const definitionOf = (table: Table): string => `CREATE TABLE ${table} (id INTEGER PRIMARY KEY, bytes BLOB)`;
+
+const SETTINGS = `
+  PRAGMA journal_mode = WAL;
+  PRAGMA synchronous = NORMAL;
+  PRAGMA wal_autocheckpoint = 0;
+  PRAGMA journal_size_limit = 67108864;
+  PRAGMA cache_size = -6144;`;
+
+/** These take effect only before anything else has been written. */
+const LAYOUT = 'PRAGMA page_size = 4096; PRAGMA auto_vacuum = FULL;';
+
+/** Copies the write-ahead log into the database file on request. It has its own thread because it waits for fsync. */
+const CHECKPOINTER = `
+  const { parentPort, workerData } = process.getBuiltinModule('node:worker_threads');
+  const database = new (process.getBuiltinModule('node:sqlite').DatabaseSync)(workerData, { timeout: 10000 });
+  parentPort.on('message', (mode) => parentPort.postMessage(database.exec('PRAGMA wal_checkpoint(' + mode + ')')));`;
+
+/**
+ * The result codes that say nothing about the file's content: SQLITE_PERM, BUSY, NOMEM, FULL and CANTOPEN, and the
+ * IOERR codes WRITE, FSYNC, DIR_FSYNC, TRUNCATE, NOMEM and SHMSIZE, which a full disk or a quota can cause.
+ */
+const RESOURCE_CODES = [3, 5, 7, 13, 14];
+const EXTENDED_RESOURCE_CODES = [778, 1034, 1290, 1546, 3082, 4874];
+
+/**
+ * The SQLite file of the key index: tables of numbered blobs, with atomic transactions. It does not verify the blobs.
+ * All methods throw HS-2024 if SQLite finds damage or cannot read, and HS-2027 if it fails for another reason.
+ */
+export class IndexDatabase {
+  readonly #path: string;
+  readonly #damaged: ReportDamage;
+  readonly #database: DatabaseSync;
+  readonly #inode: bigint | undefined;
+  readonly #statements = new Map<string, StatementSync>();
+  readonly #selects: Partial<Record<Table, StatementSync>> = {};
+  #checkpointer: Worker | null = null;
+
+  private constructor(path: string, mode: 'rw' | 'rwc', damaged: ReportDamage) {
+    this.#path = path;
+    this.#damaged = damaged;
+    // Loaded here, so that commands which run no node do not pay for it.
+    const sqlite = process.getBuiltinModule('node:sqlite');
+    this.#database = this.#run(() => new sqlite.DatabaseSync(locationOf(path, mode), { timeout: 10_000 }));
+    this.#inode = inodeOf(path);
+  }
+
+  /** Replaces the file with one whose only row is the root. */
+  static create(path: string, root: Buffer, damaged: ReportDamage): IndexDatabase {
+    IndexDatabase.remove(path);
+    const statements = [
+      ...TABLES.map(definitionOf),
+      `INSERT INTO root VALUES (${ROOT_ID}, x'${root.toString('hex')}')`,
+    ];
+    return new IndexDatabase(path, 'rwc', damaged).#configure(
+      `${LAYOUT} ${SETTINGS} BEGIN; ${statements.join(';')}; COMMIT`,
+    );
+  }
+
+  /** Returns null if there is no file. */
+  static open(path: string, damaged: ReportDamage): IndexDatabase | null {
+    return inodeOf(path) === undefined ? null : new IndexDatabase(path, 'rw', damaged).#configure(SETTINGS);
+  }
+
+  /** Deletes the files. The database goes first, because SQLite ignores a log without one. */
+  static remove(path: string): void {
+    if (path === ':memory:') return;
+    try {
+      for (const suffix of ['', '-wal', '-shm']) rmSync(path + suffix, { force: true });
+    } catch (thrown) {
+      throw storageError(thrown, `Cannot delete ${path}`);
+    }
+  }
+
+  /**
+   * Returns whether the file has exactly these tables. It is false for one whose creation was interrupted, and for one
+   * that release 0.2.0 has opened. That release adds its own tables, finds them empty, and rebuilds the file.
+   *
+   * @throws HS-2024 for any other schema.
+   */
+  checkSchema(): boolean {
+    const rows = this.#run(() => this.#database.prepare('SELECT name, sql FROM sqlite_schema ORDER BY name').all());
+    if (rows.length === 0 || rows.some(({ name }) => name === 'keys')) return false;
+    if (rows.map(({ sql }) => String(sql)).join() !== TABLES.map(definitionOf).join())
+      throw this.#damaged('its schema is wrong');
+    return true;
+  }
+
+  get(table: Table, id: number): Buffer | undefined {
+    const row = this.#run(() => (this.#selects[table] ??= this.#prepareSelect(table)).get(id));
+    if (row === undefined) return undefined;
+    const bytes = row[0];
+    if (!(bytes instanceof Uint8Array)) throw this.#damaged(`row ${id} of the table ${table} has the wrong type`);
+    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  put(table: Table, id: number, bytes: Uint8Array): void {
+    this.#run(() => this.#statement(PUT[table]).run(id, bytes));
+  }
+
+  /** Deletes the rows from `from` up to but excluding `to`. */
+  delete(table: Table, from: number, to: number): void {
+    this.#run(() => this.#statement(DELETE[table]).run(from, to));
+  }
+
+  transaction(work: () => void): void {
+    const database = this.#database;
+    this.#run(() => {
+      database.exec('BEGIN');
+      try {
+        work();
+        database.exec('COMMIT');
+      } finally {
+        if (database.isTransaction) database.exec('ROLLBACK');
+      }
+    });
+  }
+
+  /** Reads through a new connection, which has nothing cached, and so sees the files as they are now. */
+  readUncached<T>(read: (database: IndexDatabase) => T): T {
+    if (this.#path === ':memory:') return read(this);
+    this.#checkIdentity();
+    const fresh = new IndexDatabase(this.#path, 'rw', this.#damaged);
+    try {
+      if (!fresh.checkSchema()) throw this.#damaged('its tables are missing');
+      return read(fresh);
+    } finally {
+      fresh.#database.close();
+    }
+  }
+
+  /**
+   * Empties the write-ahead log. Nothing may be written meanwhile.
+   *
+   * @param mode `TRUNCATE` also returns the log's disk space.
+   */
+  async checkpoint(mode: 'PASSIVE' | 'TRUNCATE'): Promise<void> {
+    if (this.#path === ':memory:') return;
+    this.#checkIdentity();
+    const worker = (this.#checkpointer ??= new Worker(CHECKPOINTER, {
+      eval: true,
+      workerData: locationOf(this.#path, 'rw'),
+      execArgv: [],
+    }));
+    worker.ref();
+    worker.postMessage(mode, []);
+    try {
+      await once(worker, 'message');
+      worker.unref();
+    } catch (thrown) {
+      this.#checkpointer = null;
+      throw this.#classify(thrown);
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#checkpointer?.terminate();
+    this.#database.close();
+  }
+
+  #configure(statements: string): this {
+    try {
+      this.#database.exec(statements);
+      return this;
+    } catch (thrown) {
+      this.#database.close();
+      throw this.#classify(thrown);
+    }
+  }
+
+  #checkIdentity(): void {
+    if (inodeOf(this.#path) !== this.#inode) throw this.#damaged('it was deleted or replaced');
+  }
+
+  /** A value of another type becomes NULL, because some integers cannot be returned. */
+  #prepareSelect(table: Table): StatementSync {
+    const statement = this.#database.prepare(
+      `SELECT CASE typeof(bytes) WHEN 'blob' THEN bytes END FROM ${table} WHERE id = ?`,
+    );
+    statement.setReturnArrays(true);
+    return statement;
+  }
+
+  #statement(sql: string): StatementSync {
+    let statement = this.#statements.get(sql);
+    if (statement === undefined) this.#statements.set(sql, (statement = this.#database.prepare(sql)));
+    return statement;
+  }
+
+  #run<T>(work: () => T): T {
+    try {
+      return work();
+    } catch (thrown) {
+      throw this.#classify(thrown);
+    }
+  }
+
+  #classify(thrown: unknown): HyperSyncError {
+    if (isHyperSyncError(thrown)) return thrown;
+    const { errcode, message } = thrown as Error & { readonly errcode?: number };
+    if (errcode === undefined || RESOURCE_CODES.includes(errcode & 0xff) || EXTENDED_RESOURCE_CODES.includes(errcode))
+      return storageError(thrown, `Cannot use ${this.#path}`);
+    return this.#damaged(`SQLite reports "${message}"`);
+  }
+}
+
+function forEachTable(sql: (table: Table) => string): Readonly<Record<Table, string>> {
+  return { blocks: sql('blocks'), root: sql('root'), segments: sql('segments') };
+}
+
+const PUT = forEachTable((table) => `INSERT OR REPLACE INTO ${table} VALUES (?, ?)`);
+const DELETE = forEachTable((table) => `DELETE FROM ${table} WHERE id >= ? AND id < ?`);
+
+/**
+ * The VFS `unix-excl` keeps the index of the write-ahead log on the heap. The default one maps a `-shm` file, whose
+ * truncation or a read error in which would kill the process with SIGBUS.
+ */
+function locationOf(path: string, mode: 'rw' | 'rwc'): string {
+  if (path === ':memory:') return path;
+  return `${pathToFileURL(path).href}?mode=${mode}${process.platform === 'win32' ? '' : '&vfs=unix-excl'}`;
+}
+
+function inodeOf(path: string): bigint | undefined {
+  if (path === ':memory:') return undefined;
+  try {
+    return statSync(path, { bigint: true, throwIfNoEntry: false })?.ino;
+  } catch (thrown) {
+    throw storageError(thrown, `Cannot read ${path}`);
+  }
+}
