@@ -97,6 +97,7 @@ export async function salvage(
 function withoutCommits(blobs: BlobStore): BlobStore {
   return {
     indexFile: blobs.indexFile,
+    onDamage: () => {},
     list: () => blobs.list(),
     write: (hash, bytes) => blobs.write(hash, bytes),
     read: (hash, offset, length) => blobs.read(hash, offset, length),
