@@ -9,10 +9,12 @@ import { quorumOf } from './quorum.ts';
 export function storeRulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
   const voters = votersOf(epoch, descriptor);
   const total = voters.reduce((sum, { weight }) => sum + weight, 0);
+  const weights = new Map(voters.map(({ id, weight }) => [id, weight]));
   const mayExpire = (ids: readonly NodeId[]): boolean =>
-    descriptor.faults.model === 'crash' ||
-    3 * voters.reduce((sum, { id, weight }) => (ids.includes(id) ? sum + weight : sum), 0) > total;
-  return { ...storeSettingsOf(epoch), featureVersion: featureVersionOf(epoch), mayExpire };
+    descriptor.faults.model === 'crash' || 3 * ids.reduce((sum, id) => sum + (weights.get(id) ?? 0), 0) > total;
+  const members = new Set(epoch.members.map(({ id }) => id));
+  const isMember = (id: NodeId): boolean => members.has(id);
+  return { ...storeSettingsOf(epoch), featureVersion: featureVersionOf(epoch), isMember, mayExpire };
 }
 
 /** The weights must follow from the epoch record alone, so capped stakes count without reputation and uptime. */

@@ -1,6 +1,7 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { Health } from '../health/health.ts';
 import type { CallOptions, Committed, ProposeOptions, ReadAnswer, ReadOptions } from '../requests/calls.ts';
 import type { Proposal } from '../state/operations.ts';
 import type { SavedState } from '../state/saved-state.ts';
@@ -12,6 +13,7 @@ export interface StoreHost {
   readonly member: EpochMember;
   readonly ended: HyperSyncError | null;
   readonly isReady: boolean;
+  readonly health: Health;
   readonly leader: NodeId | null;
   propose(proposal: Proposal, options?: ProposeOptions): Promise<Committed>;
   read(key: string, options?: ReadOptions): Promise<ReadAnswer>;

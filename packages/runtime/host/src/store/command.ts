@@ -11,6 +11,7 @@ import {
   type StoreCommand,
 } from '@hypersync/kv-model';
 import { pooledCopy } from '../primitives/buffer-memory.ts';
+import { readAgeReport, writeAgeReport, type AgeReport } from './lease-ages.ts';
 import { readUptimeReport, writeUptimeReport, type UptimeReport } from './uptime-reports.ts';
 
 /** A command that only a node proposes. */
@@ -20,7 +21,9 @@ export type InternalCommand =
   /** Advances a merge or the cleaning of the log. */
   | { readonly type: 'maintain' }
   /** The proposer's observation of the members' uptime, for governance. */
-  | ({ readonly type: 'uptime' } & UptimeReport);
+  | ({ readonly type: 'uptime' } & UptimeReport)
+  /** The proposer's measurement of the leases' ages. It needs feature version 3. */
+  | { readonly type: 'lease-ages'; readonly report: AgeReport };
 
 export type Command = StoreCommand | InternalCommand;
 
@@ -42,7 +45,13 @@ const TYPES = [
   'expire',
   'maintain',
   'uptime',
+  'lease-ages',
 ] as const;
+
+export function isInternal(command: Command): command is InternalCommand {
+  const { type } = command;
+  return type === 'expire' || type === 'maintain' || type === 'uptime' || type === 'lease-ages';
+}
 
 export function isCommand(bytes: Uint8Array): boolean {
   return bytes[0] === MARK[0] && MARK.every((byte, i) => bytes[i] === byte);
@@ -65,8 +74,7 @@ export function decodeCommand(bytes: Uint8Array): Command | null {
     const command = read(reader, 0);
     reader.end();
     if (command.type === 'range') return null;
-    if (command.type !== 'expire' && command.type !== 'maintain' && command.type !== 'uptime')
-      checkStoreRequest(command);
+    if (!isInternal(command)) checkStoreRequest(command);
     return command;
   } catch {
     return null;
@@ -110,6 +118,8 @@ function write(writer: AbiWriter, command: Command | RangeRequest): void {
       return writer.list(command.leases, ({ id, renewals }) => numbers(id, renewals));
     case 'uptime':
       return writeUptimeReport(writer, command);
+    case 'lease-ages':
+      return writeAgeReport(writer, command.report);
     case 'maintain':
   }
 }
@@ -151,6 +161,8 @@ function read(reader: AbiReader, depth: number): Command | RangeRequest {
       return { type, leases: reader.list(() => ({ id: reader.uint(), renewals: reader.uint() })) };
     case 'uptime':
       return { type, ...readUptimeReport(reader) };
+    case 'lease-ages':
+      return { type, report: readAgeReport(reader) };
     case 'maintain':
       return { type };
   }

@@ -1,5 +1,6 @@
 import { LIMITS } from '@hypersync/base';
 import type { AbiReader, AbiWriter, NodeId } from '@hypersync/interface';
+import { AgeReports, condenseAges, reportedAge, type AgeReport, type LeaseVoters } from './lease-ages.ts';
 import { Refusal } from './refusal.ts';
 
 export interface Lease {
@@ -16,7 +17,9 @@ export interface Lease {
   votes: readonly NodeId[];
   /** An upper bound on the number of attached keys. */
   keys: number;
-  /** When this node last saw it granted or renewed, in ms. It is local and not part of the replicated state. */
+  /** The time since the last grant or renewal on which the members have agreed, in ms. It is 0 at feature version 2. */
+  ageMs: number;
+  /** When it was last granted or renewed, on this node's lease clock. It is not part of the replicated state. */
   renewedAt: number;
 }
 
@@ -25,8 +28,14 @@ export class LeaseTable {
   readonly #leases = new Map<number, Lease>();
   readonly #holding = new Set<Lease>();
   readonly #now: () => number;
+  readonly #ageReports = new AgeReports();
   #renewals = 0;
+  /** When this node first applied the renewals that it is about to apply again, by their number. */
+  readonly #replayed = new Map<number, Pick<Lease, 'id' | 'renewedAt'>>();
+  /** No lease ends before this time. */
+  #earliestEnd = Number.POSITIVE_INFINITY;
 
+  /** @param now Reads this node's lease clock. */
   constructor(now: () => number) {
     this.#now = now;
   }
@@ -40,6 +49,13 @@ export class LeaseTable {
     let oldest = Number.POSITIVE_INFINITY;
     for (const { holds } of this.#holding) oldest = Math.min(oldest, holds);
     return oldest;
+  }
+
+  /** The shortest TTL of any lease. */
+  get shortestTtlSeconds(): number {
+    let shortest = Number.POSITIVE_INFINITY;
+    for (const { ttlSeconds } of this.#leases.values()) shortest = Math.min(shortest, ttlSeconds);
+    return shortest;
   }
 
   values(): Iterable<Lease> {
@@ -70,7 +86,60 @@ export class LeaseTable {
   renew(lease: Lease): void {
     lease.renewals = ++this.#renewals;
     lease.votes = [];
-    lease.renewedAt = this.#now();
+    lease.ageMs = 0;
+    lease.renewedAt = this.#startOf(lease);
+    this.#earliestEnd = Math.min(this.#earliestEnd, endOf(lease));
+  }
+
+  /** Returns the time that a lease has left on this node's lease clock, in ms. It is negative once it is overdue. */
+  remainingMs(lease: Lease): number {
+    return endOf(lease) - this.#now();
+  }
+
+  /** Returns up to `limit` wanted leases whose TTL had passed at a time. It costs nothing while none can have. */
+  endedBy(time: number, limit: number, isWanted: (lease: Lease) => boolean): Lease[] {
+    const ended: Lease[] = [];
+    if (time < this.#earliestEnd) return ended;
+    let earliest = Number.POSITIVE_INFINITY;
+    for (const lease of this.#leases.values()) {
+      const end = endOf(lease);
+      earliest = Math.min(earliest, end);
+      if (end <= time && isWanted(lease) && ended.push(lease) === limit) return ended;
+    }
+    this.#earliestEnd = earliest;
+    return ended;
+  }
+
+  /** Returns this node's report of the leases' ages, or null unless one exceeds its agreed age by `leadMs`. */
+  ageReport(leadMs: number): AgeReport | null {
+    const now = this.#now();
+    if (!this.#leases.values().some(({ renewedAt, ageMs }) => now - renewedAt - ageMs >= leadMs)) return null;
+    const ages = this.#leases
+      .values()
+      .map(({ renewals, renewedAt }) => ({ renewals, ageMs: Math.max(0, Math.floor(now - renewedAt)) }));
+    return condenseAges(ages);
+  }
+
+  /** Applies a member's report. This node's own measurement of a lease is corrected only if it is too young. */
+  addAgeReport(reporter: NodeId, report: AgeReport, voters: LeaseVoters): void {
+    // No member can have seen a later renewal.
+    if ((report.at(-1)?.renewals ?? 0) > this.#renewals) return;
+    this.#ageReports.add(reporter, report, voters);
+    const numbers = report.map(({ renewals }) => renewals);
+    const agreed = this.#ageReports.agreedAt(numbers, voters);
+    const now = this.#now();
+    for (const lease of this.#leases.values()) this.#raiseAge(lease, reportedAge(agreed, lease.renewals), now);
+  }
+
+  /** Keeps the measurements of the table that this one replaces, when the node loads a checkpoint. */
+  inheritTimes(replaced: LeaseTable): void {
+    const known = [...replaced.#replayed];
+    for (const lease of replaced.values()) known.push([lease.renewals, lease]);
+    for (const [renewals, { id, renewedAt }] of known) {
+      const lease = this.#leases.get(id);
+      if (renewals > this.#renewals) this.#replayed.set(renewals, { id, renewedAt });
+      else if (lease?.renewals === renewals) this.#backdate(lease, renewedAt);
+    }
   }
 
   remove(lease: Lease): void {
@@ -110,10 +179,48 @@ export class LeaseTable {
     return table;
   }
 
-  #insert(fields: Omit<Lease, 'renewedAt'>): Lease {
-    const lease = { ...fields, renewedAt: this.#now() };
+  /** Whether `writeAges` has anything to write, which it never has at feature version 2. */
+  get hasAges(): boolean {
+    return this.#ageReports.size > 0;
+  }
+
+  writeAges(writer: AbiWriter): void {
+    this.#ageReports.write(writer);
+    for (const { ageMs } of this.#leases.values()) writer.uint(ageMs);
+  }
+
+  readAges(reader: AbiReader): void {
+    this.#ageReports.read(reader);
+    const now = this.#now();
+    for (const lease of this.#leases.values()) this.#raiseAge(lease, reader.uint(), now);
+  }
+
+  #insert(fields: Omit<Lease, 'ageMs' | 'renewedAt'>): Lease {
+    const { id, ttlSeconds, holds, renewals, keys, votes } = fields;
+    const lease = { id, ttlSeconds, holds, renewals, keys, votes, ageMs: 0, renewedAt: this.#startOf(fields) };
     this.#leases.set(lease.id, lease);
     if (lease.holds !== 0) this.#holding.add(lease);
+    this.#earliestEnd = Math.min(this.#earliestEnd, endOf(lease));
     return lease;
   }
+
+  /** Returns when this node first applied a grant or renewal. That is now, unless it is applying it again. */
+  #startOf({ id, renewals }: Pick<Lease, 'id' | 'renewals'>): number {
+    const first = this.#replayed.get(renewals);
+    if (first !== undefined) this.#replayed.delete(renewals);
+    return first?.id === id ? first.renewedAt : this.#now();
+  }
+
+  #raiseAge(lease: Lease, ageMs: number, now: number): void {
+    if (ageMs <= lease.ageMs) return;
+    lease.ageMs = ageMs;
+    this.#backdate(lease, now - ageMs);
+  }
+
+  #backdate(lease: Lease, renewedAt: number): void {
+    lease.renewedAt = Math.min(lease.renewedAt, renewedAt);
+    this.#earliestEnd = Math.min(this.#earliestEnd, endOf(lease));
+  }
 }
+
+const endOf = ({ renewedAt, ttlSeconds }: Lease): number => renewedAt + 1000 * ttlSeconds;

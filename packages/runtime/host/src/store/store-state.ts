@@ -7,6 +7,7 @@ import { CHANGED, UNCHANGED } from '../state/key-value.ts';
 import { clean, continueMerge, needsCleaning } from './cleaner.ts';
 import type { Command, InternalCommand } from './command.ts';
 import { count, emptyKeyspace, Keyspace, quotaSize, type KeyspaceState, type Space } from './keyspace.ts';
+import type { LeaseVoters } from './lease-ages.ts';
 import { LeaseTable, type Lease } from './leases.ts';
 import { bytesOfKey, keyOf, keyOfText, type Locator } from './record.ts';
 import { Refusal } from './refusal.ts';
@@ -16,10 +17,8 @@ import { Transaction } from './transaction.ts';
 import { UptimeReports } from './uptime-reports.ts';
 
 /** What the current epoch contributes to the results of commands. */
-export interface EpochRules extends StoreSettings {
+export interface EpochRules extends StoreSettings, LeaseVoters {
   readonly featureVersion: number;
-  /** Whether the votes of these members suffice to expire a lease. */
-  readonly mayExpire: (voters: readonly NodeId[]) => boolean;
 }
 
 export interface StoreResources {
@@ -138,7 +137,10 @@ export class StoreState {
     writer.flag(this.#restore !== null);
     this.#restore?.write(writer);
     this.keyspace.log.write(writer);
-    if (this.uptimeReports.size > 0) this.uptimeReports.write(writer);
+    // Each of the remaining parts is written only if it or a later one has content.
+    const { hasAges } = this.leases;
+    if (hasAges || this.uptimeReports.size > 0) this.uptimeReports.write(writer);
+    if (hasAges) this.leases.writeAges(writer);
     return writer.written();
   }
 
@@ -150,6 +152,7 @@ export class StoreState {
     store.#restore = reader.flag() ? Restore.read(reader) : null;
     store.keyspace.log.restore(reader, segments);
     if (!reader.atEnd) store.uptimeReports.read(reader);
+    if (!reader.atEnd) store.leases.readAges(reader);
     reader.end();
     return store;
   }
@@ -196,6 +199,9 @@ export class StoreState {
         return null;
       case 'uptime':
         this.uptimeReports.add(proposer, command);
+        return null;
+      case 'lease-ages':
+        leases.addAgeReport(proposer, command.report, rules);
         return null;
       case 'maintain':
         if (this.isMerging) continueMerge(keyspace, this.#geometry);

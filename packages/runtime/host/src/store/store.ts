@@ -8,6 +8,7 @@ import type { RecentValues } from '../state/recent-values.ts';
 import { BuiltInMachine } from '../state/state-machine.ts';
 import { decodeCommand, isCommand } from './command.ts';
 import type { KeyIndex } from './key-index.ts';
+import { LeaseClock } from './lease-clock.ts';
 import { bytesOfKey, keyOfText } from './record.ts';
 import { isRefusal, Refusal } from './refusal.ts';
 import { encodeResult } from './responses.ts';
@@ -25,8 +26,9 @@ import { Watchers } from './watchers.ts';
 export class Store extends BuiltInMachine implements Persistence {
   readonly interval: Persistence['interval'];
   readonly watchers = new Watchers();
+  readonly leaseClock: LeaseClock;
   /** Set when an epoch starts. */
-  rules: EpochRules = { ...DEFAULT_STORE_SETTINGS, featureVersion: 2, mayExpire: () => true };
+  rules: EpochRules = { ...DEFAULT_STORE_SETTINGS, featureVersion: 2, isMember: () => true, mayExpire: () => true };
   /** The revision that `load` must exceed, so that revisions keep growing across epochs without total order. */
   revisionFloor = 0;
   /** Called after a command that may have made background work necessary. */
@@ -41,10 +43,11 @@ export class Store extends BuiltInMachine implements Persistence {
 
   constructor(resources: StoreResources, recent?: RecentValues) {
     super();
-    this.#resources = resources;
+    this.leaseClock = new LeaseClock(resources.now);
+    this.#resources = { ...resources, now: this.leaseClock.now };
     this.#recent = recent;
     this.interval = { decisions: resources.geometry.records, bytes: resources.geometry.bytes };
-    this.#state = StoreState.of(resources, [], 0);
+    this.#state = StoreState.of(this.#resources, [], 0);
     this.#state.keyspace.onChange = this.watchers.changed;
   }
 
@@ -137,6 +140,7 @@ export class Store extends BuiltInMachine implements Persistence {
     this.#replaced.push(state.keyspace.index);
     await state.keyspace.index.open(state.keyspace.log);
     this.#replaced.pop();
+    state.leases.inheritTimes(this.#state.leases);
     this.#replace(state);
     this.onCommand();
   }
@@ -149,7 +153,8 @@ export class Store extends BuiltInMachine implements Persistence {
 
   #execute(state: StoreState, value: Uint8Array, proposer: NodeId): Uint8Array | null {
     const command = decodeCommand(value);
-    if (command === null) throw new Refusal('malformed');
+    if (command === null || (command.type === 'lease-ages' && this.rules.featureVersion < 3))
+      throw new Refusal('malformed');
     const before = state.keyspace.state.revision;
     const result = state.execute(command, proposer, this.rules);
     if (command.type === 'restore-commit') this.watchers.detach(before);

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
+import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
+import { requiredAuthorizers } from '../../src/migration/compatibility.ts';
 import type { Store } from '../../src/store/store.ts';
 import { ORDERED } from './harness/mechanisms.ts';
 import { bytes, execute, NODES, PATIENCE_MS, storeCluster } from './harness/store-cluster.ts';
-import { inWorld, type World } from './harness/world.ts';
+import { inWorld, type World, type WorldOptions } from './harness/world.ts';
 
 const LEASE = 7;
 const TTL_MS = 6000;
@@ -25,9 +26,15 @@ async function assertExpires(world: World, id: string, start: number, ttlMs = TT
   expect(await isHeld(world, id)).toBe(false);
 }
 
+async function remainingMs(world: World, id: string): Promise<number> {
+  return 1000 * (await execute(world, id, { type: 'lease', lease: LEASE })).remainingSeconds;
+}
+
+const checkpointed = (mechanism: string): WorldOptions => ({ ...storeCluster(mechanism), featureVersion: 3 });
+
 describe.each(IS_STRICT ? BYZANTINE : ['pbft'])('under %s', (mechanism) => {
-  it('one member with a fast clock votes early, and cannot expire a lease', () =>
-    inWorld({ ...storeCluster(mechanism), clockRates: { d: 4 } }, async (world) => {
+  it('one member with a fast clock reports ages and votes early, and cannot shorten a lease', () =>
+    inWorld({ ...checkpointed(mechanism), clockRates: { d: 4 } }, async (world) => {
       const start = world.simulation.ms;
       // Under proof-of-stake a vote takes seconds, and the fast member must have time for one.
       await grant(world, 'a', 5 * TTL_MS);
@@ -79,13 +86,110 @@ it.each(IS_STRICT ? PAIRS : PAIRS.slice(0, 1))(
   },
 );
 
-it('a lease outlives a loss of the quorum that lasts longer than its TTL', () =>
+const FAULT_MODELS = IS_LONG ? ORDERED.filter((id) => id !== 'proof-of-stake') : ['raft', 'pbft'];
+/** What the ticks, the wait for delayed renewals, a follower's delay and the disturbances themselves may add. */
+const SLACK_MS = 3000;
+
+/** Repeats a disturbance until the lease has ended, and checks that it has lasted about its TTL since `start`. */
+async function assertEndsDespite(
+  world: World,
+  start: number,
+  disturb: (round: number) => Promise<void>,
+): Promise<void> {
+  const { simulation } = world;
+  let endedAt = Number.POSITIVE_INFINITY;
+  const hasEnded = (): boolean =>
+    NODES.some((id) => world.node(id).ended === null && world.node(id).store.status?.revision === 3);
+  void world.notifier.until(hasEnded, 4 * TTL_MS).then((isTrue) => isTrue && (endedAt = simulation.ms));
+  for (let round = 0; !hasEnded() && simulation.ms < start + 3 * TTL_MS; round++) await disturb(round);
+  await simulation.pass(1);
+  expect(endedAt - start).toBeGreaterThanOrEqual(TTL_MS);
+  expect(endedAt - start).toBeLessThan(TTL_MS + SLACK_MS);
+}
+
+describe.each(FAULT_MODELS)('under %s, a lease that nobody renews', (mechanism) => {
+  it('ends on time although epochs are shorter than its TTL', () =>
+    inWorld(storeCluster(mechanism), async (world) => {
+      await execute(world, 'a', { type: 'leases' });
+      const start = world.simulation.ms;
+      await grant(world, 'a');
+      await assertEndsDespite(world, start, async () => {
+        await world.migrate({ mechanism }, {});
+        await world.simulation.pass(TTL_MS / 5);
+      });
+    }));
+
+  it('keeps its remaining time through a loss of the quorum that lasts longer than its TTL', () =>
+    inWorld(storeCluster(mechanism), async (world) => {
+      await grant(world, 'a');
+      await world.simulation.pass(TTL_MS / 2);
+      for (const id of NODES) world.separate([id]);
+      await world.simulation.pass(2 * TTL_MS);
+      world.heal();
+      const healedAt = world.simulation.ms;
+      expect(await remainingMs(world, 'b')).toBeOneOf([TTL_MS / 2, TTL_MS / 2 + 1000]);
+      await assertExpires(world, 'a', healedAt, TTL_MS / 2 - 200);
+      expect(world.simulation.ms - healedAt).toBeLessThan(TTL_MS);
+    }));
+
+  it('ends on time at feature version 3 although every member restarts within its TTL', () =>
+    inWorld(checkpointed(mechanism), async (world) => {
+      await execute(world, 'a', { type: 'leases' });
+      const start = world.simulation.ms;
+      await grant(world, 'a');
+      await assertEndsDespite(world, start, async (round) => {
+        await world.restart(NODES[round % NODES.length]!);
+        await world.simulation.pass(TTL_MS / 6);
+      });
+    }));
+
+  it('has the same remaining time at feature version 3 on members that replace all others', () => {
+    const joiners = ['e', 'f', 'g', 'h'];
+    return inWorld({ ...checkpointed(mechanism), joiners }, async (world) => {
+      await grant(world, 'a', 2 * TTL_MS);
+      const start = world.simulation.ms;
+      await world.simulation.pass(TTL_MS);
+      for (const id of joiners) await world.join(id);
+      const first = world.node('a').epoch.members;
+      const added = joiners.map((id) => ({ ...first[0]!, id, publicKey: id }));
+      await world.migrate({ mechanism, members: [...first, ...added] }, {});
+      await world.waitFor(() => joiners.every((id) => world.node(id).isMember), PATIENCE_MS, 'they do not join');
+      for (const id of joiners) await execute(world, id, { type: 'leases' });
+      const { descriptor, epoch } = world.node('e');
+      const asked = joiners.slice(0, requiredAuthorizers(descriptor, epoch.members, epoch.config));
+      await Promise.all(asked.map((id) => world.node(id).migration.start({ mechanism, members: added }, {})));
+      const leftMs = start + 2 * TTL_MS - world.simulation.ms;
+      expect(await remainingMs(world, 'h')).toBeLessThan(leftMs + SLACK_MS);
+      await assertExpires(world, 'h', start, 2 * TTL_MS - 100);
+      expect(world.simulation.ms - start).toBeLessThan(2 * TTL_MS + SLACK_MS);
+    });
+  });
+});
+
+it('a lease that nobody renews ends on time although the leader changes several times within its TTL', () =>
   inWorld(storeCluster('raft'), async (world) => {
-    await grant(world, 'a');
-    for (const id of NODES) world.separate([id]);
-    await world.simulation.pass(3 * TTL_MS);
-    world.heal();
+    await execute(world, 'a', { type: 'leases' });
     const start = world.simulation.ms;
-    await execute(world, 'b', { type: 'keep-alive', lease: LEASE });
-    await assertExpires(world, 'a', start);
+    await grant(world, 'a');
+    await assertEndsDespite(world, start, async () => {
+      world.separate([NODES.find((id) => world.node(id).leader === id)!]);
+      await world.simulation.pass(TTL_MS / 6);
+      world.heal();
+      await world.simulation.pass(TTL_MS / 12);
+    });
+  }));
+
+it('at feature version 3, a member that was cut off or has restarted reports the remaining time of the cluster', () =>
+  inWorld(checkpointed('raft'), async (world) => {
+    await grant(world, 'a', 100_000);
+    const follower = NODES.find((id) => id !== world.node('a').leader)!;
+    world.separate([follower]);
+    await world.simulation.pass(5000);
+    world.heal();
+    await world.simulation.pass(1000);
+    expect(await remainingMs(world, follower)).toBeOneOf([94_000, 95_000]);
+    await world.simulation.pass(3000);
+    await world.restart(follower);
+    await world.simulation.pass(1000);
+    expect(await remainingMs(world, follower)).toBeOneOf([90_000, 91_000]);
   }));

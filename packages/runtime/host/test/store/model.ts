@@ -105,7 +105,7 @@ export class Model {
           if (this.leases.has(id) && this.#rules.mayExpire([...this.#lease(id).votes.add(proposer)])) this.#end(id);
         return null;
       case 'uptime':
-        return null;
+      case 'lease-ages':
       case 'maintain':
         return null;
       case 'restore-begin':

@@ -1,9 +1,16 @@
 import { memoryBlobs, refOf, type BlobRef, type BlobStore } from '../../src/checkpoint/blob-store.ts';
 import { encodeHead } from '../../src/checkpoint/checkpoint.ts';
 import type { Capture } from '../../src/checkpoint/persistence.ts';
-import type { Geometry } from '../../src/store/settings.ts';
+import { DEFAULT_STORE_SETTINGS, type Geometry } from '../../src/store/settings.ts';
 import { Store } from '../../src/store/store.ts';
 import type { EpochRules } from '../../src/store/store-state.ts';
+
+export const DEFAULT_RULES: EpochRules = {
+  ...DEFAULT_STORE_SETTINGS,
+  featureVersion: 2,
+  isMember: () => true,
+  mayExpire: () => true,
+};
 
 /** A store with its checkpoints, which reach the disk only when the test says so. */
 export class Replica {
@@ -11,6 +18,8 @@ export class Replica {
   readonly blobs: BlobStore;
   /** The number of commands applied. */
   applied = 0;
+  /** The monotonic time, in ms. */
+  now = 0;
   /** The hash of each checkpoint that this replica has written, by position. */
   readonly hashes = new Map<number, string>();
   durable: { readonly applied: number; readonly meta: Uint8Array; readonly refs: readonly BlobRef[] } | null = null;
@@ -19,7 +28,7 @@ export class Replica {
 
   constructor(geometry: Geometry, rules: EpochRules, blobs = memoryBlobs()) {
     this.blobs = blobs;
-    this.store = new Store({ blobs, geometry, now: () => 0 });
+    this.store = new Store({ blobs, geometry, now: () => this.now });
     this.store.rules = rules;
   }
 

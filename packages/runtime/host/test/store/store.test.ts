@@ -10,11 +10,11 @@ import { memoryBlobs } from '../../src/checkpoint/blob-store.ts';
 import { decodeCommand, encodeCommand, type Command } from '../../src/store/command.ts';
 import { throwIfRefused } from '../../src/store/refusal.ts';
 import { pageOf, responseTo } from '../../src/store/responses.ts';
-import { DEFAULT_STORE_SETTINGS, GEOMETRY, type Geometry } from '../../src/store/settings.ts';
+import { GEOMETRY, type Geometry } from '../../src/store/settings.ts';
 import type { EpochRules } from '../../src/store/store-state.ts';
 import { Watcher } from '../../src/store/watchers.ts';
 import { NOTHING } from './model.ts';
-import { Replica } from './replica.ts';
+import { DEFAULT_RULES, Replica } from './replica.ts';
 
 const TINY = { bytes: 1024, records: 16 };
 const ALL = { key: NOTHING, end: NOTHING };
@@ -27,7 +27,7 @@ const saved = (key: string, value: string, lease = 0) =>
 /** A replica that writes each checkpoint at once. */
 class Single extends Replica {
   constructor(geometry: Geometry, rules: Partial<EpochRules> = {}, blobs = memoryBlobs()) {
-    super(geometry, { ...DEFAULT_STORE_SETTINGS, mayExpire: () => true, ...rules }, blobs);
+    super(geometry, { ...DEFAULT_RULES, ...rules }, blobs);
     onTestFinished(() => this.store.close());
   }
 

@@ -4,7 +4,7 @@ import { isHyperSyncError } from '@hypersync/base';
 import { Prng } from '@hypersync/consensus-kit';
 import { encodeWrite, type KeyChange, type KeyWatchRequest } from '@hypersync/network';
 import { memoryBlobs } from '../../src/checkpoint/blob-store.ts';
-import { encodeCommand, type Command } from '../../src/store/command.ts';
+import { encodeCommand, isInternal, type Command } from '../../src/store/command.ts';
 import { IndexFile } from '../../src/store/index-file.ts';
 import { keyOf } from '../../src/store/record.ts';
 import { Refusal, throwIfRefused } from '../../src/store/refusal.ts';
@@ -64,7 +64,12 @@ export class Trial {
     const random = (this.#random = new Prng((this.#seed = seed)));
     this.#geometry = { bytes: random.pick([256, 1024]), records: random.pick([4, 16]) };
     const settings = { quotaBytes: random.pick([1000, 8000]), historyRevisions: random.pick([3, 30, 100_000]) };
-    this.#rules = { ...settings, mayExpire: (voters) => voters.length > seed % 2 };
+    this.#rules = {
+      ...settings,
+      featureVersion: 2,
+      isMember: () => true,
+      mayExpire: (voters) => voters.length > seed % 2,
+    };
     this.#model = new Model(this.#rules);
     this.#workload = new Workload(random, this.#model);
     this.#first = new Replica(this.#geometry, this.#rules);
@@ -132,8 +137,7 @@ export class Trial {
       if (command.type === 'restore-begin' && keyspace.state.revision > model.revision) model.advance();
       return response && { ...response, revision: model.revision };
     });
-    const isInternal = command.type === 'expire' || command.type === 'maintain' || command.type === 'uptime';
-    assert.deepEqual(isInternal ? result : outcomeOf(() => responseTo(keyspace, command, result)), expected);
+    assert.deepEqual(isInternal(command) ? result : outcomeOf(() => responseTo(keyspace, command, result)), expected);
     this.#count(typeof expected === 'string' ? expected : command.type);
   }
 
