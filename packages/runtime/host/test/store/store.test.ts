@@ -241,7 +241,7 @@ it('an index that turns out to be corrupt is discarded, and rebuilt when the sto
   writeSync(file, Buffer.alloc(4096, 0xaa), 0, 4096, statSync(indexFile).size - 4096);
   closeSync(file);
   await replica.reopen();
-  await expect(replica.run({ type: 'delete', ...ALL })).rejects.toMatchObject({ code: codes.storageFailed });
+  await expect(replica.run({ type: 'delete', ...ALL })).rejects.toMatchObject({ code: codes.storageCorrupt });
   expect([replica.store.isUsable, existsSync(indexFile)]).toEqual([false, false]);
   await replica.reopen();
   expect(replica.respond({ type: 'delete', ...ALL })).toMatchObject({ deleted: 2000 });
