@@ -19,6 +19,9 @@ interface Member {
   stop?: Stop;
 }
 
+/** Released plugins whose backup stays in a view change that it started alone. It is unready then, but serves clients. */
+const MAY_STAY_UNREADY = ['pbft 1.0.0', 'pbft 1.0.1'];
+
 const ADDRESS = /127\.0\.0\.1:\d+/g;
 
 /** Repeats an assertion until it holds. The fixture generator uses it too, so it does not depend on Vitest. */
@@ -178,9 +181,8 @@ export class Cluster implements AsyncDisposable {
   async #assertServing(id: string): Promise<void> {
     const { status } = await this.get(id, '/readyz');
     if (status === 200) return;
-    // A PBFT backup that times out alone stays in its view change. It is not ready then, but it still serves clients.
-    const { mechanism } = (await (await this.get(id, '/v1/cluster/mechanism')).json()) as { mechanism?: string };
-    assert.equal(mechanism, 'pbft', `${id} is not ready`);
+    const running = (await (await this.get(id, '/v1/cluster/mechanism')).json()) as Record<string, string>;
+    assert.ok(MAY_STAY_UNREADY.includes(`${running['mechanism']} ${running['version']}`), `${id} is not ready`);
     await (await this.client([id])).read('any key');
   }
 

@@ -1,4 +1,4 @@
-import type { DurableImage, StoreOp } from '@hypersync/interface';
+import type { DurableImage, NodeId, StoreOp } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey } from '@hypersync/consensus-kit';
 import { NULL_KEY, readBatch, writeBatch, type Batch } from './wire/batch.ts';
 import type { Shape } from './wire/messages.ts';
@@ -15,6 +15,7 @@ import { readNewView, writeNewView, type NewView } from './views/view-change.ts'
  * - `executed/<number>`: the executed log.
  * - `stable/<number>`: stable checkpoint certificates.
  * - `snapshot`: the snapshot at which the log starts.
+ * - `readmissions/<member>`: how often the view was changed for that member alone. PBFT 1.0.1 and older ignore it.
  * - `incarnation`: the number of starts.
  * - `broken`: present if the replica has stopped signing.
  */
@@ -23,6 +24,7 @@ const VIEW = 'view';
 const NEW_VIEW = 'new-view';
 const SNAPSHOT = 'snapshot';
 const BROKEN = 'broken';
+const READMISSIONS = 'readmissions/';
 
 export interface StoredSlot {
   readonly number: number;
@@ -40,6 +42,7 @@ export interface Restored {
   readonly batches: readonly { readonly number: number; readonly batch: Batch }[];
   readonly executed: readonly { readonly number: number; readonly key: string }[];
   readonly proofs: readonly StableCheckpoint[];
+  readonly readmissions: readonly { readonly member: NodeId; readonly count: number }[];
 }
 
 function padded(number: number): string {
@@ -68,6 +71,10 @@ export class Journal {
 
   view(view: number, active: boolean, attempts: number): StoreOp {
     return { op: 'put', key: VIEW, value: new ByteWriter(16).varint(view).bool(active).varint(attempts).finish() };
+  }
+
+  readmissions(member: NodeId, count: number): StoreOp {
+    return { op: 'put', key: READMISSIONS + member, value: new ByteWriter(8).varint(count).finish() };
   }
 
   newView(newView: NewView): StoreOp {
@@ -162,6 +169,7 @@ export class Journal {
       })),
       executed: of('executed/', (r, key) => ({ number: numberIn(key), key: hashKey(r.raw(32)) })),
       proofs: of('stable/', (r) => readCertificate(r, 'CHECKPOINT', table)),
+      readmissions: of(READMISSIONS, (r, key) => ({ member: key.slice(READMISSIONS.length), count: r.varint() })),
     };
   }
 }

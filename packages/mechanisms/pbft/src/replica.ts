@@ -19,6 +19,7 @@ import { compact, installDownload, snapshotSigned } from './snapshots.ts';
 import { makeSetup, State } from './state.ts';
 import { nextTimerDeadline, runTimers } from './timers.ts';
 import { bodyDeadline, fetchDeadline, fetchMissing } from './transfer.ts';
+import { isStalled } from './views/pre-vote.ts';
 import { advanceResignation, resign, resignationDeadline } from './views/resignation.ts';
 import { onSuspicion } from './views/view-change-handlers.ts';
 import { encodeMessage } from './wire/messages.ts';
@@ -148,10 +149,11 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       leader: s.primaryOf(s.view),
       term: s.view,
       position: ledger.index === 0 ? null : { class: 'total-order', epoch: s.setup.epoch, index: ledger.index },
-      ready: s.started && s.active && !s.broken && ledger.sealed === null,
+      ready: s.started && s.active && !isStalled(s) && !s.broken && ledger.sealed === null,
       detail: {
         view: s.view,
         active: s.active,
+        complaint: s.complaint?.reason ?? '',
         stable: s.slots.low,
         executed: s.executed,
         assigned: s.assigned,

@@ -23,6 +23,7 @@ export function restore(s: State): void {
   restoreStable(s, stored);
   for (const slot of stored.slots) restoreSlot(s, slot, bodyAt);
   restoreView(s, stored, bodyAt);
+  for (const { member, count } of stored.readmissions) s.stragglers.startBackoff(s.now, member, count);
   s.broken = stored.broken;
   if (s.broken) s.outbox = [];
   s.pool.prune(s.ledger);

@@ -24,6 +24,7 @@ import { Journal } from './journal.ts';
 import { ExecutedLog, type Savepoint } from './log.ts';
 import { BatchStore, Slots } from './slots.ts';
 import { PrimaryMonitor } from './views/primary-monitor.ts';
+import { Stragglers } from './views/stragglers.ts';
 import type { NewView, ViewChange } from './views/view-change.ts';
 import type { Batch } from './wire/batch.ts';
 import { conflictRule } from './wire/conflicts.ts';
@@ -42,6 +43,16 @@ export interface Resignation {
   /** When the request ends as `unknown`. */
   readonly deadline: Micros;
 }
+
+/**
+ * Why a replica wants to leave its view.
+ *
+ * - `timeout`: a request or the NEW-VIEW is overdue.
+ * - `slow`: the primary is too slow.
+ * - `unreachable`: the primary that should take over in a handover is unreachable.
+ * - `straggler`: another replica has left the view alone.
+ */
+export type ComplaintReason = 'timeout' | 'slow' | 'unreachable' | 'straggler';
 
 /**
  * Digests of the batches that this replica still has to execute. They are confirmed by a stable checkpoint or by over
@@ -137,6 +148,7 @@ export class State {
   compaction: Compaction;
   flow: FlowControl;
   primaryMonitor: PrimaryMonitor;
+  stragglers: Stragglers;
   guard: ByzantineGuard;
   served: ServingBudget;
   /** Members that this replica has accused in this epoch. Each is accused only once. */
@@ -151,11 +163,17 @@ export class State {
   active = true;
   /** Number of consecutive failed views. Each doubles the timeout. */
   attempts = 0;
+  /** Set while this replica wants to leave its view and waits for enough others to agree. */
+  complaint: { readonly reason: ComplaintReason; readonly since: Micros } | null = null;
+  /** The last view about which this replica has complained since it started. */
+  complainedInView: number | null = null;
+  /** The complaint in each peer's last STATUS. */
+  peerComplaints = new Map<NodeId, { readonly view: number; readonly expiresAt: Micros }>();
   /** Each member's latest VIEW-CHANGE. */
   changes = new Map<NodeId, ViewChange>();
   /** When waiting for a NEW-VIEW times out; null until a quorum has left the old view. */
   viewDeadline: Micros | null = null;
-  /** Whether the current view change began because the primary left its view. */
+  /** Whether the current view change began without a failure, as when the primary left its view. */
   isHandover = false;
   /** When a handover moves past a next primary that is unreachable; null if it is reachable. */
   skipAt: Micros | null = null;
@@ -236,6 +254,7 @@ export class State {
     this.floor = setup.applied;
     this.flow = new FlowControl(config);
     this.primaryMonitor = new PrimaryMonitor(config, setup.self, table.size);
+    this.stragglers = new Stragglers(config);
     this.guard = makeGuard(setup);
     this.savepoints = new Savepoints(this.savepoint());
     this.served = new ServingBudget(config.retransmitMs * 1000, MAX_PEER_BYTES);
@@ -309,6 +328,7 @@ export class State {
     copy.savepoints = this.savepoints.clone();
     copy.checkpoints = new Map([...this.checkpoints].map(([number, votes]) => [number, new Map(votes)]));
     copy.changes = new Map(this.changes);
+    copy.peerComplaints = new Map(this.peerComplaints);
     copy.inFlight = new Set(this.inFlight);
     copy.unreachable = new Set(this.unreachable);
     copy.accused = new Set(this.accused);
@@ -344,6 +364,7 @@ export class State {
       this.plan?.digests.length,
     ]);
     state.data([this.isHandover, this.skipAt, this.unreachable, this.resignation && { ...this.resignation }]);
+    state.data([this.complaint, this.complainedInView, this.peerComplaints]);
     state.data([this.fetch, this.checking, this.resendAt, this.heartbeatAt, this.bootToken, this.floor]);
     state.data([this.delivered, this.heldUntil, this.sealedTold, this.broken, this.dropped]);
     state.data([
@@ -379,6 +400,7 @@ const COMPONENTS = [
   'compaction',
   'flow',
   'primaryMonitor',
+  'stragglers',
   'guard',
   'served',
 ] as const satisfies readonly (keyof State)[];
@@ -391,6 +413,8 @@ const FIELDS = [
   'view',
   'active',
   'attempts',
+  'complaint',
+  'complainedInView',
   'viewDeadline',
   'isHandover',
   'skipAt',

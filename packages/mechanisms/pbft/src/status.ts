@@ -5,6 +5,7 @@ import { sendAccount } from './forensics.ts';
 import { sendGated, sendOwnVote } from './sending.ts';
 import type { State } from './state.ts';
 import { sendMetaData } from './transfer.ts';
+import { recordComplaint } from './views/pre-vote.ts';
 import { encodeMessage, SLOT, type Message, type StatusReport } from './wire/messages.ts';
 
 /** Maximum number of slots that a STATUS reports and that its reply covers. */
@@ -28,6 +29,7 @@ export function sendStatus(s: State, to: NodeId = 'all'): void {
     t: 'STATUS',
     view: s.view,
     active: s.active,
+    complains: s.complaint !== null,
     stable: s.stable.statement.number,
     executed: s.executed,
     chain: s.log.chain,
@@ -55,6 +57,7 @@ export function onStatus(s: State, from: NodeId, report: StatusReport): void {
   const known = s.log.chainAt(report.executed);
   if (known !== undefined && hashKey(known) !== hashKey(report.chain)) sendAccount(s, from);
   s.peerProgress.set(from, { executed: report.executed, chain: report.chain });
+  recordComplaint(s, from, report);
   const behind = report.view > s.view || report.stable > s.slots.low || report.executed > s.executed;
   if (!behind || s.now - (s.statusRepliedAt.get(from) ?? -Infinity) < s.setup.config.retransmitMs * 1000) return;
   s.statusRepliedAt.set(from, s.now);

@@ -4,20 +4,18 @@ import { mayPropose } from './normal-case.ts';
 import { IN_FLIGHT, stopTimer } from './request-timers.ts';
 import type { State } from './state.ts';
 import { sendStatus } from './status.ts';
-import { startViewChange, viewTimeout } from './views/view-change-handlers.ts';
+import { isStalled, preVoteDeadline, runPreVote } from './views/pre-vote.ts';
 import { encodeMessage } from './wire/messages.ts';
 
 /**
- * Runs the view-change, retransmission and heartbeat timers. A replica starts a view change if a request times out or
+ * Runs the view-change, retransmission and heartbeat timers. A replica asks for a view change if a request times out or
  * the primary is too slow. Each origin has one timer, which restarts whenever one of its requests is executed. So the
  * primary cannot starve an origin, and an origin that floods it delays only itself.
  */
 export function runTimers(s: State): void {
   noteWaiting(s);
-  if (s.maySign && s.active) checkPrimary(s);
-  else if (s.maySign && s.skipAt !== null && s.now >= s.skipAt) startViewChange(s, s.view + 1, 'handover');
-  else if (s.maySign && s.viewDeadline !== null && s.now >= s.viewDeadline) startViewChange(s, s.view + 1);
-  const lost = !s.active || s.executed < s.slots.low;
+  runPreVote(s);
+  const lost = !s.active || s.complaint !== null || s.executed < s.slots.low;
   if (!lost && s.requestTimers.size === 0) s.resendAt = null;
   else if (s.resendAt === null) s.resendAt = s.now + retransmitTime(s);
   else if (s.now >= s.resendAt) {
@@ -48,30 +46,6 @@ function noteWaiting(s: State): void {
   for (const origin of s.requestTimers.keys()) if (!waiting.has(origin)) stopTimer(s, origin);
 }
 
-/**
- * Starts a view change if the primary timed out or is too slow. Skipped while this replica is behind a stable
- * checkpoint.
- */
-function checkPrimary(s: State): void {
-  if (s.executed < s.slots.low) return;
-  const primary = s.primaryOf(s.view);
-  const late = suspectAt(s);
-  if (late !== null && s.now >= late) s.guard.suspect(s.now, primary, 'silence');
-  else if (!s.primaryMonitor.isTooSlow) return;
-  startViewChange(s, s.view + 1);
-}
-
-/**
- * Returns when the primary times out, or null if nothing is pending. A quarantined primary gets a quarter of the
- * timeout.
- */
-function suspectAt(s: State): Micros | null {
-  if (s.requestTimers.size === 0) return null;
-  const quarantined = s.guard.standingOf(s.now, s.primaryOf(s.view)) === 'quarantined';
-  const timeout = viewTimeout(s) / (quarantined ? 4 : 1);
-  return Math.min(...s.requestTimers.values()) + Math.floor(timeout);
-}
-
 /** Retransmits our STATUS and pending requests. */
 function resend(s: State): void {
   s.resendAt = s.now + retransmitTime(s);
@@ -81,17 +55,19 @@ function resend(s: State): void {
 
 /**
  * Forwards up to `count` overdue requests to the primary, each origin's oldest first. During a view change, it sends
- * only our own, to all replicas, because they may be in a view that we have not entered.
+ * only our own, to all replicas, because they may be in a view that we have not entered. After a timeout, it
+ * sends every origin's to all replicas, even if they are in a batch, so that the others time out too.
  */
 function forward(s: State, count: number): void {
   const { self, config } = s.setup;
-  const to = s.active ? s.primaryOf(s.view) : 'all';
+  const isTimedOut = s.active && isStalled(s);
+  const to = s.active && !isTimedOut ? s.primaryOf(s.view) : 'all';
   if (to === self) return;
   const due = s.now - retransmitTime(s);
   // Rotate the starting origin, so that one with large requests cannot block the others forever.
   const start = Math.floor(s.now / retransmitTime(s));
   const bundles = s.pool
-    .select({ bytes: config.maxBatchBytes, count }, s.inFlight, start)
+    .select({ bytes: config.maxBatchBytes, count }, isTimedOut ? new Set() : s.inFlight, start)
     .filter((bundle) => (s.active || bundle.origin === self) && waitingSince(s, bundle) <= due);
   if (bundles.length === 0) return;
   if (s.active) for (const { origin } of bundles) s.forwardedAt.set(origin, s.forwardedAt.get(origin) ?? s.now);
@@ -110,9 +86,8 @@ function waitingSince(s: State, bundle: SignedBatch): Micros {
 export function nextTimerDeadline(s: State): Micros {
   const times = [s.heartbeatAt];
   if (s.resendAt !== null) times.push(s.resendAt);
-  const late = s.active ? (s.executed < s.slots.low ? null : suspectAt(s)) : s.viewDeadline;
-  if (s.maySign && late !== null) times.push(late);
-  if (s.maySign && s.skipAt !== null) times.push(s.skipAt);
+  const preVoteAt = preVoteDeadline(s);
+  if (preVoteAt !== null) times.push(preVoteAt);
   if (s.heldUntil !== null && mayPropose(s)) times.push(s.heldUntil);
   return Math.min(...times);
 }

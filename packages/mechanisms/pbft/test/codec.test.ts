@@ -76,11 +76,12 @@ const message: fc.Arbitrary<Message> = fc.oneof(
     .record({
       view: number,
       active: fc.boolean(),
+      complains: fc.boolean(),
       stable: number,
       executed: number,
       chain: digest,
       changes: fc.array(fc.nat({ max: 3 }), { maxLength: 4 }),
-      slots: fc.uint8Array({ maxLength: 16 }),
+      slots: fc.uint8Array({ minLength: 1, maxLength: 16, max: 7 }),
     })
     .map((r): Message => ({ t: 'STATUS', ...r })),
   fc.array(digest, { maxLength: 4 }).map((digests): Message => ({ t: 'FETCH', digests })),

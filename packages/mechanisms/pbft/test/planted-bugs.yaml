@@ -259,3 +259,28 @@
     The stable certificate is stored with the replica's current digest instead of the signed one. This shows only when a
     view change uses it.
   run: { nodes: 4, faults: none }
+
+- id: view-change-without-pre-vote
+  file: src/views/pre-vote.ts
+  anchor: "if (reason !== null && s.setup.table.hasOneThird(wantingToLeave(s))) return leave(s, reason);"
+  replacement: "if (reason !== null) return leave(s, reason);"
+  story: >-
+    A replica leaves its view as soon as it times out (OSDI 4.4). After a short isolation, it cannot vote until the
+    others change the view too.
+  run: { test: { file: test/rejoin.test.ts, name: votes again in the same view (n3) } }
+
+- id: straggler-never-readmitted
+  file: src/views/pre-vote.ts
+  anchor: " || s.stragglers.isDue(s.now, sender)"
+  replacement: ""
+  story: >-
+    Nobody follows a replica that has left its view alone, so it stays unready for good, even after a restart.
+  run: { test: { file: test/rejoin.test.ts, name: is followed in an idle cluster } }
+
+- id: readmission-without-backoff
+  file: src/views/stragglers.ts
+  anchor: "const since = Math.max(now, this.#readmissions.get(member)?.backoffUntil ?? now);"
+  replacement: "const since = now;"
+  story: >-
+    Every straggler is readmitted after the same wait, so one Byzantine backup can unseat each primary in turn.
+  run: { test: { file: test/rejoin.test.ts, name: asks all replicas for view changes } }

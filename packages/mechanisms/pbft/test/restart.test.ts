@@ -104,7 +104,8 @@ describe('a restart', () => {
       if (id !== 'n2') return true;
       const { genesis: chain } = cluster.setup;
       const where = { view: 1, active: false, stable: 0, executed: 0, chain, changes: [], slots: new Uint8Array(0) };
-      if (cluster.detail('n2', 'view') === 1 && asked++ < 20) cluster.inject('n3', 'n2', { t: 'STATUS', ...where });
+      if (cluster.detail('n2', 'view') === 1 && asked++ < 20)
+        cluster.inject('n3', 'n2', { t: 'STATUS', complains: false, ...where });
       return cluster.detail('n2', 'view') === 0 || cluster.detail('n2', 'active') === false;
     };
     cluster.propose('n3', 'x');

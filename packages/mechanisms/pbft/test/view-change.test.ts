@@ -101,12 +101,12 @@ describe('a primary that fails', () => {
     cluster.passes = ({ to }) => to !== 'n4';
     cluster.propose('n4', 'y');
     cluster.advance(3 * TIMEOUT);
-    expect(cluster.detail('n4', 'active')).toBe(false);
+    expect(cluster.detail('n4', 'complaint')).toBe('timeout');
     cluster.passes = () => true;
     cluster.propose('n2', 'z');
     cluster.advance(TIMEOUT / 2);
     expect(cluster.detail('n1', 'view')).toBe(0);
-    expect(cluster.detail('n4', 'view')).toBe(1);
+    expect(cluster.detail('n4', 'view')).toBe(0);
     expect(cluster.values('n4').sort()).toEqual(['x', 'y', 'z']);
   });
 

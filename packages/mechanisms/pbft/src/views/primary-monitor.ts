@@ -127,6 +127,13 @@ export class PrimaryMonitor {
     return Math.max(this.#mean ?? 0, ...this.#services.values()) > this.allowed;
   }
 
+  /** Starts the measurement of this view again. Slowness that too few others see was not caused by the primary. */
+  discardSamples(now: Micros): void {
+    this.#mean = null;
+    this.#services.clear();
+    this.#startWindow(now);
+  }
+
   leave(): void {
     // Also record a primary that was replaced before a full window, so that the threshold adapts if all are slow.
     const mean = this.#mean ?? (this.isTooSlow ? this.#meanOf(1) : null);

@@ -44,10 +44,18 @@ export function startViewChange(s: State, view: number, cause: 'failure' | 'hand
   s.inFlight.clear();
   s.flow.reset();
   s.primaryMonitor.leave();
+  endPreVote(s);
   for (const slot of s.slots.all()) slot.leaveView(view);
   s.viewChanged = true;
   s.writes.push(s.setup.journal.view(view, false, s.attempts));
   announceChange(s);
+}
+
+/** Ends our complaint and the stragglers' waits, both of which belong to the view that is ending. */
+function endPreVote(s: State): void {
+  s.complaint = null;
+  for (const { member, count } of s.stragglers.leaveView(s.now))
+    s.writes.push(s.setup.journal.readmissions(member, count));
 }
 
 /** Sends a VIEW-CHANGE with everything prepared (P) and pre-prepared (Q) above the stable checkpoint. */
@@ -210,6 +218,7 @@ function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
   s.forwardedAt.clear();
   for (const [sender, change] of s.changes) if (change.view <= s.view) s.changes.delete(sender);
   s.primaryMonitor.enter(s.now);
+  endPreVote(s);
   s.resendAt = null;
   // PRE-PREPAREs that arrived while the NEW-VIEW was being verified were dropped. A STATUS has them resent at once.
   if (!s.isPrimary) s.heartbeatAt = s.now;

@@ -35,6 +35,8 @@ export interface StatusReport {
   readonly view: number;
   /** False between VIEW-CHANGE and NEW-VIEW. */
   readonly active: boolean;
+  /** Whether the sender wants to leave `view` if enough others do. */
+  readonly complains: boolean;
   readonly stable: number;
   readonly executed: number;
   /** Hash chain of the sender's log up to `executed`. */
@@ -46,6 +48,12 @@ export interface StatusReport {
 }
 
 export const SLOT = { prePrepared: 1, prepared: 2, committed: 4 } as const;
+
+/**
+ * Encodes `complains` in the first byte of `slots`. PBFT 1.0.1 and older ignore this bit, whereas they would quarantine
+ * the sender of a new field or message.
+ */
+const COMPLAINT_BIT = 0x80;
 
 /** A PBFT message. Names follow the papers where they define one. */
 export type Message =
@@ -165,7 +173,7 @@ export function encodeMessage(message: Message, { epoch, table }: Shape): Uint8A
     case 'STATUS':
       writer.varint(message.view).bool(message.active).varint(message.stable).varint(message.executed);
       writer.raw(message.chain);
-      writer.list(message.changes, (w, place) => w.varint(place)).bytes(message.slots);
+      writer.list(message.changes, (w, place) => w.varint(place)).bytes(encodeSlots(message));
       break;
     case 'FETCH':
       writer.list(message.digests, (w, digest) => w.raw(digest));
@@ -261,9 +269,16 @@ function signature(reader: ByteReader): Uint8Array {
   return reader.bytes(MAX_SIGNATURE);
 }
 
+function encodeSlots({ slots, complains }: StatusReport): Uint8Array {
+  return complains ? Uint8Array.of((slots[0] ?? 0) | COMPLAINT_BIT, ...slots.subarray(1)) : slots;
+}
+
 function readStatus(reader: ByteReader, { table, window }: Shape): StatusReport {
   const [view, active] = [reader.varint(), reader.bool()];
   const [stable, executed, chain] = [reader.varint(), reader.varint(), reader.raw(32)];
   const changes = reader.list(table.size, (r) => r.varint(table.size - 1));
-  return { t: 'STATUS', view, active, stable, executed, chain, changes, slots: reader.bytes(window) };
+  const flags = reader.bytes(window);
+  const complains = ((flags[0] ?? 0) & COMPLAINT_BIT) > 0;
+  const slots = complains ? flags.map((byte, i) => (i === 0 ? byte & ~COMPLAINT_BIT : byte)) : flags;
+  return { t: 'STATUS', view, active, complains, stable, executed, chain, changes, slots };
 }
