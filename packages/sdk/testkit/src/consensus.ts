@@ -6,6 +6,7 @@ export { convictedBy, endEpoch } from './clusters/convictions.ts';
 export { runSimulation, simulate } from './simulator/simulate.ts';
 export {
   FAULT_KINDS,
+  OUTAGE_KINDS,
   type Attacker,
   type FaultKind,
   type FaultPlan,
@@ -13,6 +14,7 @@ export {
   type Invariant,
   type NodeView,
   type OperationDraft,
+  type Outage,
   type SimulationOptions,
   type Sometimes,
   type SimulationReport,

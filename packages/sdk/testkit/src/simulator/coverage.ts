@@ -9,6 +9,7 @@ type Counter =
   | 'evidence'
   | 'seal'
   | 'seal without the lost'
+  | 'loss after an outage'
   | 'rejection'
   | 'hand-over'
   | 'reconfiguration'

@@ -45,6 +45,26 @@ export type FaultKind = (typeof FAULT_KINDS)[number];
  */
 export type FaultPlan = Partial<Readonly<Record<FaultKind, number>>>;
 
+/** The ways in which one member can fall out of step. See `Outage`. */
+export const OUTAGE_KINDS = [
+  'isolated',
+  'inbound-cut',
+  'outbound-cut',
+  'paused',
+  'others-paused',
+  'down',
+  'isolated-then-restarted',
+] as const;
+
+/** An interval in which one member is out of step with the others. */
+export interface Outage {
+  readonly kind: (typeof OUTAGE_KINDS)[number];
+  /** The member's role when the outage begins. Without a leader, the seed chooses the member. */
+  readonly member: 'leader' | 'follower';
+  /** Whether a client sends the member a write when the outage begins. */
+  readonly hasRequest: boolean;
+}
+
 /** The behaviour of the simulated clients. Times are in microseconds. */
 export interface Workload<G extends Guarantee = Guarantee> {
   /**
@@ -174,6 +194,12 @@ export interface SimulationOptions<G extends Guarantee = Guarantee> {
   readonly attackers?: readonly Attacker[];
   /** An interval [from, until] in which the honest nodes are partitioned into two halves. Attackers can reach both. */
   readonly cutHonest?: readonly [Micros, Micros];
+  /**
+   * Puts one member out of step from a fifth to three fifths of the fault phase. All members must be ready at the end of
+   * that phase. Others are then lost up to the fault bound, so the cluster recovers only if this member votes again.
+   * Use it with `faults: 'none'`.
+   */
+  readonly outage?: Outage;
   readonly invariants?: readonly Invariant[];
   /** Coverage goals. The report's `coverage` shows which ones the run reached. */
   readonly sometimes?: readonly Sometimes[];

@@ -16,6 +16,7 @@ import { Network } from './network.ts';
 import { SimNode } from './node.ts';
 import { Operations, type Operation } from './operations.ts';
 import type { FaultPlan, SimulationOptions } from './options.ts';
+import { OutageScenario } from './outage.ts';
 import { Recovery } from './recovery.ts';
 import { ScheduledFaults } from './scheduled-faults.ts';
 import { Trace } from './trace.ts';
@@ -148,6 +149,7 @@ export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
     this.at(3000, () => this.clients.begin());
     this.scheduled.plan();
     this.administration.plan();
+    if (this.options.outage !== undefined) new OutageScenario(this, this.options.outage).plan();
     this.at(this.duration, () => this.#heal());
     const most = this.options.maxEvents ?? MAX_EVENTS;
     while (!this.done) {
