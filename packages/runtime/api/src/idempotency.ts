@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { ClientIdentity } from '@hypersync/access';
+import { IdempotentOperation } from '@hypersync/host';
 import type { Call } from './call.ts';
 
 /** Lowest derived session ID, above the 48-bit range from which nodes and clients draw their own. */
@@ -18,7 +19,7 @@ export function sessionOf(
   const digest = createHash('sha256')
     .update(JSON.stringify([name, key, textOf(body)]))
     .digest();
-  return { id: FIRST + digest.readUIntBE(0, 6) + (digest[6]! & 0x07) * 2 ** 48, sequence: 1 };
+  return new IdempotentOperation(name, FIRST + digest.readUIntBE(0, 6) + (digest[6]! & 0x07) * 2 ** 48);
 }
 
 /** Returns everything that tells a request from another one with the same Idempotency-Key. */

@@ -70,6 +70,7 @@ export type { StoreSettings } from './store/settings.ts';
 export { STORE_SETTING_RANGES } from './store/settings.ts';
 export type { StateUsage } from './lifecycle/state-usage.ts';
 export { executeFor } from './service/execute-for.ts';
+export { IdempotentOperation } from './requests/client-operation.ts';
 export { resumeBackup, startBackup } from './service/backup.ts';
 export { readEntry } from './service/local-store.ts';
 export { GOVERNANCE_RANGES, MAX_STAKE, type GovernanceSettings } from './epoch/governance-record.ts';

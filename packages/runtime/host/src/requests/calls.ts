@@ -20,6 +20,8 @@ import { encodeCommand, isCommand, type Command } from '../store/command.ts';
 import { throwIfRefused } from '../store/refusal.ts';
 import { Store } from '../store/store.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
+import { ClientOperation } from './client-operation.ts';
+import { resultGone, resultOf, wasDecided, wasEvictedEarly, type OperationId } from './operation-results.ts';
 import type { RequestTarget, RetryableRequest, Success } from './retry.ts';
 
 export interface CallOptions {
@@ -116,7 +118,8 @@ export class CommandOp {
 
 export class ProposeCall implements RetryableRequest {
   readonly what = 'propose';
-  readonly session: NonNullable<ProposeOptions['session']>;
+  /** The ID under which the operation is proposed. */
+  session: OperationId;
   readonly repeats: number | undefined;
   readonly timeoutMs: number;
   readonly until: number;
@@ -125,6 +128,9 @@ export class ProposeCall implements RetryableRequest {
   readonly #proposal: Proposal;
   readonly #after: SessionToken | undefined;
   readonly #began: number;
+  readonly #operation: OperationId;
+  /** The member for which `session` was chosen. */
+  #member: EpochMember | null = null;
   #wasSubmitted = false;
 
   constructor(
@@ -134,7 +140,7 @@ export class ProposeCall implements RetryableRequest {
     session: ProposeCall['session'],
     options: ProposeOptions,
   ) {
-    this.session = session;
+    this.session = this.#operation = session;
     this.repeats = options.repeats;
     this.timeoutMs = options.timeoutMs ?? context.timeoutMs;
     this.until = performance.now() + this.timeoutMs;
@@ -145,6 +151,16 @@ export class ProposeCall implements RetryableRequest {
     this.#began = context.record.clock();
   }
 
+  /** The ID can change only with the epoch, when an attempt that has not been decided no longer can be. */
+  prepare(member: EpochMember): void {
+    const { state } = member;
+    if (member !== this.#member && this.#operation instanceof ClientOperation) {
+      if (this.#member === null || !wasDecided(state, this.session)) this.session = this.#operation.idIn(member);
+      this.#member = member;
+    }
+    if (wasEvictedEarly(state, this.session)) throw resultGone();
+  }
+
   submit(member: EpochMember, listener: OutcomeListener): void {
     const after = causalDependencies(member, this.#after);
     if (after === null) return listener.resolve(BEHIND);
@@ -152,8 +168,9 @@ export class ProposeCall implements RetryableRequest {
     const op = toOp(member.descriptor, this.#proposal, hasStore ? LIMITS.storeKeyBytes : LIMITS.keyBytes);
     if (hasStore && op.kind === 'append' && isCommand(op.value) && !(op instanceof CommandOp))
       throw new HyperSyncError(codes.invalidStoreRequest, 'The value starts with the bytes that mark a store command.');
-    // Check the quota only on the first attempt. After that, the write may already have taken effect.
-    if (!this.#wasSubmitted) checkStateQuota(member, op);
+    // A refusal would be wrong if the write may already have taken effect.
+    const hasQuota = member.state.machine.outgrows !== undefined;
+    if (hasQuota && !this.#wasSubmitted && !wasDecided(member.state, this.session)) checkStateQuota(member, op);
     this.#wasSubmitted = true;
     const { id, sequence } = this.session;
     if (op.kind === 'append' && isPackable(member, op, this.session))
@@ -165,7 +182,7 @@ export class ProposeCall implements RetryableRequest {
     if (outcome.kind !== 'committed') throw unexpectedOutcome(member, this, outcome);
     const position = decisionPosition(member, outcome.position, this.session);
     const isOrdered = position.class === 'total-order';
-    const answer = isOrdered ? member.state.answer(this.session.id, this.session.sequence) : null;
+    const answer = isOrdered ? resultOf(member.state, this.session) : null;
     if (member.state.machine instanceof Store) throwIfRefused(answer);
     const certificate = isOrdered ? member.certificateOf(position.index) : NO_CERTIFICATE;
     this.#context.record.committed(this.#began);
@@ -240,7 +257,7 @@ const isCount = (value: number): boolean => Number.isSafeInteger(value) && value
 function decisionPosition({ state }: EpochMember, position: Position, session?: ProposeCall['session']): Position {
   if (position.class !== 'total-order' || !state.isPacking) return position;
   const index = session === undefined ? 0 : state.indexOf(session.id, session.sequence);
-  return { class: 'total-order', epoch: position.epoch, index: index === 0 ? state.applied : index };
+  return { class: 'total-order', epoch: position.epoch, index: index > 0 ? index : state.applied };
 }
 
 /** Returns the key of a conditional write, or null for any other proposal. */

@@ -39,6 +39,8 @@ export interface RetryableRequest {
   readonly until: number;
   /** The original timeout, in ms. */
   readonly timeoutMs: number;
+  /** Called before each attempt, once the member has its state. It may change `session`. */
+  prepare?(member: EpochMember): void;
   /** Submits one attempt. */
   submit(member: EpochMember, listener: OutcomeListener): void;
   /** Called on success. Under total order, the member has applied the answer's log position by then. */
@@ -100,6 +102,7 @@ class RetryLoop {
       this.#attempts++;
       const member = this.#member(this.#since !== null);
       if (!member.state.complete) return this.#attemptAfterChange(left);
+      request.prepare?.(member);
       const isRepeatable = this.#isRepeatable(member);
       const since = request.what === 'propose' ? this.#since : null;
       if (since !== null && !(isRepeatable && canDeduplicate(member, since, request))) throw outcomeUnknown(member);

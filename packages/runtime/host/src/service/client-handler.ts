@@ -4,6 +4,7 @@ import type {
   ClientHandler,
   ClientWatchEvent,
   CommittedAnswer,
+  ExecuteOptions,
   ResumePosition,
   ProposeRequest,
 } from '@hypersync/network';
@@ -20,15 +21,21 @@ import { checksumOf, type WatchItem } from '../telemetry/watch-buffer.ts';
 import { executeFor } from './execute-for.ts';
 import { migrateFor } from './migrate-for.ts';
 import { QuorumWatchdog } from './quorum-watchdog.ts';
+import { SessionBinder } from './session-binder.ts';
 import { watchNode } from './watch.ts';
 
 /** Adapts a node to the handler interface of `openClientService`. Administrative actions are recorded in `audit`. */
 export function clientHandler(node: Node, audit: AuditLog | null = null): ClientHandler {
   const watchdog = new QuorumWatchdog(node);
+  const sessions = new SessionBinder(node);
+  const bound = <Options extends ExecuteOptions>(options: Options, client: string, request: object): Options =>
+    options.session === undefined ? options : { ...options, session: sessions.bind(client, options.session, request) };
   return {
-    propose(request) {
+    propose(request, { name }) {
+      const { kind, key, value, expected } = request;
+      const options = bound(request, name, { kind, key, value, expected });
       const call = watchdog.call(committedAnswer);
-      node.proposeFor(call, proposalOf(request), request);
+      node.proposeFor(call, proposalOf(request), options);
       return call.answer;
     },
     read(request) {
@@ -39,7 +46,7 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
     },
     watch: (from) => watchEventsOf(node, from),
     execute: (request, options, { name: by }) =>
-      watchdog.guard(executeFor({ by, audit }, node, request, options as StoreOptions)),
+      watchdog.guard(executeFor({ by, audit }, node, request, bound(options, by, request) as StoreOptions)),
     watchKeys: (request) => whileInQuorum(node.store.watch(request), watchdog),
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),

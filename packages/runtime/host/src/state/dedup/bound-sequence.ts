@@ -1,0 +1,33 @@
+/**
+ * @file The sequence number of an operation that is bound to its client. It has 53 bits, from the highest:
+ *
+ * | Bits | Field |
+ * |---|---|
+ * | 1 | Set, which distinguishes it from a plain sequence number |
+ * | 16 | The owner: a hash of the client's name, which the client cannot choose |
+ * | 12 | The low bits of the client's own sequence number |
+ * | 24 | A checksum of the request |
+ *
+ * Its session ID has the highest bit set too. To a mechanism, and up to feature version 2, it is an ordinary sequence number that grows with each write.
+ */
+const BOUND = 2 ** 52;
+const OWNER_UNIT = 2 ** 36;
+const COUNTER_UNIT = 2 ** 24;
+
+/** The number of a client's sequence numbers that fit into one session. */
+export const SEQUENCES_PER_SESSION = OWNER_UNIT / COUNTER_UNIT;
+
+/** @param owner An integer below 2^16. */
+export function boundSequence(owner: number, sequence: number, checksum: number): number {
+  return BOUND + owner * OWNER_UNIT + (sequence % SEQUENCES_PER_SESSION) * COUNTER_UNIT + (checksum % COUNTER_UNIT);
+}
+
+/** Returns a number that identifies the owner of a bound operation, and 0 for any other. */
+export function ownerOf(session: number, sequence: number): number {
+  return session < BOUND || sequence < BOUND ? 0 : Math.floor(sequence / OWNER_UNIT);
+}
+
+/** Whether two bound sequence numbers differ at most in the checksum of their requests. */
+export function haveSameCounter(one: number, other: number): boolean {
+  return Math.floor(one / COUNTER_UNIT) === Math.floor(other / COUNTER_UNIT);
+}

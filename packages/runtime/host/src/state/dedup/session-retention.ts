@@ -1,0 +1,87 @@
+import type { AbiWriter } from '@hypersync/interface';
+import { SUPERSEDED, WINDOW_OPERATIONS, type Retention } from './retention.ts';
+import { SESSION_DEPTH, type OperationResult, type Session } from './session.ts';
+import type { SessionList } from './session-list.ts';
+
+const sizeOf = (answer: OperationResult | undefined): number => answer?.length ?? 0;
+
+/**
+ * The rules up to feature version 2: a table with too many operations or too many bytes of results evicts its least
+ * recently used session. That can happen within the window, so each member also remembers such sessions locally.
+ *
+ * The encoding is a list of sessions, least recently used first. Each has its ID and a list of operations, which have a
+ * sequence number, a flag, and the result if the flag is set.
+ */
+export class SessionRetention implements Retention {
+  readonly #sessions: SessionList;
+  readonly #maxBytes: number;
+  readonly #onEvicted: (session: Session) => void;
+  #count = 0;
+  #bytes = 0;
+  #clock = 0;
+  /** The latest sequence numbers of each session that was evicted early, in this window and in the one before. */
+  #evicted = new Map<number, readonly number[]>();
+  #evictedBefore = new Map<number, readonly number[]>();
+
+  constructor(sessions: SessionList, maxBytes: number, onEvicted: (session: Session) => void) {
+    this.#sessions = sessions;
+    this.#maxBytes = maxBytes;
+    this.#onEvicted = onEvicted;
+  }
+
+  sessionOf(id: number): Session | undefined {
+    return this.#sessions.get(id, 0);
+  }
+
+  /** The floor is not part of this encoding, so it must not decide anything. */
+  judge({ isFull, sequences }: Session, sequence: number): OperationResult | undefined {
+    return isFull && sequence < sequences[0]! ? SUPERSEDED : undefined;
+  }
+
+  record(id: number, sequence: number, answer: OperationResult, now: number): void {
+    const session = this.#sessions.use(id, 0);
+    if (session.isFull) this.#bytes -= sizeOf(session.answers[0]);
+    else this.#count++;
+    session.add(sequence, answer, ++this.#clock);
+    session.usedAt = now;
+    this.#bytes += sizeOf(answer);
+    if (this.#count > WINDOW_OPERATIONS) this.#evictOldest();
+    while (this.#bytes > this.#maxBytes && this.#sessions.size > 1) this.#evictOldest();
+    if (this.#clock % WINDOW_OPERATIONS !== 0) return;
+    this.#evictedBefore = this.#evicted;
+    this.#evicted = new Map();
+  }
+
+  wasEvictedEarly(id: number, sequence: number): boolean {
+    return this.#evictedFrom(id)?.includes(sequence) === true;
+  }
+
+  write(writer: AbiWriter): void {
+    writer.uint(this.#sessions.size);
+    this.#sessions.forEach(({ id, sequences, answers }) => {
+      writer.uint(id);
+      writer.uint(sequences.length);
+      for (let at = 0; at < answers.length; at++) {
+        const answer = answers[at]!;
+        writer.uint(sequences[at]!);
+        writer.flag(answer !== null);
+        if (answer !== null) writer.bytes(answer);
+      }
+    });
+  }
+
+  #evictedFrom(id: number): readonly number[] | undefined {
+    return this.#evicted.get(id) ?? this.#evictedBefore.get(id);
+  }
+
+  #evictOldest(): void {
+    const { oldest } = this.#sessions;
+    const { id, sequences, answers, stamps } = oldest;
+    this.#sessions.remove(oldest);
+    this.#count -= sequences.length;
+    for (const answer of answers) this.#bytes -= sizeOf(answer);
+    if (this.#clock - Math.max(...stamps) < WINDOW_OPERATIONS)
+      this.#evicted.set(id, [...(this.#evictedFrom(id) ?? []), ...sequences].slice(-SESSION_DEPTH));
+    this.#onEvicted(oldest);
+  }
+}
