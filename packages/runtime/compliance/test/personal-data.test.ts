@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codes, LIMITS } from '@hypersync/base';
@@ -26,8 +26,8 @@ class Records implements RecordStore {
     [...this.all.keys()].filter((key) => key.startsWith(prefix) && this.all.delete(key)).length;
 }
 
-/** Three members with real key files. A member in `cut` can neither call nor be called. */
-async function cluster() {
+/** Members with real key files. A member in `cut` can neither call nor be called. */
+async function cluster(ids = ['a', 'b', 'c']) {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-personal-'));
   const store = new Records();
   const cut = new Set<string>();
@@ -42,17 +42,17 @@ async function cluster() {
       cut.has(to) || cut.has(self) ? Promise.reject(new Error('It is cut off.')) : services[to]!.answer(request);
     services[self] = await PersonalDataService.open({
       directory: join(folder, self),
-      members: { self, ids: () => ['a', 'b', 'c'], call },
+      members: { self, ids: () => ids, call },
       store,
       clock: { now: () => clocks[self]! },
-      onExpiry: (ids) => expired.push(...ids),
+      onExpiry: (keyIds) => expired.push(...keyIds),
       onError: () => {},
     });
   };
   const maintain = async (): Promise<void> => {
     for (const service of Object.values(services)) await service.maintain();
   };
-  for (const id of ['a', 'b', 'c']) await start(id);
+  for (const id of ids) await start(id);
   await maintain();
   onTestFinished(async () => {
     for (const service of Object.values(services)) await service.close();
@@ -216,6 +216,9 @@ describe('a member whose key file is lost or damaged', () => {
   it.each([
     ['lost', (path: string) => rmSync(path)],
     ['damaged', (path: string) => writeFileSync(path, readFileSync(path).fill(7, 170, 171))],
+    ['with a damaged header', (path: string) => writeFileSync(path, readFileSync(path).fill(7, 3, 4))],
+    ['with a zeroed entry', (path: string) => writeFileSync(path, readFileSync(path).fill(0, 128))],
+    ['truncated after its header', (path: string) => truncateSync(path, 128)],
   ])('does not count until it has copied the keys: %s', async (_how, harm) => {
     const { at, cut, file, start, services } = await cluster();
     cut.add('c');
@@ -230,6 +233,44 @@ describe('a member whose key file is lost or damaged', () => {
     await services['b']!.maintain();
     cut.add('a');
     expect(await at('c').get(ALICE)).toMatchObject({ value });
+  });
+
+  it('does not count with a copy of the file from before an erasure', async () => {
+    const { at, cut, file, start } = await cluster();
+    await at('a').put({ ...ALICE, value });
+    await at('b').get(ALICE);
+    const older = readFileSync(file('b'));
+    cut.add('c');
+    await at('a').erase(ALICE);
+    await start('b', () => writeFileSync(file('b'), older));
+    cut.clear();
+    cut.add('a');
+    await expect(at('c').get(ALICE)).rejects.toMatchObject({ code: codes.dataKeysUnavailable });
+  });
+
+  it('reports the loss if it is the only member, until the operator accepts it', async () => {
+    const { at, file, start, maintain } = await cluster(['a']);
+    await at('a').put({ ...ALICE, value });
+    for (const harm of [() => truncateSync(file('a'), 128), () => {}]) {
+      await start('a', harm);
+      await expect(maintain()).rejects.toMatchObject({ code: codes.keyFileUnusable });
+      await expect(at('a').get(ALICE)).rejects.toThrow('has lost entries');
+    }
+    await start('a', () => rmSync(join(file('a'), '../tally')));
+    await maintain();
+    expect(await at('a').get(ALICE)).toBeUndefined();
+  });
+
+  it.each([
+    ['lost', (path: string) => rmSync(path)],
+    ['zeroed', (path: string) => writeFileSync(path, readFileSync(path).fill(0, 128))],
+  ])('rewrites it from memory while it runs: %s', async (_how, harm) => {
+    const { at, file, start, maintain } = await cluster(['a']);
+    await at('a').put({ ...ALICE, value });
+    harm(file('a'));
+    await maintain();
+    await start('a');
+    expect(await at('a').get(ALICE)).toMatchObject({ value });
   });
 
   it('refuses an unrelated file, and leaves it unchanged', async () => {

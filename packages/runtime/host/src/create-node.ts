@@ -1,6 +1,8 @@
+import { join } from 'node:path';
 import { errorFrom, systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
 import { canonicalSettings } from '@hypersync/settings';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
+import { auditScrub } from './audit/scrub-audit.ts';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
 import type { Epoch, Genesis } from './epoch/epoch.ts';
@@ -162,6 +164,7 @@ async function start(
   const storage = await durableStorage(options.dataDir, self, {
     random,
     onCut: (cut) => node.emit({ type: 'log-cut', node: self, ...cut }),
+    scrubOthers: auditScrub(join(options.dataDir, 'audit')),
   });
   // Prefer the stored epoch: the mechanism that the cluster was bootstrapped with may no longer be installed.
   const latest = await storage.latest();

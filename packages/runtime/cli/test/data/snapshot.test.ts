@@ -1,12 +1,13 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import { snapshotLines, startBackup, type CreateNodeOptions, type Node } from '@hypersync/host';
 import { encodeSavedEntry, type RestoreChunkRequest } from '@hypersync/network';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { startRunning, tokenFor } from '../../../api/test/running.ts';
+import { localState } from '../../../host/src/service/local-store.ts';
 import { serveNode } from '../../src/library/host.ts';
 import { Upload } from '../../src/snapshot/upload.ts';
 import { program } from '../program.ts';
@@ -168,6 +169,25 @@ describe('with the built-in store', () => {
     expect(await store.execute({ type: 'restore-commit', id: 9, length })).toMatchObject({ keys: 3 });
     expect(await valueOf(served.node, 'c')).toBe('c'.repeat(300_000));
   });
+});
+
+it('a backup fails if the store does in the middle of it, and leaves no file that verifies', async () => {
+  await using served = await startServed({}, 'raft', 1);
+  await Promise.all(Object.entries(many(600, 10)).map(([key, value]) => served.node.propose({ key, value })));
+  const { keyspace } = localState(served.node);
+  const recordAt = keyspace.recordAt.bind(keyspace);
+  let reads = 0;
+  vi.spyOn(keyspace, 'recordAt').mockImplementation((locator) => {
+    if (++reads > 550) throw new HyperSyncError(codes.storageCorrupt, 'A segment is corrupt.');
+    return recordAt(locator);
+  });
+  const file = newPath();
+  expect((await served.snapshot('save', file)).code).not.toBe(0);
+  expect([reads > 550, existsSync(file)]).toEqual([true, false]);
+  expect((await served.snapshot('verify', `${file}.partial`)).err).toContain('is truncated');
+  vi.restoreAllMocks();
+  expect((await served.snapshot('save', file)).code).toBe(0);
+  expect((await served.snapshot('verify', file)).out).toContain('600 keys');
 });
 
 it('without the store, checks the file first, says that it is not atomic, and refuses --exact', async () => {

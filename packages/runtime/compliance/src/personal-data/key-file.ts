@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { mkdir, open, type FileHandle } from 'node:fs/promises';
+import { mkdir, open, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { ENTRY_BYTES } from './key-entry.ts';
@@ -15,7 +15,7 @@ const COMPLETE_AT = MAGIC.length;
  */
 export class KeyFile {
   readonly path: string;
-  readonly #handle: FileHandle;
+  #handle: FileHandle;
 
   private constructor(path: string, handle: FileHandle) {
     this.path = path;
@@ -25,19 +25,24 @@ export class KeyFile {
   /**
    * Opens or creates the file, and returns it with the content of its slots.
    *
+   * @param isKnown Whether the directory is known to have held a key file, whose header may then be rewritten.
    * @throws HS-2663 if it cannot be read or is some other file.
    */
-  static async open(directory: string): Promise<{ file: KeyFile; slots: Buffer; isComplete: boolean }> {
+  static async open(
+    directory: string,
+    isKnown: boolean,
+  ): Promise<{ file: KeyFile; slots: Buffer; isComplete: boolean }> {
     const path = join(directory, 'keys');
     let handle: FileHandle | undefined;
     try {
       await mkdir(directory, { recursive: true, mode: 0o700 });
       handle = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
       const content = await handle.readFile();
-      if (content.length === 0) await initialize(handle, directory);
-      else if (!content.subarray(0, MAGIC.length).equals(MAGIC)) throw new RangeError('it is not a key file');
+      const hasHeader = content.subarray(0, MAGIC.length).equals(MAGIC);
+      if (!hasHeader && content.length > 0 && !isKnown) throw new RangeError('it is not a key file');
+      if (!hasHeader) await initialize(handle, directory);
       const slots = content.subarray(ENTRY_BYTES, content.length - (content.length % ENTRY_BYTES));
-      return { file: new KeyFile(path, handle), slots, isComplete: content[COMPLETE_AT] === 1 };
+      return { file: new KeyFile(path, handle), slots, isComplete: hasHeader && content[COMPLETE_AT] === 1 };
     } catch (cause) {
       await handle?.close();
       throw failure('open', path, cause);
@@ -51,6 +56,40 @@ export class KeyFile {
 
   setComplete(isComplete: boolean): Promise<void> {
     return this.#writeAt([[COMPLETE_AT, Uint8Array.of(Number(isComplete))]]);
+  }
+
+  /** Whether the file at the path is the one in use, and holds this header and these slots from `first` on. */
+  async matches(isComplete: boolean, first: number, slots: Buffer): Promise<boolean> {
+    const holds = async (position: number, expected: Buffer): Promise<boolean> => {
+      const found = Buffer.alloc(expected.length);
+      const { bytesRead } = await this.#handle.read(found, 0, found.length, position);
+      const isEqual = bytesRead === found.length && found.equals(expected);
+      found.fill(0);
+      return isEqual;
+    };
+    try {
+      if ((await stat(this.path)).ino !== (await this.#handle.stat()).ino) return false;
+      return (await holds(0, headerOf(isComplete))) && (await holds((first + 1) * ENTRY_BYTES, slots));
+    } catch {
+      return false;
+    }
+  }
+
+  /** Overwrites the whole file in place, and creates it if it is missing. */
+  async rewrite(isComplete: boolean, slots: Buffer): Promise<void> {
+    const directory = dirname(this.path);
+    try {
+      await mkdir(directory, { recursive: true, mode: 0o700 });
+      const old = this.#handle;
+      this.#handle = await open(this.path, constants.O_RDWR | constants.O_CREAT, 0o600);
+      await old.close();
+      await initialize(this.#handle, directory);
+      await this.#handle.truncate(ENTRY_BYTES + slots.length);
+    } catch (cause) {
+      throw failure('write', this.path, cause);
+    }
+    await this.#writeAt([[ENTRY_BYTES, slots]]);
+    await this.setComplete(isComplete);
   }
 
   close(): Promise<void> {
@@ -70,8 +109,12 @@ export class KeyFile {
   }
 }
 
+function headerOf(isComplete: boolean): Buffer {
+  return Buffer.concat([MAGIC, Uint8Array.of(Number(isComplete))], ENTRY_BYTES);
+}
+
 async function initialize(handle: FileHandle, directory: string): Promise<void> {
-  await handle.write(Buffer.concat([MAGIC], ENTRY_BYTES), 0, ENTRY_BYTES, 0);
+  await handle.write(headerOf(false), 0, ENTRY_BYTES, 0);
   await handle.sync();
   for (const path of [directory, dirname(directory)]) await flush(path);
 }

@@ -87,6 +87,7 @@ export class KeyReplica {
     const received = decodeEntries(request.subarray(SUBJECT_END));
     await this.#table.merge(received);
     // This member may have confirmed keys and erasures before it lost its file, so it must not count as ignorant.
+    this.#requireRecoverable();
     if (!this.#table.isComplete)
       throw new HyperSyncError(codes.dataKeysUnavailable, 'It is still copying the keys from the other members.');
     const destroyed = received.map(({ id }) => this.#table.get(id)!).filter(({ state }) => state === 'destroyed');
@@ -99,15 +100,26 @@ export class KeyReplica {
   /**
    * Copies what this member lacks from all others, and returns those that could not be reached. A new table is complete
    * once it has been compared with enough other members to include one of every majority.
+   *
+   * @throws HS-2663 if this is the only member and it has lost keys.
    */
   async synchronize(): Promise<readonly string[]> {
     const { self } = this.#members;
     const others = this.#members.ids().filter((member) => member !== self);
+    this.#requireRecoverable();
     const failed: string[] = [];
     for (const member of others) await this.#copyFrom(member).catch(() => failed.push(member));
     const needed = Math.min(others.length, Math.ceil((others.length + 1) / 2));
     if (!this.#table.isComplete && others.length - failed.length >= needed) await this.#table.markComplete();
     return failed;
+  }
+
+  /** Without its keys, a single member would answer that the data of their subjects does not exist. */
+  #requireRecoverable(): void {
+    const { hasLostEntries, path, tallyPath } = this.#table;
+    if (!hasLostEntries || this.#members.ids().length > 1) return;
+    const steps = `Stop the node and put an up-to-date copy back. To go on without the lost keys, delete ${tallyPath} instead, and repeat recent erasures.`;
+    throw new HyperSyncError(codes.keyFileUnusable, `${path} has lost entries, and no other member has them. ${steps}`);
   }
 
   async #copyFrom(member: string): Promise<void> {

@@ -1,12 +1,19 @@
+import { join } from 'node:path';
+import { cannotWrite } from '@hypersync/base';
 import { checksumOf, decodeEntry, encodeEntry, ENTRY_BYTES, isIntact, supersedes } from './key-entry.ts';
 import type { DataKey, KeyEntry } from './key-entry.ts';
 import { KeyFile } from './key-file.ts';
+import { isBehind, readTally, writeTally, type Tally } from './key-tally.ts';
 
 /** Members compare their tables in this many buckets. A key's bucket is the first byte of its ID. */
 export const BUCKETS = 256;
+/** The slots that one call of `scrub` compares with the file. */
+const SCRUB_SLOTS = 8192;
 
 /** One member's data keys and tombstones. It holds only what is durable in its file. */
 export class KeyTable {
+  /** The path of the file that shows whether the key file has lost entries. */
+  readonly tallyPath: string;
   readonly #file: KeyFile;
   #slots: Buffer;
   #length: number;
@@ -17,10 +24,14 @@ export class KeyTable {
   readonly #expiries = new Map<number, number>();
   readonly #digests = new BigUint64Array(BUCKETS);
   #liveKeys = 0;
+  #updatedAt = 0n;
   #isComplete: boolean;
+  #hasLostEntries: boolean;
+  #nextScrubbed = 0;
   #lastWrite: Promise<unknown> = Promise.resolve();
 
-  private constructor(file: KeyFile, slots: Buffer, isComplete: boolean) {
+  private constructor(file: KeyFile, slots: Buffer, isComplete: boolean, tallyPath: string, tally: Tally | null) {
+    this.tallyPath = tallyPath;
     this.#file = file;
     this.#slots = slots;
     this.#length = slots.length / ENTRY_BYTES;
@@ -28,7 +39,9 @@ export class KeyTable {
       if (isIntact(this.#bytesAt(slot))) this.#index(slot);
       else this.#freeSlots.push(slot);
     }
-    this.#isComplete = isComplete && this.#freeSlots.every((slot) => this.#bytesAt(slot).every((byte) => byte === 0));
+    this.#hasLostEntries = tally !== null && isBehind(this.#tally, tally);
+    const hasGarbage = this.#freeSlots.some((slot) => this.#bytesAt(slot).some((byte) => byte !== 0));
+    this.#isComplete = isComplete && !hasGarbage && !this.#hasLostEntries;
   }
 
   /**
@@ -37,17 +50,29 @@ export class KeyTable {
    * @throws HS-2663 if the file is unusable.
    */
   static async open(directory: string): Promise<KeyTable> {
-    const { file, slots, isComplete } = await KeyFile.open(directory);
-    const table = new KeyTable(file, slots, isComplete);
+    const tallyPath = join(directory, 'tally');
+    const tally = await readTally(tallyPath);
+    const { file, slots, isComplete } = await KeyFile.open(directory, tally !== null && tally.entries > 0);
+    const table = new KeyTable(file, slots, isComplete, tallyPath, tally);
     if (isComplete && !table.#isComplete) await file.setComplete(false);
     if (table.#freeSlots.length > 0)
       await file.write(new Map(table.#freeSlots.map((slot) => [slot, table.#bytesAt(slot).fill(0)])));
+    if (tally === null) await table.#saveTally();
     return table;
   }
 
   /** False from the creation or damage of the file until it has been filled from the other members. */
   get isComplete(): boolean {
     return this.#isComplete;
+  }
+
+  /** Whether the file lacks entries that it once had, and has not been filled from the other members since. */
+  get hasLostEntries(): boolean {
+    return this.#hasLostEntries;
+  }
+
+  get path(): string {
+    return this.#file.path;
   }
 
   get counts(): { readonly live: number; readonly destroyed: number } {
@@ -99,18 +124,49 @@ export class KeyTable {
         throw error;
       });
       for (const [slot, bytes] of writes) this.#replace(slot, bytes);
+      await this.#saveTally();
       return true;
     });
   }
 
   async markComplete(): Promise<void> {
-    await this.#enqueueWrite(() => this.#file.setComplete(true));
-    this.#isComplete = true;
+    await this.#enqueueWrite(async () => {
+      this.#hasLostEntries = false;
+      await this.#saveTally();
+      await this.#file.setComplete(true);
+      this.#isComplete = true;
+    });
+  }
+
+  /** Compares the next part of the file with memory. If it differs, rewrites the file and returns true. */
+  scrub(): Promise<boolean> {
+    return this.#enqueueWrite(async () => {
+      const slots = this.#slots.subarray(0, this.#length * ENTRY_BYTES);
+      const first = this.#nextScrubbed < this.#length ? this.#nextScrubbed : 0;
+      this.#nextScrubbed = first + SCRUB_SLOTS;
+      const part = slots.subarray(first * ENTRY_BYTES, this.#nextScrubbed * ENTRY_BYTES);
+      if (await this.#file.matches(this.#isComplete, first, part)) return false;
+      await this.#file.rewrite(this.#isComplete, slots);
+      await this.#saveTally();
+      return true;
+    });
   }
 
   async close(): Promise<void> {
     await this.#enqueueWrite(() => this.#file.close());
     this.#slots.fill(0);
+  }
+
+  get #tally(): Tally {
+    return { entries: this.#slotById.size, destroyed: this.counts.destroyed, updatedAt: this.#updatedAt };
+  }
+
+  /** The tally that has shown a loss stays until the loss is made good. */
+  async #saveTally(): Promise<void> {
+    if (this.#hasLostEntries) return;
+    await writeTally(this.tallyPath, this.#tally).catch((cause: unknown) => {
+      throw cannotWrite(this.tallyPath, cause);
+    });
   }
 
   #isNews(entry: KeyEntry, known = this.get(entry.id)): boolean {
@@ -146,15 +202,17 @@ export class KeyTable {
     this.#slotById.set(entry.id, slot);
     if (entry.state === 'destroyed') return;
     this.#liveKeys++;
+    this.#updatedAt += BigInt(entry.updatedAt);
     this.#slotsBySubject.set(entry.subjectHash, (this.#slotsBySubject.get(entry.subjectHash) ?? []).concat(slot));
     if (entry.expiresAt !== null) this.#expiries.set(slot, entry.expiresAt);
   }
 
   /** Only a live key is ever replaced. */
   #unindex(slot: number): void {
-    const { subjectHash } = this.#entryAt(slot) as DataKey;
+    const { subjectHash, updatedAt } = this.#entryAt(slot) as DataKey;
     this.#toggleDigest(slot);
     this.#liveKeys--;
+    this.#updatedAt -= BigInt(updatedAt);
     this.#expiries.delete(slot);
     const others = this.#slotsBySubject.get(subjectHash)!.filter((other) => other !== slot);
     if (others.length > 0) this.#slotsBySubject.set(subjectHash, others);

@@ -21,6 +21,8 @@ export interface PersonalDataOptions {
   readonly onExpiry: (keyIds: readonly string[]) => void;
   /** Called when background work fails for another reason than it last did. It is tried again. */
   readonly onError: (error: HyperSyncError) => void;
+  /** Called with the path of the key file after it was found damaged and has been rewritten from memory. */
+  readonly onRepair?: (path: string) => void;
   readonly clock?: Clock;
 }
 
@@ -75,8 +77,9 @@ export class PersonalDataService {
     this.#running ??= this.#run(this.#closed.signal);
   }
 
-  /** Synchronizes the keys, enforces retention and sweeps one page of the store. */
+  /** Checks a part of the key file, synchronizes the keys, enforces retention and sweeps one page of the store. */
   async maintain(): Promise<void> {
+    if (await this.#table.scrub()) this.#options.onRepair?.(this.#table.path);
     this.#unsynchronized = await this.#replica.synchronize();
     for (const subjectHash of this.#table.expiredSubjects(this.#clock.now()).values().take(EXPIRIES_PER_ROUND))
       await this.data.syncAndExpireKeys(subjectHash);

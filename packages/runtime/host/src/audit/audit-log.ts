@@ -1,4 +1,14 @@
-import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
+import { basename } from 'node:path';
+import {
+  canonicalJsonBytes,
+  codes,
+  HyperSyncError,
+  isHyperSyncError,
+  LIMITS,
+  sha256Hex,
+  toUtf8,
+  type JsonValue,
+} from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { systemTime, type Time } from '../primitives/time.ts';
@@ -8,7 +18,7 @@ import { storageError } from '../storage/storage-error.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
 import { DecisionDigest } from './decision-digest.ts';
 import { hashEntry, ZERO_HASH, type AuditEntry } from './entry.ts';
-import { auditFile, auditFiles, lastEntry, linesOf, WRITE_BYTES } from './files.ts';
+import { auditFile, auditFiles, highestNumberIn, lastEntry, linesOf, WRITE_BYTES } from './files.ts';
 
 /** An administrative action, or an attempt at one, to record in the audit log. */
 export interface AuditedAct {
@@ -41,8 +51,10 @@ const MAX_BUFFERED = 10_000;
  * removing or inserting an entry requires rewriting all later ones. Administrative actions are made durable before they
  * are carried out; decisions are logged as one digest per batch. Open each directory only once at a time.
  *
+ * If the newest file is damaged, it stays as evidence, and the log continues in a new one with the entry
+ * `audit.damaged`. Verification then fails until the damaged file and those before it are archived.
+ *
  * @throws HS-2027 on an I/O error.
- * @throws HS-2081 if the last entry was modified.
  */
 export async function openAuditLog(options: {
   readonly directory: string;
@@ -59,8 +71,14 @@ export async function openAuditLog(options: {
   let head: AuditHead = { number: 0, hash: ZERO_HASH };
   let tail = { path: '', size: Number.POSITIVE_INFINITY };
   for (const path of (await auditFiles(directory, files)).toReversed()) {
-    const { lines, size, torn } = await linesOf(path, files);
-    const last = lastEntry(lines, path);
+    const end = await endOf(path, files);
+    if (end instanceof HyperSyncError) {
+      head = { number: await highestNumberIn(path, files), hash: ZERO_HASH };
+      const log = new AuditLog({ directory, node: options.node, files, time, head, tail });
+      log.note({ by: 'node', event: 'audit.damaged', facts: { file: basename(path), problem: end.message } });
+      return log;
+    }
+    const { last, size, torn } = end;
     if (last === null) {
       // The file's first entry was torn by a crash or is damaged. Its name is needed again, so move it aside instead of
       // overwriting data that may matter.
@@ -73,6 +91,20 @@ export async function openAuditLog(options: {
     break;
   }
   return new AuditLog({ directory, node: options.node, files, time, head, tail });
+}
+
+/** Reads the end of an audit file. Returns HS-2081 if the file is damaged. */
+async function endOf(
+  path: string,
+  files: LogFiles,
+): Promise<{ readonly last: AuditEntry | null; readonly size: number; readonly torn: boolean } | HyperSyncError> {
+  try {
+    const { lines, size, torn } = await linesOf(path, files);
+    return { last: lastEntry(lines, path), size, torn };
+  } catch (thrown) {
+    if (isHyperSyncError(thrown) && thrown.code === codes.auditLogModified) return thrown;
+    throw thrown;
+  }
 }
 
 async function setAside(path: string, to: string, files: LogFiles): Promise<void> {
@@ -261,8 +293,21 @@ export class AuditLog {
     return lines;
   }
 
+  /** Whether a write to the current file would be lost, or would leave a hole. After a failed write its size is open. */
+  async #isTailDamaged(): Promise<boolean> {
+    const { path, file, size } = this.#tail;
+    if (file === null || this.#problem !== null) return false;
+    return (await this.#deps.files.isUnchanged?.(path, file, size)) === false;
+  }
+
   async #openOrRotate(first: number): Promise<LogFile> {
     const { directory, files } = this.#deps;
+    if (this.#tail.size < LIMITS.auditFileBytes && (await this.#isTailDamaged())) {
+      const facts = { file: basename(this.#tail.path), problem: 'It was removed, replaced or truncated while in use.' };
+      this.#tail.size = Number.POSITIVE_INFINITY;
+      this.#append({ by: 'node', event: 'audit.damaged', facts });
+      await files.makeFolder(directory);
+    }
     if (this.#tail.size >= LIMITS.auditFileBytes) {
       await this.#tail.file?.close();
       this.#tail.file = null;

@@ -45,6 +45,7 @@ export const AUDIT_EVENTS = {
 
   'audit.configured': ['audit', 'The node started with these settings.', 'retentionDays, whenFull, checkpoints'],
   'audit.skipped': ['audit', 'Entries were lost while the log could not be written.', 'entries'],
+  'audit.damaged': ['audit', 'The newest file was damaged, and the log continues in another.', 'file, problem'],
   'audit.pruned': ['audit', 'Retention removes a file.', 'from, through, hash, retentionDays'],
   'audit.hold-placed': ['audit', 'A legal hold was placed.', 'name, reason, user, at'],
   'audit.hold-released': ['audit', 'A legal hold was released.', 'name, reason, user, at'],

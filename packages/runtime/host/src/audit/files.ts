@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { LogFiles } from '../storage/log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
@@ -59,7 +59,7 @@ export async function linesOf(
       codes.auditLogModified,
       `${path} has lost data at byte ${hole}, too far from its end to be a torn write.`,
       {
-        hint: 'Check the disk. Move the "audit" directory aside and keep it; the node then starts a new audit log.',
+        hint: 'Check the disk. Keep the file as evidence, and archive it with the older ones, so that the rest of the log verifies.',
       },
     );
   if (hole >= 0) bytes = bytes.subarray(0, hole);
@@ -70,6 +70,16 @@ export async function linesOf(
     start = end + 1;
   }
   return { lines, size: start, torn: hole >= 0 || start < bytes.length };
+}
+
+/** No entry is shorter, because it has two hashes in hex. */
+const MIN_LINE_BYTES = 128;
+
+/** Returns a number that no entry in a damaged file exceeds. */
+export async function highestNumberIn(path: string, files: LogFiles): Promise<number> {
+  const maxBytes = LIMITS.auditFileBytes + LIMITS.auditLineBytes;
+  const { length } = await files.read(path, maxBytes).catch(() => ({ length: maxBytes }));
+  return Number(basename(path, SUFFIX)) + Math.floor(length / MIN_LINE_BYTES);
 }
 
 export function lastEntry(lines: readonly Uint8Array[], path: string): AuditEntry | null {

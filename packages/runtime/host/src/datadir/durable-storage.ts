@@ -1,29 +1,35 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
-import { AbiReader, AbiWriter, encodeEntries, readEntries, type NodeId } from '@hypersync/interface';
+import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
 import { nodeLockFiles } from '@hypersync/store';
-import { DirectoryBlobs } from '../checkpoint/directory-blobs.ts';
-import { decodeGenesis, encodeGenesis, type EpochEntry } from '../epoch/epoch.ts';
+import type { BlobStore } from '../checkpoint/blob-store.ts';
+import type { EpochEntry } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import type { Disk } from '../storage/disk.ts';
-import { readDurable, writeDurably } from '../storage/durable-file.ts';
+import { writeDurably } from '../storage/durable-file.ts';
+import type { Finding, OnFinding, Scrub } from '../storage/finding.ts';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
-import { parseFileName } from '../storage/wal/log-format.ts';
-import { openDisk } from '../storage/wal/open-disk.ts';
-import type { Recovery } from '../storage/wal/recover.ts';
+import { CheckpointMark, MarkedBlobs } from './checkpoint-mark.ts';
+import { EpochFolder, type OnCut } from './epoch-folder.ts';
+import { GuardedFile, MARKER, MISSING } from './guarded-file.ts';
 import type { NodeStorage } from './node-storage.ts';
-import { claimDirectory } from './owner-file.ts';
+import { OwnerFile } from './owner-file.ts';
+import { withRecoverySteps } from './recovery-steps.ts';
 import { durableStorageIds, type StorageIds } from './storage-ids.ts';
 
 const RECOVERY_ARCHIVE = 'before-recovery';
 
-/** Called with the position at which a torn write was truncated from the log. */
-type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
+interface StorageOptions {
+  readonly random?: Random;
+  readonly onCut?: OnCut;
+  /** Checks the files that higher layers keep in the directory. It runs at the end of each scrub. */
+  readonly scrubOthers?: Scrub;
+}
 
 /**
  * Opens a node's data directory, which has this layout:
@@ -32,8 +38,11 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
  * node                the node that owns the directory, and its feature version (see owner-file.ts)
  * application         marker: the state belongs to a custom state machine, not the built-in key-value store
  * lives               the storage IDs of this directory and of the other members (see storage-ids.ts)
- * epochs/<k>/begin    the genesis of epoch k and this member's state offer (see encodeEntry)
+ * lives.copy          a second copy of them
+ * checkpointed        the length of the write-ahead log at the latest checkpoint (see checkpoint-mark.ts)
+ * epochs/<k>/begin    the genesis of epoch k and this member's state offer (see epoch-folder.ts)
  * epochs/<k>/used     marker: the epoch's write-ahead log has been created
+ * epochs/<k>/length   a lower bound on the number of records in that log (see log-length.ts)
  * epochs/<k>/log/     the mechanism's write-ahead log and checkpoints (see storage/wal/log-format.ts)
  * epochs/<k>/record/  the mechanism's recorded inputs, for replay; kept until the next epoch has ended too
  * epochs/<k>/keep     marker: a recovery replaces this epoch, so it is moved instead of deleted
@@ -44,7 +53,8 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
  * lock                held by a running node or by a recovery
  * ```
  *
- * `node`, `lives`, `begin` and the markers are durable files (see storage/durable-file.ts).
+ * `node`, `lives`, `begin` and the markers are durable files (see storage/durable-file.ts). A marker counts by its
+ * existence, whatever it holds.
  *
  * @throws HS-2051 if the directory belongs to another node.
  * @throws HS-2025 if its feature version is too new.
@@ -52,40 +62,141 @@ type OnCut = (cut: NonNullable<Recovery['cut']>) => void;
 export async function durableStorage(
   directory: string,
   self: NodeId,
-  { random = systemRandom, onCut = () => {} }: { readonly random?: Random; readonly onCut?: OnCut } = {},
+  options: StorageOptions = {},
 ): Promise<NodeStorage> {
   const epochs = join(directory, 'epochs');
   await mkdir(epochs, { recursive: true });
-  const setFeatureVersion = await claimDirectory(join(directory, 'node'), self);
-  const storageIds = await durableStorageIds(join(directory, 'lives'), random);
+  const owner = await OwnerFile.open(join(directory, 'node'), self);
+  if (owner.problem === MISSING && (await numbersIn(epochs)).length === 0) await owner.raiseTo(1);
+  const repairs: Finding[] = [];
+  const onRepair: OnFinding = (finding) => void repairs.push(finding);
+  const lives = [new GuardedFile(join(directory, 'lives')), new GuardedFile(join(directory, 'lives.copy'))] as const;
+  const storageIds = await durableStorageIds(lives, options.random ?? systemRandom, onRepair).catch(
+    (thrown: unknown) => {
+      throw withRecoverySteps(thrown, directory, null);
+    },
+  );
+  const mark = await CheckpointMark.open(join(directory, 'checkpointed'), onRepair);
+  const storage = new DirectoryStorage(directory, { owner, lives, storageIds, mark, repairs }, options);
+  // Callers wrap single methods by spreading the result.
   return {
     storageIds,
-    blobs: new DirectoryBlobs(join(directory, 'state')),
-    async latest() {
-      for (const epoch of (await numbersIn(epochs)).reverse()) {
-        if (epoch < storageIds.epoch) break;
-        const file = join(epochs, String(epoch), 'begin');
-        const bytes = await readDurable(file, LIMITS.beginningBytes);
-        if (bytes !== null) return decodeEntry(bytes, file);
-      }
-      if (storageIds.epoch === 0) return null;
-      // The storage ID has survived, so peers would trust this node although it has lost the epoch's data.
-      throw new HyperSyncError(
-        codes.storageCorrupt,
-        `The epoch directory ${join(epochs, String(storageIds.epoch))} is missing or incomplete.`,
-      );
-    },
-    async begin(entry) {
-      const folder = join(epochs, String(entry.genesis.epoch.number));
-      await setFeatureVersion(featureVersionOf(entry.genesis.epoch));
-      await writeDurably(join(folder, 'begin'), encodeEntry(entry));
-    },
-    openDisk: (epoch) => openLog(join(epochs, String(epoch)), storageIds, onCut),
-    async retire(before) {
-      await moveKeptEpochs(directory, before);
-      for (const epoch of await numbersIn(epochs))
-        if (epoch < before) await removeEpoch(join(epochs, String(epoch)), epoch === before - 1);
-    },
+    blobs: storage.blobs,
+    latest: () => storage.latest(),
+    begin: (entry) => storage.begin(entry),
+    openDisk: (epoch) => storage.openDisk(epoch),
+    retire: (before) => storage.retire(before),
+    scrub: (onFinding) => storage.scrub(onFinding),
+  };
+}
+
+/** The files at the top of a data directory, once they have been opened. */
+interface OpenedFiles {
+  readonly owner: OwnerFile;
+  readonly lives: readonly GuardedFile[];
+  readonly storageIds: StorageIds;
+  readonly mark: CheckpointMark;
+  /** What was repaired outside a scrub. The next one reports it. */
+  readonly repairs: Finding[];
+}
+
+class DirectoryStorage implements NodeStorage {
+  readonly storageIds: StorageIds;
+  readonly blobs: BlobStore;
+  readonly #directory: string;
+  readonly #epochs: string;
+  readonly #files: OpenedFiles;
+  readonly #options: StorageOptions;
+  readonly #application: GuardedFile;
+  readonly #folders = new Map<number, EpochFolder>();
+  /** The size of the cluster; null until an epoch has been read. */
+  #members: number | null = null;
+
+  constructor(directory: string, files: OpenedFiles, options: StorageOptions) {
+    this.storageIds = files.storageIds;
+    this.blobs = new MarkedBlobs(join(directory, 'state'), (epoch) => this.#markCheckpoint(epoch));
+    this.#directory = directory;
+    this.#epochs = join(directory, 'epochs');
+    this.#files = files;
+    this.#options = options;
+    this.#application = new GuardedFile(join(directory, 'application'));
+  }
+
+  async latest(): Promise<EpochEntry | null> {
+    const { owner, repairs } = this.#files;
+    const entry = await this.#findLatest().catch(this.#explain);
+    this.#members = entry?.genesis.epoch.members.length ?? null;
+    if (await owner.raiseTo(featureVersionOf(entry?.genesis.epoch ?? {})))
+      repairs.push({ file: owner.file.path, problem: owner.problem ?? 'it is outdated', isRepaired: true });
+    return entry;
+  }
+
+  async begin(entry: EpochEntry): Promise<void> {
+    const { epoch } = entry.genesis;
+    await this.#files.owner.raiseTo(featureVersionOf(epoch));
+    await this.#folderOf(epoch.number).writeEntry(entry);
+    this.#members = epoch.members.length;
+  }
+
+  openDisk(epoch: number): Promise<Disk> {
+    const { mark, repairs } = this.#files;
+    if (existsSync(this.#application.path)) this.#application.holds(() => MARKER);
+    const opening = this.#folderOf(epoch).openLog({
+      beforeWrite: () => this.storageIds.flush(),
+      checkAgainstState: (records, directory) => mark.check(epoch, records, directory),
+      onCut: (cut) => this.#options.onCut?.(cut),
+      onRepair: (finding) => void repairs.push(finding),
+    });
+    return opening.catch(this.#explain);
+  }
+
+  async retire(before: number): Promise<void> {
+    for (const [epoch, folder] of this.#folders) {
+      if (epoch >= before) continue;
+      this.#folders.delete(epoch);
+      await folder.release();
+    }
+    await moveKeptEpochs(this.#directory, before);
+    for (const epoch of await numbersIn(this.#epochs))
+      if (epoch < before) await removeEpoch(join(this.#epochs, String(epoch)), epoch === before - 1);
+  }
+
+  async *scrub(onFinding: OnFinding): AsyncGenerator<number, void> {
+    const { owner, lives, mark, repairs } = this.#files;
+    for (const finding of repairs.splice(0)) onFinding(finding);
+    const parts = [owner.file, ...lives, mark.file, this.#application, ...this.#folders.values()];
+    for (const part of parts) yield* part.scrub(onFinding);
+    if (this.#options.scrubOthers !== undefined) yield* this.#options.scrubOthers(onFinding);
+  }
+
+  /** @throws HS-2024 if the rest of the directory shows that the node has been in a later epoch than it finds. */
+  async #findLatest(): Promise<EpochEntry | null> {
+    const reached = Math.max(this.storageIds.epoch, this.#files.mark.epoch);
+    for (const epoch of (await numbersIn(this.#epochs)).reverse()) {
+      if (epoch < reached) break;
+      const entry = await this.#folderOf(epoch).readEntry();
+      if (entry !== null) return entry;
+    }
+    if (reached === 0) return null;
+    throw new HyperSyncError(
+      codes.storageCorrupt,
+      `The epoch directory ${join(this.#epochs, String(reached))} is missing or incomplete.`,
+    );
+  }
+
+  #folderOf(epoch: number): EpochFolder {
+    const folder = this.#folders.get(epoch) ?? new EpochFolder(join(this.#epochs, String(epoch)), epoch);
+    this.#folders.set(epoch, folder);
+    return folder;
+  }
+
+  async #markCheckpoint(epoch: number): Promise<void> {
+    const records = this.#folders.get(epoch)?.records;
+    if (records !== undefined) await this.#files.mark.set(epoch, records);
+  }
+
+  readonly #explain = (thrown: unknown): never => {
+    throw withRecoverySteps(thrown, this.#directory, this.#members);
   };
 }
 
@@ -98,7 +209,7 @@ export async function durableStorage(
  */
 export async function claimForMachine(directory: string, machine: StateMachine, isNew: boolean): Promise<void> {
   const marker = join(directory, 'application');
-  const [isMarked, isCustom] = [(await readDurable(marker, 16)) !== null, !(machine instanceof KeyValue)];
+  const [isMarked, isCustom] = [existsSync(marker), !(machine instanceof KeyValue)];
   if (isMarked === isCustom) return;
   if (isMarked)
     throw new HyperSyncError(
@@ -108,12 +219,12 @@ export async function claimForMachine(directory: string, machine: StateMachine, 
         hint: 'Only that application can open it. After registerStateMachine(), it calls start(), or recover() if a majority is permanently lost.',
       },
     );
-  if (isNew) return writeDurably(marker, Buffer.of(1));
+  if (isNew) return writeDurably(marker, MARKER);
   throw new HyperSyncError(
     codes.dataDirectoryMismatch,
     `The data directory ${directory} belongs to the built-in key-value store, not to a custom state machine.`,
     {
-      hint: 'Do not register a state machine, or bootstrap a new cluster with empty data directories.',
+      hint: `Do not register a state machine, or bootstrap a new cluster with empty data directories. If the directory does belong to this state machine, it has lost the file ${marker}: create it empty.`,
     },
   );
 }
@@ -144,7 +255,7 @@ export async function lockDataFolder(directory: string): Promise<() => void> {
  */
 export async function keepEpochs(directory: string): Promise<string> {
   const epochs = join(directory, 'epochs');
-  for (const epoch of await numbersIn(epochs)) await writeDurably(join(epochs, String(epoch), 'keep'), Buffer.of(1));
+  for (const epoch of await numbersIn(epochs)) await writeDurably(join(epochs, String(epoch), 'keep'), MARKER);
   return join(directory, RECOVERY_ARCHIVE);
 }
 
@@ -177,45 +288,10 @@ async function removeEpoch(folder: string, isLast: boolean): Promise<void> {
   for (const name of names) await rm(join(folder, name), { recursive: true, force: true });
 }
 
-/**
- * Opens an epoch's log. A log that existed and is now missing is an error: with an empty one, the node would forget its
- * votes.
- */
-async function openLog(epoch: string, storageIds: StorageIds, onCut: OnCut): Promise<Disk> {
-  const [marker, directory] = [join(epoch, 'used'), join(epoch, 'log')];
-  const used = (await readDurable(marker, 16)) !== null;
-  const hasLog = existsSync(directory) && (await readdir(directory)).some((name) => parseFileName(name) !== null);
-  if (used && !hasLog)
-    throw new HyperSyncError(codes.storageCorrupt, `The write-ahead log in ${directory} is missing.`);
-  const onRecovery = ({ cut }: Recovery): void => {
-    if (cut !== null) onCut(cut);
-  };
-  const disk = await openDisk({ directory, onRecovery, beforeWrite: () => storageIds.flush() });
-  if (!used) await writeDurably(marker, Buffer.of(1));
-  return disk;
-}
-
 async function numbersIn(folder: string): Promise<number[]> {
   const names = await readdir(folder);
   return names
     .filter((name) => /^[1-9]\d{0,14}$/.test(name))
     .map(Number)
     .sort((a, b) => a - b);
-}
-
-/** Encodes the `begin` file: the length-prefixed genesis, a flag, and the offered entries if the flag is set. */
-function encodeEntry({ genesis, offer }: EpochEntry): Uint8Array {
-  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
-  writer.bytes(encodeGenesis(genesis));
-  writer.flag(offer !== null);
-  if (offer !== null) encodeEntries(writer, offer);
-  return writer.written();
-}
-
-function decodeEntry(bytes: Uint8Array, source: string): EpochEntry {
-  const reader = new AbiReader(bytes, true);
-  const genesis = decodeGenesis(reader.bytes(), source);
-  const offer = reader.flag() ? readEntries(reader) : null;
-  reader.end();
-  return { genesis, offer };
 }

@@ -1,6 +1,7 @@
 import { memoryBlobs, type BlobStore } from '../checkpoint/blob-store.ts';
 import type { EpochEntry } from '../epoch/epoch.ts';
 import type { Disk } from '../storage/disk.ts';
+import type { OnFinding } from '../storage/finding.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';
 import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 
@@ -16,6 +17,14 @@ export interface NodeStorage {
   openDisk(epoch: number): Promise<Disk>;
   /** Discards all epochs older than `before`. */
   retire(before: number): Promise<void>;
+  /**
+   * Makes one pass over the files outside `state/` while the node runs. It reads and checks them in small steps, yields
+   * the bytes read after each, and rewrites what it safely can from memory. The first pass also reports what was
+   * repaired when the directory was opened. Damage that remains is reported in every pass. Passes must not overlap.
+   *
+   * @throws HS-2027 if the process lacks the resources to read a file.
+   */
+  scrub(onFinding: OnFinding): AsyncGenerator<number, void>;
 }
 
 /** Returns in-memory storage, for clusters that end with their process. */
@@ -35,5 +44,6 @@ export function memoryStorage(storageId?: string): NodeStorage {
     async retire(before) {
       for (const epoch of disks.keys()) if (epoch < before) disks.delete(epoch);
     },
+    async *scrub() {},
   };
 }

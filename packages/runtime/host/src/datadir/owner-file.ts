@@ -7,7 +7,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { FEATURE_VERSION } from '../epoch/epoch.ts';
-import { readDurable, writeDurably } from '../storage/durable-file.ts';
+import { GuardedFile, readExpendable } from './guarded-file.ts';
 
 const MAX_BYTES = 256;
 const VERSIONED = /\(node (\S+) at feature version (\d+);/;
@@ -17,26 +17,43 @@ function contentOf(self: NodeId, featureVersion: number): string {
   return `a newer HyperSync release (node ${self} at feature version ${featureVersion}; run hyper-install upgrade)`;
 }
 
-/**
- * Checks the owner of a data directory, or claims a new one. Returns a function that durably sets its feature version.
- *
- * @throws HS-2051 if it belongs to another node.
- * @throws HS-2025 if its feature version is too new.
- */
-export async function claimDirectory(file: string, self: NodeId): Promise<(featureVersion: number) => Promise<void>> {
-  const stored = await readDurable(file, MAX_BYTES);
-  let content = stored === null ? null : Buffer.from(stored).toString();
-  const setFeatureVersion = async (featureVersion: number): Promise<void> => {
-    const next = contentOf(self, featureVersion);
-    if (next !== content) await writeDurably(file, Buffer.from(next));
-    content = next;
-  };
-  if (content === null) await setFeatureVersion(1);
-  else checkContent(content, file, self);
-  return setFeatureVersion;
+export class OwnerFile {
+  readonly file: GuardedFile;
+  /** What was wrong with the file when it was opened; null if it was intact. */
+  readonly problem: string | null;
+  readonly #self: NodeId;
+  /** The stored feature version; 0 until the file is valid. */
+  #featureVersion: number;
+
+  private constructor(path: string, self: NodeId, stored: Uint8Array | string) {
+    this.file = new GuardedFile(path);
+    this.#self = self;
+    this.problem = typeof stored === 'string' ? stored : null;
+    this.#featureVersion = typeof stored === 'string' ? 0 : checkContent(Buffer.from(stored).toString(), path, self);
+    if (typeof stored !== 'string') this.file.holds(() => stored);
+  }
+
+  /**
+   * Checks the owner of a data directory. A missing or corrupt file is written by the first call of `raiseTo`.
+   *
+   * @throws HS-2051 if it belongs to another node.
+   * @throws HS-2025 if its feature version is too new.
+   */
+  static async open(path: string, self: NodeId): Promise<OwnerFile> {
+    return new OwnerFile(path, self, await readExpendable(path, MAX_BYTES));
+  }
+
+  /** Durably stores the feature version, unless the file has it or a later one. Returns whether it wrote the file. */
+  async raiseTo(featureVersion: number): Promise<boolean> {
+    if (featureVersion <= this.#featureVersion) return false;
+    await this.file.write(Buffer.from(contentOf(this.#self, featureVersion)));
+    this.#featureVersion = featureVersion;
+    return true;
+  }
 }
 
-function checkContent(content: string, file: string, self: NodeId): void {
+/** Returns the feature version. */
+function checkContent(content: string, file: string, self: NodeId): number {
   const [, owner = content, featureVersion = 1] = VERSIONED.exec(content) ?? [];
   if (owner !== self)
     throw new HyperSyncError(
@@ -48,4 +65,5 @@ function checkContent(content: string, file: string, self: NodeId): void {
       codes.storageFormatTooNew,
       `According to ${file}, this data directory needs feature version ${featureVersion}, but this runtime supports only up to ${FEATURE_VERSION}.`,
     );
+  return Number(featureVersion);
 }

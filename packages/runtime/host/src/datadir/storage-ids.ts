@@ -1,6 +1,9 @@
 import { canonicalJsonBytes, parseJson, toHex, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { readDurable, replaceDurably, writeDurably } from '../storage/durable-file.ts';
+import { replaceDurably } from '../storage/durable-file.ts';
+import type { OnFinding } from '../storage/finding.ts';
+import { corruptionError } from '../storage/storage-error.ts';
+import { CORRUPT, readExpendable, type GuardedFile } from './guarded-file.ts';
 
 /**
  * Tracks which data directory each member uses in the current epoch. A member that rejoins with an empty directory has
@@ -38,6 +41,8 @@ export type LogMark = Readonly<Record<'run' | 'records', number>>;
 /** The JSON content of the `lives` file. The field names are part of the on-disk format. */
 interface StoredIds {
   readonly own: string;
+  /** Counts the changes. Earlier releases keep it as it is. */
+  readonly generation?: number;
   readonly epoch: number;
   readonly forgotten?: number;
   readonly others: Readonly<Record<NodeId, string>>;
@@ -47,16 +52,45 @@ interface StoredIds {
 
 const MAX_BYTES = 64 * 1024;
 
-/** Keeps the storage IDs in a file, so that they survive a restart. */
-export async function durableStorageIds(path: string, random: Random): Promise<StorageIds> {
-  const bytes = await readDurable(path, MAX_BYTES);
-  const stored =
-    bytes === null
-      ? null
-      : (parseJson(bytes, { maxBytes: MAX_BYTES, maxDepth: 3, source: path }) as unknown as StoredIds);
-  const start = stored ?? { own: toHex(random.bytes(16)), epoch: 0, others: {} };
-  if (stored === null) await writeDurably(path, canonicalJsonBytes({ ...start }));
-  return new StorageIdTable(start, (current) => replaceDurably(path, canonicalJsonBytes({ ...current })));
+/**
+ * Keeps the storage IDs in a file, so that they survive a restart. A node that lost its own ID would have to be
+ * replaced, so there is a second copy, which is written after the file.
+ *
+ * @throws HS-2024 if neither is intact.
+ */
+export async function durableStorageIds(
+  [file, copy]: readonly [GuardedFile, GuardedFile],
+  random: Random,
+  onFinding: OnFinding,
+): Promise<StorageIds> {
+  const [first, second] = [await readIds(file.path), await readIds(copy.path)];
+  const [newest] = [first, second]
+    .filter((ids) => typeof ids !== 'string')
+    .sort((a, b) => (b.generation ?? 0) - (a.generation ?? 0));
+  if (newest === undefined && (first === CORRUPT || second === CORRUPT))
+    throw corruptionError(first === CORRUPT ? file.path : copy.path, 0, CORRUPT);
+  const start = newest ?? { own: toHex(random.bytes(16)), epoch: 0, others: {} };
+  const write = async (current: StoredIds): Promise<void> => {
+    const bytes = encodeIds(current);
+    for (const each of [file, copy]) await each.write(bytes, () => bytes, replaceDurably);
+  };
+  if (first === start && typeof second !== 'string' && Buffer.compare(encodeIds(first), encodeIds(second)) === 0)
+    for (const each of [file, copy]) each.holds(() => encodeIds(start));
+  else await write(start);
+  // After a crash or an upgrade, the copy may lag or be missing.
+  if (second === CORRUPT) onFinding({ file: copy.path, problem: second, isRepaired: true });
+  if (newest !== undefined && newest !== first)
+    onFinding({ file: file.path, problem: typeof first === 'string' ? first : 'it is outdated', isRepaired: true });
+  return new StorageIdTable(start, write);
+}
+
+const encodeIds = (ids: StoredIds): Uint8Array => canonicalJsonBytes({ ...ids });
+
+/** Returns the content of a file, or what is wrong with it. */
+async function readIds(path: string): Promise<StoredIds | string> {
+  const bytes = await readExpendable(path, MAX_BYTES);
+  if (typeof bytes === 'string') return bytes;
+  return parseJson(bytes, { maxBytes: MAX_BYTES, maxDepth: 3, source: path }) as unknown as StoredIds;
 }
 
 /** Keeps the storage IDs in memory, for clusters that end with their process. */
@@ -117,7 +151,7 @@ class StorageIdTable implements StorageIds {
   }
 
   #change(changed: Partial<StoredIds>): void {
-    this.#current = { ...this.#current, ...changed };
+    this.#current = { ...this.#current, ...changed, generation: (this.#current.generation ?? 0) + 1 };
     // Write once for all changes of this turn. A failure resurfaces at the log's next flush, which calls `flush` first.
     queueMicrotask(() => void this.flush().catch(() => {}));
   }

@@ -1,4 +1,5 @@
 import type { DurableImage, Persist, Token } from '@hypersync/interface';
+import type { Scrub } from './finding.ts';
 
 /**
  * A mechanism's storage: an ordered map from keys to bytes, changed by atomic batches. Batches become durable in the
@@ -25,5 +26,7 @@ export interface Disk {
   flush(): Promise<readonly Token[]>;
   /** Returns the durable contents, which the next incarnation would find, with keys in UTF-16 order. */
   image(): DurableImage;
+  /** Checks the disk's files, if it has any, and replaces damaged ones from memory. */
+  readonly scrub?: Scrub;
   close(): Promise<void>;
 }

@@ -9,6 +9,8 @@ export interface LogFiles {
   list(folder: string): Promise<readonly string[]>;
   /** Reads a whole file. Throws an error with code EFBIG if it is larger than `maxBytes`. */
   read(path: string, maxBytes: number): Promise<Uint8Array>;
+  /** Whether the file that is open for writing is still the one at this path, and has this size. */
+  isUnchanged?(path: string, file: LogFile, size: number): Promise<boolean>;
   /** Opens a file for writing. `new` creates or truncates it. */
   open(path: string, which: 'new' | 'existing'): Promise<LogFile>;
   /** Renames a file, atomically replacing any file at `to`. */

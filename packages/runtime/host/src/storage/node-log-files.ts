@@ -55,6 +55,13 @@ export const nodeLogFiles: LogFiles = {
     return new NodeLogFile(handle);
   },
 
+  async isUnchanged(path, file, size) {
+    const named = await fs.promises.stat(path).catch((thrown: NodeJS.ErrnoException) => {
+      if (thrown.code !== 'ENOENT') throw thrown;
+    });
+    return named?.size === size && file instanceof NodeLogFile && named.ino === file.inode;
+  },
+
   rename: (from, to) => fs.promises.rename(from, to),
   remove: (path) => fs.promises.unlink(path),
   syncFolder,
@@ -80,6 +87,10 @@ class NodeLogFile implements LogFile {
 
   constructor(handle: number) {
     this.#handle = handle;
+  }
+
+  get inode(): number {
+    return fs.fstatSync(this.#handle).ino;
   }
 
   async write(bytes: Uint8Array, at: number): Promise<void> {

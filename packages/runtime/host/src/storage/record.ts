@@ -20,7 +20,7 @@ import { crc32 } from 'node:zlib';
  */
 export const SECTOR = 512;
 const MARK = 0xa5;
-const HEADER = 20;
+export const HEADER = 20;
 /** Usable bytes per sector, without the marker. */
 const SECTOR_PAYLOAD = SECTOR - 1;
 
@@ -82,6 +82,21 @@ export function hasHeader(bytes: Buffer, at: number, salt: number): boolean {
     bytes.readUInt32LE(at + 8) + bytes.readUInt32LE(at) > 0 &&
     crc32(bytes.subarray(at + 4, at + HEADER), salt) === bytes.readUInt32LE(at)
   );
+}
+
+export interface RecordHeader {
+  readonly sequence: number;
+  /** The size of the whole record. */
+  readonly bytes: number;
+  /** The CRC-32 of everything after the header. */
+  readonly checksum: number;
+}
+
+/** Decodes the header at the start of a sector. Returns null if there is no valid one. */
+export function readHeader(sector: Buffer, salt: number): RecordHeader | null {
+  if (!hasHeader(sector, 0, salt)) return null;
+  const bytes = sectorsFor(sector.readUInt32LE(8)) * SECTOR;
+  return { sequence: sector.readDoubleLE(12), bytes, checksum: sector.readUInt32LE(4) };
 }
 
 const sectorsFor = (length: number): number => Math.ceil((HEADER + length) / SECTOR_PAYLOAD);

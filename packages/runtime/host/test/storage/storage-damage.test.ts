@@ -26,17 +26,20 @@ const opened = (files: FakeFiles): Promise<number | string> =>
   );
 
 describe('a corrupted disk', () => {
-  it('detects a flipped bit in written data, and ignores one in unused space', async () => {
+  it('detects a flipped bit in written data, and ignores one in unused space or an unused segment', async () => {
     const files = await afterWorkload();
     const paths = await pathsOf(files);
     expect(paths.some((path) => path.endsWith('.image'))).toBe(true);
     for (const path of paths) {
       const written = lengthOf(files, path);
+      const isUnused = written === 512 && path === paths.at(-1);
       // Try every byte of the headers and markers, and a sample of the rest.
       for (let at = 0; at < files.content(path).length; at += at % 512 < 24 || at % 512 > 508 ? 1 : 5) {
         const next = files.afterExit();
         next.damage(path, (bytes) => void (bytes[at] = (bytes[at] ?? 0) ^ (1 << (at % 8))));
-        expect(await opened(next), `${path}, byte ${at}`).toBe(at < written ? `HS-2024 in ${path}` : BATCHES.length);
+        expect(await opened(next), `${path}, byte ${at}`).toBe(
+          at < written && !isUnused ? `HS-2024 in ${path}` : BATCHES.length,
+        );
       }
     }
   });
@@ -53,6 +56,7 @@ describe('a corrupted disk', () => {
           const found = await opened(next);
           const where = `${batches} batches, ${path}, byte ${at}`;
           if (typeof found === 'string') expect(found, where).toMatch(/^HS-2024 /);
+          else if (path === paths.at(-1) && path !== last) expect(found, where).toBe(batches);
           else expect([path, [batches - 2, batches - 1].includes(found)], where).toEqual([last, true]);
         }
       }

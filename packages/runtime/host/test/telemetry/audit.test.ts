@@ -82,7 +82,9 @@ describe('the audit log', () => {
     await log.close();
     files.damage(FIRST, (bytes) => bytes.fill(0, 512, 1024));
     await expect(verifyAudit(directory, { files })).rejects.toMatchObject({ code: 'HS-2081' });
-    await expect(open(files)).rejects.toMatchObject({ code: 'HS-2081' });
+    await (await open(files)).close();
+    files.damage(FIRST, () => Buffer.alloc(0));
+    expect(await verifyAudit(directory, { files })).toMatchObject({ entries: 1, events: { 'audit.damaged': 1 } });
   });
 
   it('survives a power loss while many entries are buffered', async () => {

@@ -32,6 +32,8 @@ export async function openPersonalData(node: Node, deps: PersonalDataDeps): Prom
       call: (member, request) => node.peerCalls.call(member, TOPIC, request),
     },
     onExpiry: (keyIds) => audit?.note({ by: 'node', event: 'personal-data.expired', facts: { keyIds } }),
+    onRepair: (file) =>
+      log?.warn({ event: 'personal-data.repaired', file }, `${file} was damaged, and has been rewritten from memory.`),
     onError: ({ code, message }) =>
       log?.warn({ event: 'personal-data.delayed', code }, `The maintenance of personal data is delayed. ${message}`),
   });

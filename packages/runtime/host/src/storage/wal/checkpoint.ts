@@ -5,6 +5,7 @@ import { frame, SECTOR } from '../record.ts';
 import { createFile, type LogOptions } from './log.ts';
 import { parseFileName } from './log-format.ts';
 import type { Memtable } from './memtable.ts';
+import type { Image } from './scan-log.ts';
 import { WriteGroupBuilder } from './write-group.ts';
 
 /** Limit on a checkpoint's size. It is enforced while the log with the same data still exists. */
@@ -24,6 +25,8 @@ export interface CheckpointTask extends LogOptions {
   readonly after: number;
   /** Returns the sequence number of the last record applied to the memtable so far. */
   readonly applied: () => number;
+  /** Called when the checkpoint is durable, before the older files are removed. */
+  readonly onDurable?: (image: Image) => void;
 }
 
 /**
@@ -37,8 +40,8 @@ export async function writeCheckpoint(task: CheckpointTask): Promise<void> {
     const message = `The storage in ${task.directory} holds ${bytes} bytes, which exceeds the ${MAX_BYTES} that a mechanism can load.`;
     throw new HyperSyncError(codes.storageFailed, message, { details: { bytes } });
   }
+  let at = SECTOR;
   await createFile(task, { kind: 'image', number: task.number, prepared: 0 }, async (file, salt) => {
-    let at = SECTOR;
     let sequence = 0;
     const buffer = Buffer.allocUnsafeSlow(2 * PART_BYTES);
     const write = async (content: Uint8Array): Promise<void> => {
@@ -66,6 +69,7 @@ export async function writeCheckpoint(task: CheckpointTask): Promise<void> {
     end.uint(task.applied());
     await write(end.written());
   });
+  task.onDurable?.({ number: task.number, after: task.after, bytes: at });
   await removeBefore(task);
 }
 

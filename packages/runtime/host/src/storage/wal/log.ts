@@ -114,6 +114,23 @@ export class Log {
     await full.file.close();
   }
 
+  /** Resolves to the next segment once it is preallocated, or to null if it is not. */
+  async spare(): Promise<Segment | null> {
+    return (await this.#spare?.catch(() => null)) ?? null;
+  }
+
+  /** Starts to preallocate the next segment afresh. No other call may be in progress, but appends may follow at once. */
+  replaceSpare(): Promise<Segment> {
+    const old = this.#spare?.catch(() => null);
+    const number = this.#active.number + 1;
+    const replace = async (): Promise<Open> => {
+      await (await old)?.file.close();
+      await this.#options.files.makeFolder(this.#options.directory);
+      return prepareSegment(this.#options, number);
+    };
+    return (this.#spare = replace());
+  }
+
   async #ensureSpare(): Promise<Open> {
     // If preallocation failed earlier, try again: disk space may have been freed.
     const spare = await this.#spare?.catch(() => null);

@@ -3,13 +3,16 @@ import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/bas
 import type { DurableImage, Persist, Token } from '@hypersync/interface';
 import { nodeLockFiles, type LockFiles } from '@hypersync/store';
 import type { Disk } from '../disk.ts';
+import { repaired, type OnFinding } from '../finding.ts';
 import type { LogFiles } from '../log-files.ts';
 import { nodeLogFiles } from '../node-log-files.ts';
+import { damageIn } from '../record-scanner.ts';
 import { storageError } from '../storage-error.ts';
 import { writeCheckpoint } from './checkpoint.ts';
 import { Log, type LogOptions } from './log.ts';
 import { Memtable } from './memtable.ts';
-import { recover, type Recovery } from './recover.ts';
+import { recover, type Recovered, type Recovery } from './recover.ts';
+import { scanLog, scanSpare, type Image } from './scan-log.ts';
 import { WriteGroupBuilder } from './write-group.ts';
 
 export interface DiskOptions {
@@ -22,6 +25,10 @@ export interface DiskOptions {
   readonly segmentBytes?: number;
   /** Awaited before each write to the log, for data that must be durable first. If it rejects, the flush fails. */
   readonly beforeWrite?: () => Promise<void>;
+  /** Called with the number of records in the log, before recovery changes a file. If it throws, the log is not opened. */
+  readonly checkLength?: (records: number) => void;
+  /** Called with the number of records in the log after each write, before that is acknowledged. */
+  readonly afterWrite?: (records: number) => void;
   /** Called once with the result of recovery, before any write is acknowledged. */
   readonly onRecovery?: (report: Recovery) => void;
 }
@@ -61,13 +68,14 @@ export async function openDisk(options: DiskOptions): Promise<Disk> {
 async function openLog(
   options: LogOptions,
   release: () => void,
-  { onRecovery, beforeWrite }: DiskOptions,
+  { onRecovery, beforeWrite, afterWrite, checkLength }: DiskOptions,
 ): Promise<Disk> {
   const { files, directory } = options;
   // An earlier process may have left directory entries that are only in the page cache.
   await files.syncFolder(directory);
   const memtable = new Memtable();
   const recovered = await recover(files, directory, memtable);
+  checkLength?.(recovered.sequence);
   for (const { file, offset, bytes } of recovered.repairs) {
     const damaged = await files.open(file, 'existing');
     await damaged.write(bytes, offset);
@@ -76,15 +84,15 @@ async function openLog(
   for (const name of recovered.leftovers) await files.remove(join(directory, name));
   onRecovery?.(recovered.report);
   return new LogDisk(
-    { ...options, beforeWrite },
+    { ...options, beforeWrite, afterWrite },
     await Log.open(options, recovered),
-    recovered.logBytes,
+    recovered,
     memtable,
     release,
   );
 }
 
-type LogDiskOptions = LogOptions & { readonly beforeWrite: DiskOptions['beforeWrite'] };
+type LogDiskOptions = LogOptions & { readonly [Name in 'beforeWrite' | 'afterWrite']: DiskOptions[Name] };
 
 class LogDisk implements Disk {
   readonly #options: LogDiskOptions;
@@ -101,15 +109,23 @@ class LogDisk implements Disk {
   #checkpointing: Promise<void> | null = null;
   /** The total size of the segments that no checkpoint covers. */
   #logBytes: number;
+  #image: Image | null;
   #failure: HyperSyncError | null = null;
   #closing: Promise<void> | null = null;
 
-  constructor(options: LogDiskOptions, log: Log, logBytes: number, memtable: Memtable, release: () => void) {
+  constructor(
+    options: LogDiskOptions,
+    log: Log,
+    { logBytes, image }: Recovered,
+    memtable: Memtable,
+    release: () => void,
+  ) {
     this.#options = options;
     this.#log = log;
     this.#memtable = memtable;
     this.#release = release;
     this.#logBytes = logBytes;
+    this.#image = image;
   }
 
   get newest(): Token {
@@ -139,9 +155,7 @@ class LogDisk implements Disk {
   }
 
   flush(): Promise<readonly Token[]> {
-    const flush = this.#flushing.then(() => this.#flush());
-    this.#flushing = flush.catch(() => {});
-    return flush;
+    return this.#betweenFlushes(() => this.#flush());
   }
 
   image(): DurableImage {
@@ -153,13 +167,69 @@ class LogDisk implements Disk {
     return this.#closing;
   }
 
+  /** A damaged file is made obsolete by a checkpoint. That loses nothing, because the memtable has every live key. */
+  async *scrub(onFinding: OnFinding): AsyncGenerator<number, void> {
+    const { directory } = this.#options;
+    const extent = { image: this.#image, segment: this.#log.segment.number, sequence: this.#log.sequence };
+    const isCurrent = (): boolean => this.#isUsable && extent.image === this.#image;
+    if (!isCurrent()) return;
+    const damage = yield* damageIn(scanLog(directory, extent));
+    // A checkpoint that was started in the meantime deletes the files that the scan has read.
+    if (damage !== null) await this.#checkpointing;
+    if (damage !== null && isCurrent()) return onFinding(await repaired(damage, this.#rewrite()));
+    const spare = await this.#log.spare();
+    const unused = spare === null ? null : yield* damageIn(scanSpare(directory, spare.number));
+    if (unused !== null && this.#isUsable && spare!.number > this.#log.segment.number)
+      onFinding(await repaired(unused, this.#replaceSpare()));
+  }
+
+  get #isUsable(): boolean {
+    return this.#failure === null && this.#closing === null;
+  }
+
+  #requireUsable(): void {
+    if (!this.#isUsable) throw this.#failure ?? this.#closedError();
+  }
+
+  #closedError(): HyperSyncError {
+    return new HyperSyncError(codes.storageFailed, `The write-ahead log in ${this.#options.directory} is closed.`);
+  }
+
+  #betweenFlushes<T>(task: () => Promise<T>): Promise<T> {
+    const done = this.#flushing.then(task);
+    this.#flushing = done.catch(() => {});
+    return done;
+  }
+
+  async #replaceSpare(): Promise<void> {
+    const { preparing } = await this.#betweenFlushes(async () => {
+      this.#requireUsable();
+      return { preparing: this.#log.replaceSpare() };
+    });
+    await preparing;
+  }
+
+  /**
+   * Continues in a new segment and writes a checkpoint. Until that is durable the log cannot be recovered, so this is
+   * only for one that is damaged already. A failure leaves the disk in use, since its memory is all that is intact.
+   */
+  async #rewrite(): Promise<void> {
+    await this.#replaceSpare();
+    const { writing } = await this.#betweenFlushes(async () => {
+      await this.#checkpointing;
+      this.#requireUsable();
+      await this.#log.next();
+      const checkpoint = this.#writeCheckpoint();
+      this.#checkpointing = checkpoint.catch(() => {}).then(() => void (this.#checkpointing = null));
+      return { writing: checkpoint };
+    });
+    await writing;
+  }
+
   async #close(): Promise<void> {
     await this.#flushing;
     await this.#checkpointing;
-    this.#failure ??= new HyperSyncError(
-      codes.storageFailed,
-      `The write-ahead log in ${this.#options.directory} is closed.`,
-    );
+    this.#failure ??= this.#closedError();
     await this.#log.close();
     this.#release();
   }
@@ -176,6 +246,7 @@ class LogDisk implements Disk {
       await this.#options.beforeWrite?.();
       await this.#log.append(group.content);
       this.#memtable.apply(group);
+      this.#options.afterWrite?.(this.#log.sequence);
       this.#durable = newest;
       return syncTokens;
     } catch (thrown) {
@@ -185,21 +256,31 @@ class LogDisk implements Disk {
 
   /** Switches to the next segment, and starts a checkpoint in the background if the log has grown large enough. */
   async #nextSegment(): Promise<void> {
-    const after = this.#log.sequence;
     this.#logBytes += this.#log.overhang;
     await this.#log.next();
-    const { number, capacity } = this.#log.segment;
     const enough = LOG_TO_CHECKPOINT_RATIO * Math.max(this.#options.segmentBytes, this.#memtable.bytes);
     if (this.#logBytes < enough || this.#checkpointing !== null) {
-      this.#logBytes += capacity;
+      this.#logBytes += this.#log.segment.capacity;
       return;
     }
-    this.#logBytes = capacity;
-    const task = { number, memtable: this.#memtable, after, applied: () => this.#log.sequence };
-    this.#checkpointing = writeCheckpoint({ ...this.#options, ...task }).then(
+    this.#checkpointing = this.#writeCheckpoint().then(
       () => void (this.#checkpointing = null),
       (thrown: unknown) => void this.#fail(thrown),
     );
+  }
+
+  /** Writes a checkpoint of everything before the current segment, which must be empty. */
+  #writeCheckpoint(): Promise<void> {
+    const { number, capacity } = this.#log.segment;
+    this.#logBytes = capacity;
+    return writeCheckpoint({
+      ...this.#options,
+      number,
+      memtable: this.#memtable,
+      after: this.#log.sequence,
+      applied: () => this.#log.sequence,
+      onDurable: (image) => void (this.#image = image),
+    });
   }
 
   /**

@@ -1,11 +1,12 @@
 import { join } from 'node:path';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { AbiReader } from '@hypersync/interface';
 import type { LogFiles } from '../log-files.ts';
 import { hasHeader, readRecord, SECTOR } from '../record.ts';
 import { corruptionError } from '../storage-error.ts';
 import { fileName, parseFileName, readHead, type FileKind } from './log-format.ts';
 import type { Memtable } from './memtable.ts';
+import type { Image } from './scan-log.ts';
 import { readGroup } from './write-group.ts';
 
 /** The most that Node can read in one call. Valid files are smaller. */
@@ -18,6 +19,8 @@ export interface Recovery {
   readonly records: number;
   /** Where a write torn by a crash was truncated, if any. That write was never acknowledged. */
   readonly cut: { readonly file: string; readonly offset: number } | null;
+  /** The path of a preallocated segment that was damaged before its use, and has been discarded. */
+  readonly discarded?: string;
 }
 
 /** A file of the write-ahead log. */
@@ -36,6 +39,8 @@ export interface Repair {
 }
 
 export interface Recovered {
+  /** The checkpoint that the log continues, if any. */
+  readonly image: Image | null;
   /** The total size of the segments that no checkpoint covers. */
   readonly logBytes: number;
   /** Where the next record goes; null if there is no log yet. */
@@ -79,14 +84,25 @@ export async function recover(files: LogFiles, directory: string, memtable: Memt
 
   const newest = numbers('image').at(-1);
   const base = newest ?? 1;
-  const start = newest === undefined ? { after: 0, covers: 0 } : readCheckpoint(await open('image', newest), memtable);
-  const replay = new Replay(memtable, start.after);
+  const start = newest === undefined ? null : readCheckpoint(await open('image', newest), memtable);
+  const replay = new Replay(memtable, start?.image.after ?? 0);
   const last = numbers('log').at(-1) ?? (newest === undefined ? 0 : base);
-  for (let number = base; number <= last; number++) replay.read(await open('log', number));
-  return {
-    ...replay.result(directory, start.covers),
-    leftovers: names.filter((name) => name.endsWith('.new') || (parseFileName(name)?.number ?? base) < base),
-  };
+  const leftovers = names.filter((name) => name.endsWith('.new') || (parseFileName(name)?.number ?? base) < base);
+  let discarded: Pick<Recovery, 'discarded'> = {};
+  for (let number = base; number <= last; number++) {
+    const file = await open('log', number).catch((thrown: unknown) => {
+      const isCorrupt = isHyperSyncError(thrown) && thrown.code === codes.storageCorrupt;
+      if (isCorrupt && replay.hasEnded && number === last) return null;
+      throw thrown;
+    });
+    if (file !== null) replay.read(file);
+    else {
+      leftovers.push(fileName({ kind: 'log', number }));
+      discarded = { discarded: join(directory, leftovers.at(-1)!) };
+    }
+  }
+  const { report, ...result } = replay.result(directory, start?.covers ?? 0);
+  return { ...result, image: start?.image ?? null, leftovers, report: { ...report, ...discarded } };
 }
 
 /**
@@ -108,9 +124,14 @@ class Replay {
     this.#sequence = after;
   }
 
+  /** Whether the last segment has room left, so that a later one cannot have been used. */
+  get hasEnded(): boolean {
+    return this.#end !== null && this.#end.offset < this.#end.file.bytes.length;
+  }
+
   read(file: OpenFile): void {
     this.#logBytes += file.capacity;
-    if (this.#end !== null && this.#end.offset < this.#end.file.bytes.length) {
+    if (this.#end !== null && this.hasEnded) {
       this.#spare = file;
       this.#requireNoRecords(file, SECTOR, this.#end);
     } else {
@@ -148,7 +169,7 @@ class Replay {
     }
   }
 
-  result(directory: string, covers: number): Omit<Recovered, 'leftovers'> {
+  result(directory: string, covers: number): Omit<Recovered, 'leftovers' | 'image'> {
     const end = this.#end;
     const records = this.#sequence - this.#after;
     if (end === null) {
@@ -178,7 +199,7 @@ class Replay {
 }
 
 /** Loads a checkpoint. It was renamed into place only when complete, so any missing part is corruption. */
-function readCheckpoint({ path, bytes, salt }: OpenFile, memtable: Memtable): { after: number; covers: number } {
+function readCheckpoint({ path, number, bytes, salt }: OpenFile, memtable: Memtable): { image: Image; covers: number } {
   let offset = SECTOR;
   for (let sequence = 1; ; sequence++) {
     const found = offset < bytes.length ? readRecord(bytes, offset, salt) : null;
@@ -186,11 +207,19 @@ function readCheckpoint({ path, bytes, salt }: OpenFile, memtable: Memtable): { 
       throw corruptionError(path, offset, `record ${sequence} of the checkpoint is missing or damaged`);
     offset = found.end;
     if (offset === bytes.length) {
-      const reader = new AbiReader(found.content, false);
-      return { after: reader.uint(), covers: reader.uint() };
+      const trailer = readTrailer(found.content);
+      if (trailer === null) throw corruptionError(path, offset, 'the checkpoint is truncated');
+      return { image: { number, after: trailer.after, bytes: offset }, covers: trailer.covers };
     }
     memtable.apply(readGroup(found.content));
   }
+}
+
+/** Decodes the last record of a checkpoint. Returns null for a group of puts, which has more than two numbers. */
+function readTrailer(content: Uint8Array): { after: number; covers: number } | null {
+  const reader = new AbiReader(content, false);
+  const trailer = { after: reader.uint(), covers: reader.uint() };
+  return reader.atEnd ? trailer : null;
 }
 
 async function openFile(files: LogFiles, directory: string, kind: FileKind, number: number): Promise<OpenFile> {

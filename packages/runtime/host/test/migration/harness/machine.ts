@@ -45,6 +45,7 @@ export class SimulatedDataDirectory {
       storageIds: this.#kept.storageIds,
       blobs: this.#openBlobs(incarnation),
       latest: () => this.#kept.latest(),
+      scrub: (onFinding) => this.#kept.scrub(onFinding),
       begin: async (entry) => {
         const { number } = entry.genesis.epoch;
         await this.#reach(incarnation, `before it keeps epoch ${number}`);
