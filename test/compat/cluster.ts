@@ -19,7 +19,7 @@ interface Member {
   stop?: Stop;
 }
 
-/** Released plugins whose backup stays in a view change that it started alone. It is unready then, but serves clients. */
+/** Released plugins whose backup stays unready in a view change that it started alone. It still serves clients. */
 const MAY_STAY_UNREADY = ['pbft 1.0.0', 'pbft 1.0.1'];
 
 const ADDRESS = /127\.0\.0\.1:\d+/g;

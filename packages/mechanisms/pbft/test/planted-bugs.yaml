@@ -267,7 +267,7 @@
   story: >-
     A replica leaves its view as soon as it times out (OSDI 4.4). After a short isolation, it cannot vote until the
     others change the view too.
-  run: { test: { file: test/rejoin.test.ts, name: votes again in the same view (n3) } }
+  run: { test: { file: test/rejoin.test.ts, name: enters the view whose NEW-VIEW it missed } }
 
 - id: straggler-never-readmitted
   file: src/views/pre-vote.ts
@@ -283,4 +283,4 @@
   replacement: "const since = now;"
   story: >-
     Every straggler is readmitted after the same wait, so one Byzantine backup can unseat each primary in turn.
-  run: { test: { file: test/rejoin.test.ts, name: asks all replicas for view changes } }
+  run: { test: { file: test/rejoin.test.ts, name: is followed a second time after a backoff } }
