@@ -13,10 +13,13 @@ const BUGS: readonly (readonly [string, string, string, string])[] = [
   ['refers to a compacted delete', 'keyspace.ts', 'latest.modRevision >= compactRevision', 'true'],
   ['forgets a delete during a merge', 'keyspace.ts', 'isMerging ? 0 : compactRevision', 'compactRevision'],
   ['ignores writes during a restore', 'keyspace.ts', 'count(staged.overlap, 1, key, written);', ''],
-  ['revokes keys that have left a lease', 'keyspace.ts', 'this.get(key)?.lease === lease', 'this.get(key)'],
+  ['revokes keys that have left a lease', 'queries.ts', 'version?.lease === lease', 'version'],
   ['keeps votes after a renewal', 'leases.ts', 'lease.votes = [];', ''],
   ['compacts past a hold', 'leases.ts', 'this.#holding.add(lease)', 'void 0'],
   ['exceeds the quota', 'transaction.ts', 'this.#growth > quotaBytes', 'this.#growth > 2 * quotaBytes'],
+  ['shows half a command', 'isolated-keyspace.ts', 'state.revision = committed;', ''],
+  ['reclaims a value that the history needs', 'reclaimer.ts', 'keepsAll ? referenced : required', '[]'],
+  ['forgets a relocated value early', 'relocations.ts', 'neededUntil < revision', 'neededUntil < revision + 2'],
   ['loses a watch at a checkpoint', 'store.ts', 'this.watchers.detach(this.#state.keyspace.state.revision);', ''],
 ];
 
@@ -31,7 +34,7 @@ async function search([, file, correct, wrong]: (typeof BUGS)[number]): Promise<
   });
   const { Trial } = await import('../../packages/runtime/host/test/store/trial.ts');
   try {
-    for (let seed = 1; seed <= SEEDS; seed++) await new Trial(seed).run(600);
+    for (let seed = 1; seed <= SEEDS; seed++) await new Trial(seed, 2 + (Math.floor(seed / 2) % 2)).run(600);
     return null;
   } catch (thrown) {
     return (thrown as Error).message.split(':')[0]!;

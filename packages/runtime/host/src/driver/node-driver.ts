@@ -1,12 +1,12 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import {
   AbiWriter,
-  decodeEffects,
   decodeStatus,
   encodeInit,
   encodeInput,
   encodeNow,
   type CryptoRequest,
+  type Effects,
   type Input,
   type Lane,
   type MechanismInit,
@@ -27,13 +27,16 @@ import { freeBuffer } from '../primitives/buffer-memory.ts';
 import { Alarm, endOfTurn, type Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { PackedWrite } from '../state/packed-entry.ts';
+import type { Work } from '../state/work.ts';
 import type { Disk } from '../storage/disk.ts';
+import { DeliveryQueue } from './delivery-queue.ts';
 import { DurableReports } from './durable-reports.ts';
 import { GroupCommit } from './group-commit.ts';
 import { InboxQuota } from './inbox-quota.ts';
 import type { KeyRing } from './key-ring.ts';
 import type { NodePort } from './node-port.ts';
 import { outcomeOf, type OutcomeListener } from './outcome-listener.ts';
+import { readReply } from './step-reply.ts';
 import { WritePacker } from './write-packer.ts';
 
 export interface NodeOptions {
@@ -78,6 +81,10 @@ const MAX_OVERDUE_STEPS = 1000;
  *    delivery so that the state passed to the next epoch is complete.
  * 8. Set the timer for the mechanism's next deadline, which is its only way to run without input.
  *
+ * Applying decisions can take long. What does not fit into one slice of time continues in later turns, while the driver
+ * goes on stepping the mechanism and sending its messages. Steps 4, 5 and 7 of later replies wait behind it in order,
+ * except for status changes. The mechanism pauses only if too much is waiting, or to install a snapshot.
+ *
  * The interface calls a request ID a ticket, and the ID of a write or crypto operation a token. A plugin fault or a
  * violation of the interface stops only this driver, and its pending requests resolve as `unknown`.
  */
@@ -93,6 +100,10 @@ export class NodeDriver {
   );
   readonly #commit: GroupCommit;
   readonly #durable: DurableReports;
+  readonly #deliveries = new DeliveryQueue({
+    progressed: () => this.#options.port.stepped(),
+    failed: (thrown) => this.fail(errorFrom(thrown)),
+  });
   readonly #inbox = new InboxQuota();
   #nextTicket: Ticket = 1;
   #now: Micros;
@@ -150,8 +161,12 @@ export class NodeDriver {
     encodeInit(this.#writer, this.#options.init, this.#options.disk.image());
     const reply = await this.#options.realm.call('create', this.#writer.take(), true);
     this.#started = true;
-    const waiting = this.#carryOut(readReply(reply));
-    if (waiting === null) return this.#wake();
+    const waiting = this.#carryOut(readReply(reply), reply.length);
+    if (waiting === null) {
+      this.#wake();
+      if (!this.#deliveries.isEmpty) await this.#deliveries.untilDone();
+      return;
+    }
     this.#stepping = true;
     void this.#run(waiting);
   }
@@ -235,6 +250,7 @@ export class NodeDriver {
     this.#urgent.length = 0;
     this.#normal.length = 0;
     this.#commit.stop();
+    this.#deliveries.stop();
     this.#durable.take();
     this.#packer.flush();
     for (const ticket of this.#pending.ids()) this.#resolve(ticket, { kind: 'unknown' });
@@ -258,9 +274,10 @@ export class NodeDriver {
     return true;
   }
 
-  /** Whether the mechanism is waiting for a timer or a message, with no step, flush or signature in progress. */
+  /** Whether the mechanism is waiting for a timer or a message, with no step, delivery, flush or signature in progress. */
   get isIdle(): boolean {
-    return this.#started && !this.#stepping && !this.#commit.isFlushing && this.#cryptoInFlight === 0;
+    const isWorking = this.#stepping || !this.#deliveries.isEmpty || this.#commit.isFlushing;
+    return this.#started && !isWorking && this.#cryptoInFlight === 0;
   }
 
   #push(input: Input, urgent: boolean): void {
@@ -287,6 +304,7 @@ export class NodeDriver {
     try {
       if (first !== undefined) await first;
       while (this.#needsStep) {
+        if (this.#deliveries.isFull) await this.#deliveries.untilNotFull();
         await endOfTurn();
         if (this.#ended !== null) break;
         const isReportOnly = !this.#hasInput;
@@ -294,7 +312,7 @@ export class NodeDriver {
         if (this.#ended !== null) break;
         const reply = readReply(bytes);
         if (isReportOnly) this.#durable.answered(reply.effects);
-        const waiting = this.#carryOut(reply);
+        const waiting = this.#carryOut(reply, bytes.length);
         if (waiting !== null) await waiting;
       }
     } catch (thrown) {
@@ -354,34 +372,58 @@ export class NodeDriver {
     }
   }
 
-  /** Returns a promise if the effects have to wait for the port. */
-  #carryOut(reply: StepReply): Promise<void> | null {
-    const prepared = this.#options.port.prepare?.(reply.effects.install) ?? null;
-    if (prepared !== null) return prepared.then(() => (this.#ended === null ? this.#applyEffects(reply) : undefined));
-    this.#applyEffects(reply);
+  /** Returns a promise if the effects have to wait for earlier deliveries or for the port. */
+  #carryOut(reply: StepReply, bytes: number): Promise<void> | null {
+    const { install } = reply.effects;
+    if (install !== null && !this.#deliveries.isEmpty) return this.#carryOutAfterDeliveries(reply, bytes);
+    const prepared = this.#options.port.prepare?.(install) ?? null;
+    if (prepared !== null)
+      return prepared.then(() => (this.#ended === null ? this.#applyEffects(reply, bytes) : undefined));
+    this.#applyEffects(reply, bytes);
     return null;
   }
 
+  async #carryOutAfterDeliveries(reply: StepReply, bytes: number): Promise<void> {
+    await this.#deliveries.untilDone();
+    if (this.#ended === null) await this.#carryOut(reply, bytes);
+  }
+
   /** Carries out steps 1 to 8 of the class comment. */
-  #applyEffects(reply: StepReply): void {
+  #applyEffects(reply: StepReply, bytes: number): void {
     const { effects } = reply;
     const { port } = this.#options;
     this.#commit.persist(effects.persist);
     for (const send of effects.send) if (send.after === undefined) port.send(send.to, send.bytes, send.lane);
     for (const request of effects.crypto) this.#crypto(request);
     if (effects.install !== null) port.install(effects.install);
-    for (const decision of effects.deliver) port.deliver(decision);
-    for (const { ticket, outcome } of effects.resolve) this.#resolve(ticket, outcome);
+    if (effects.deliver.length > 0 || effects.resolve.length > 0) this.#deliveries.add(this.#deliver(effects), bytes);
     for (const send of effects.send) if (send.after !== undefined) this.#commit.sendAfter(send, send.after);
-    for (const report of effects.evidence) port.evidence(report);
-    if (effects.membership !== null) port.membership(effects.membership);
-    if (effects.sealed !== null) port.sealed(effects.sealed);
+    const hasReports = effects.evidence.length > 0 || effects.membership !== null || effects.sealed !== null;
+    if (hasReports) this.#deliveries.add(this.#report(effects), bytes);
     if (reply.status !== null) {
       this.#status = reply.status;
       port.status(reply.status);
     }
     this.#setDeadline(reply.deadline);
     port.stepped();
+  }
+
+  *#deliver({ deliver, resolve }: Effects): Work {
+    for (const decision of deliver) {
+      const work = this.#options.port.deliver(decision);
+      if (work === undefined) continue;
+      yield* work;
+      yield;
+    }
+    for (const { ticket, outcome } of resolve) this.#resolve(ticket, outcome);
+  }
+
+  // oxlint-disable-next-line require-yield -- It is work only so that it waits behind the deliveries.
+  *#report({ evidence, membership, sealed }: Effects): Work {
+    const { port } = this.#options;
+    for (const report of evidence) port.evidence(report);
+    if (membership !== null) port.membership(membership);
+    if (sealed !== null) port.sealed(sealed);
   }
 
   #crypto(request: CryptoRequest): void {
@@ -421,21 +463,6 @@ export class NodeDriver {
       `The mechanism on node "${this.id}" violated the interface: ${what}.`,
       {
         details: { node: this.id },
-      },
-    );
-  }
-}
-
-/** Decodes a step's reply. It comes from the sandbox, so a decoding error is a plugin fault. */
-function readReply(bytes: Uint8Array): StepReply {
-  try {
-    return decodeEffects(bytes);
-  } catch (cause) {
-    throw new HyperSyncError(
-      codes.pluginViolatedInterface,
-      `The plugin's reply cannot be decoded: ${(cause as Error).message}.`,
-      {
-        cause,
       },
     );
   }

@@ -21,8 +21,9 @@ import type { Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
 import { unpackWrites } from '../state/packed-entry.ts';
-import type { ReplicatedState } from '../state/replicated-state.ts';
+import type { LogEntry, ReplicatedState } from '../state/replicated-state.ts';
 import { BuiltInMachine } from '../state/state-machine.ts';
+import { complete, type Work } from '../state/work.ts';
 import type { Disk } from '../storage/disk.ts';
 import type { Genesis } from './epoch.ts';
 import { mechanismConfigOf } from './features.ts';
@@ -290,8 +291,10 @@ export class EpochMember {
     const { signal } = (this.#incarnation = new AbortController());
     return {
       send,
-      prepare: (install) => this.snapshots.prepare(install, signal),
-      deliver: (decision) => this.#deliver(decision),
+      // The built-in store waits for its disk before each entry instead, so that the mechanism goes on meanwhile.
+      prepare: (install) =>
+        install === null && this.#hasStore && !this.state.isLoading ? null : this.snapshots.prepare(install, signal),
+      deliver: (decision) => this.#deliver(decision, signal),
       install: (snapshot) => this.snapshots.install(snapshot),
       evidence: (report) => events.evidence(report),
       membership: (membership) => events.membership(membership),
@@ -308,36 +311,55 @@ export class EpochMember {
     };
   }
 
-  #deliver(decision: Decision): void {
+  get #hasStore(): boolean {
+    return this.state.machine instanceof BuiltInMachine;
+  }
+
+  /** Only the built-in store is applied in slices, because only it can hide a paused command from readers. */
+  #deliver(decision: Decision, signal: AbortSignal): Work | undefined {
     const { position } = decision;
-    if (position.class === 'total-order') {
-      if (!this.snapshots.includes(position.index)) this.#applyEntry(decision, position.index);
-      return;
+    if (position.class !== 'total-order') {
+      if (position.class === 'approximate') this.#lastOutput = decision.value.slice();
+      this.deps.events.decided(decision, true);
+    } else if (!this.snapshots.includes(position.index)) {
+      const work = this.#applyEntry(decision, position.index, signal);
+      if (this.#hasStore) return work;
+      complete(work);
     }
-    if (position.class === 'approximate') this.#lastOutput = decision.value.slice();
-    this.deps.events.decided(decision, true);
+    return undefined;
   }
 
   /** Applies a log entry. A gap, duplicate or reordering stops the node before it can corrupt the application state. */
-  #applyEntry(entry: Decision, index: number): void {
+  *#applyEntry(entry: Decision, index: number, signal: AbortSignal): Work {
     const { state } = this;
     const { proposer, key } = entry;
     const { epoch } = entry.position;
+    const disk = this.#hasStore ? this.snapshots.prepare(null, signal) : null;
+    if (disk !== null) yield disk;
     const packed = state.isPacking ? unpackWrites(entry) : null;
     // The certificate of a packed entry proves the whole entry, and cannot be verified with one of its writes.
     const certificate = packed === null ? entry.certificate : NO_CERTIFICATE;
+    const decided: LogEntry['decided'] = ({ session, sequence, value }, applied) => {
+      const position = { class: 'total-order', epoch, index: state.applied } as const;
+      this.#keepCertificate(position.index, certificate);
+      this.deps.events.decided({ position, proposer, session, sequence, key, value, certificate }, applied);
+    };
+    const finish = (): Work | null => this.#prepareCheckpoint();
     try {
-      state.applyEntry(index, proposer, packed ?? [entry], ({ session, sequence, value }, applied) => {
-        const position = { class: 'total-order', epoch, index: state.applied } as const;
-        this.#keepCertificate(position.index, certificate);
-        this.deps.events.decided({ position, proposer, session, sequence, key, value, certificate }, applied);
-      });
+      yield* state.applyInSteps({ index, proposer, writes: packed ?? [entry], decided, finish });
     } catch (cause) {
-      if (state.machine instanceof BuiltInMachine && isHyperSyncError(cause)) throw cause;
+      if (this.#hasStore && isHyperSyncError(cause)) throw cause;
       const message = `Node "${this.self}" cannot apply decision ${index}: ${(cause as Error).message}.`;
       throw new HyperSyncError(codes.pluginViolatedInterface, message, { cause });
     }
     this.snapshots.applied(index, entry.value, packed?.length ?? 1);
+  }
+
+  /** Returns the long part of the checkpoint that is certain to follow the current entry, if one is. */
+  #prepareCheckpoint(): Work | null {
+    const { machine, complete: isComplete } = this.state;
+    const isDue = machine instanceof BuiltInMachine && isComplete && machine.isCheckpointDue;
+    return isDue ? machine.prepareCheckpoint() : null;
   }
 
   /** Converts the mechanism's position of the last applied entry to that of the last decision. */

@@ -74,9 +74,15 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
   }
 
   async #batch(watcher: Watcher): Promise<KeyWatchBatch | null> {
+    // A consumer that never waits for I/O would otherwise take all changes of a large delete in one turn.
+    if (watcher.isBehind) await endOfTurn();
     const intervalMs = this.#request.progressMs || Number.POSITIVE_INFINITY;
     for (let dueAt = performance.now() + intervalMs; !this.#isEnded;) {
       const store = this.#deps.store();
+      if (store.isBusy) {
+        await Promise.race([store.untilIdle(), this.#sleep(Number.POSITIVE_INFINITY)]);
+        continue;
+      }
       const batch = store.isLoading ? null : watcher.next(store.state.keyspace);
       if (batch !== null && batch.changes.length > 0) return batch;
       if (performance.now() >= dueAt) {

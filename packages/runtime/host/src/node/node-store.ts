@@ -11,15 +11,17 @@ import {
   type StoreRequest,
   type StoreResponse,
 } from '@hypersync/kv-model';
-import { endOfTurn } from '../primitives/time.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
+import { complete, type Work } from '../state/work.ts';
 import type { Lease } from '../store/leases.ts';
-import { bytesOfKey } from '../store/record.ts';
+import { readLeasedKeys, readRange } from '../store/queries.ts';
 import { Refusal } from '../store/refusal.ts';
-import { countKeys, pageOf, responseTo } from '../store/responses.ts';
+import { readResponse, resultLost } from '../store/responses.ts';
+import { StepMeter } from '../store/scans.ts';
 import { Store } from '../store/store.ts';
-import { ResponseBudget } from '../store/transaction.ts';
+import type { StoreState } from '../store/store-state.ts';
 import { KeyWatch } from './key-watch.ts';
+import { QueryScheduler } from './query-scheduler.ts';
 import { executeWithoutStore, noStoreError } from './store-fallback.ts';
 import type { StoreHost } from './store-host.ts';
 import type { StoreHousekeeping } from './store-housekeeping.ts';
@@ -50,13 +52,14 @@ export interface StoreWatch extends AsyncIterableIterator<KeyWatchBatch> {
   readonly isSynced: boolean;
 }
 
-/** Keys counted per turn of the event loop. */
-const COUNT_SLICE = 10_000;
+/** How often a query of the current revision starts again because that was compacted while it was being read. */
+const QUERY_RETRIES = 3;
 
 /** The data model of the built-in store, as one node offers it: ranges, transactions, leases and key watches. */
 export class NodeStore {
   readonly #node: StoreHost;
   readonly #housekeeping: StoreHousekeeping;
+  readonly #queries = new QueryScheduler();
   readonly #watches = new Set<KeyWatch>();
 
   /** @internal */
@@ -132,40 +135,58 @@ export class NodeStore {
     const store = this.#store();
     if (!isStoreQuery(request)) {
       const { answer } = await this.#node.propose(new CommandOp(request), options);
-      return responseTo(store.state.keyspace, request, answer);
+      const { state } = store;
+      return this.#queries.run(readResponse(state.keyspace, request, answer), () => {
+        if (!store.isUsable || store.state !== state) throw resultLost();
+      });
     }
     await this.#node.read('', options);
-    return request.type === 'range' ? this.#range(request) : this.#describeLeases(request);
+    return this.#query(request);
   }
 
-  async #range(request: RangeRequest): Promise<StoreResponse<RangeRequest>> {
-    const page = pageOf(this.#store().state.keyspace, request);
-    if (request.count !== true) return page;
-    if (!page.more) return { ...page, count: page.entries.length };
-    const revision = request.revision || page.revision;
-    let total = 0;
-    for (let key: Uint8Array | null = request.key; key !== null; await endOfTurn()) {
-      const { count, next } = countKeys(this.#store().state.keyspace, { ...request, key, revision }, COUNT_SLICE);
-      total += count;
-      key = next;
+  /** Commands are applied while a long query runs. It reads one revision, and starts again if the store loses that. */
+  async #query(request: StoreQuery, retries = QUERY_RETRIES): Promise<StoreResponse> {
+    if (request.type === 'lease' && request.keys === true) while (this.#store().isBusy) await this.#store().untilIdle();
+    const { state } = this.#store();
+    const { keyspace } = state;
+    const named = request.type === 'range' ? request.revision : undefined;
+    const revision = named || keyspace.state.revision;
+    const work = request.type === 'range' ? readRange(keyspace, request) : this.#describeLeases(state, request);
+    // A page is bounded, so it can be read at once if the history is too short for anything else.
+    if (retries === 0 && !(request.type === 'range' && request.count === true)) return complete<StoreResponse>(work);
+    let isOvertaken = false;
+    try {
+      return await this.#queries.run<StoreResponse>(work, () => {
+        isOvertaken = this.#store().state !== state || revision < keyspace.state.compactRevision;
+        if (isOvertaken) throw new Refusal('compacted', keyspace.state.compactRevision);
+      });
+    } catch (thrown) {
+      if (!isOvertaken || retries === 0) throw thrown;
+      return this.#query(request, retries - 1);
     }
-    return { ...page, count: total };
   }
 
-  #describeLeases(request: Exclude<StoreQuery, RangeRequest>): StoreResponse {
-    const { keyspace, leases } = this.#store().state;
+  *#describeLeases({ keyspace, leases }: StoreState, request: Exclude<StoreQuery, RangeRequest>): Work<StoreResponse> {
     const { revision } = keyspace.state;
     const describe = (lease: Lease): LeaseInfo => ({
       lease: lease.id,
       ttlSeconds: lease.ttlSeconds,
       remainingSeconds: Math.max(0, Math.ceil(this.#housekeeping.remainingMs(lease) / 1000)),
     });
-    if (request.type === 'leases') return { type: 'leases', leases: [...leases.values()].map(describe), revision };
-    const lease = leases.require(request.lease);
-    const all = request.keys === true ? keyspace.leased(lease.id) : [];
-    const budget = new ResponseBudget();
-    const keys = all.filter((key) => budget.take(key.length)).map((key) => new Uint8Array(bytesOfKey(key)));
-    return { type: 'lease', ...describe(lease), keys, more: keys.length < all.length, revision };
+    if (request.type === 'lease') {
+      const lease = describe(leases.require(request.lease));
+      const attached = request.keys === true ? yield* readLeasedKeys(keyspace, lease.lease) : { keys: [], more: false };
+      return { type: 'lease', ...lease, ...attached, revision };
+    }
+    const meter = new StepMeter();
+    const described: LeaseInfo[] = [];
+    // Commands change the table during the pauses.
+    const current = [...leases.values()];
+    for (const lease of current) {
+      described.push(describe(lease));
+      if (meter.isFullAfter()) yield;
+    }
+    return { type: 'leases', leases: described, revision };
   }
 
   #store(): Store {

@@ -3,6 +3,7 @@ import { Alarm, type Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
 import type { Lease } from '../store/leases.ts';
 import { Store } from '../store/store.ts';
+import type { StoreState } from '../store/store-state.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
 import type { StoreHost } from './store-host.ts';
 
@@ -22,6 +23,8 @@ export class StoreHousekeeping {
   #isScheduled = false;
   #isMaintaining = false;
   #maintainedAt = 0;
+  /** How long the last step took. */
+  #tookMs = 0;
 
   constructor(node: StoreHost, time: Time) {
     this.#node = node;
@@ -71,9 +74,15 @@ export class StoreHousekeeping {
     this.#schedule();
     if (leases.size > 0) this.#expiry.tick(store);
     if (!this.#node.isReady) return;
-    const intervalMs = this.#leads ? CLEANING_INTERVAL_MS : 10 * CLEANING_INTERVAL_MS;
-    const isDue = (isMerging && this.#leads) || this.#now - this.#maintainedAt >= intervalMs;
-    if (!this.#isMaintaining && isDue && (isMerging || needsCleaning)) void this.#maintain();
+    if (this.#isMaintaining || !(isMerging || needsCleaning)) return;
+    if (this.#now - this.#maintainedAt >= this.#intervalMs(store.state)) void this.#maintain();
+  }
+
+  #intervalMs({ isMerging, isReclaiming }: StoreState): number {
+    if (!this.#leads) return 10 * CLEANING_INTERVAL_MS;
+    if (isMerging) return 0;
+    // Writes wait for each step, so reclaiming leaves them at least half of the time.
+    return isReclaiming ? this.#tookMs : CLEANING_INTERVAL_MS;
   }
 
   /** Whether this node is the one to take on a task. Without a leader, all do. */
@@ -83,9 +92,11 @@ export class StoreHousekeeping {
 
   async #maintain(): Promise<void> {
     this.#isMaintaining = true;
+    const startedAt = this.#now;
     // A later tick tries again.
     await this.#node.propose(new CommandOp({ type: 'maintain' })).catch(this.#onMaintenanceFailed);
     this.#maintainedAt = this.#now;
+    this.#tookMs = this.#maintainedAt - startedAt;
     this.#isMaintaining = false;
   }
 }

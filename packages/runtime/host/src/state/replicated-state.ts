@@ -3,12 +3,23 @@ import { isOffer, OfferCollector } from './state-offers.ts';
 import { DedupTable, type OperationResult } from './dedup-table.ts';
 import { UNCHANGED } from './key-value.ts';
 import type { PackedWrite } from './packed-entry.ts';
-import { BuiltInMachine, type StateMachine } from './state-machine.ts';
+import { BuiltInMachine, isResult, type StateMachine } from './state-machine.ts';
+import { complete, type Work } from './work.ts';
 
 /** Limit on the remembered results of a state that is saved in checkpoints, each of which includes them all. */
 const CHECKPOINTED_RESULT_BYTES = 8 * 1024 * 1024;
 
 type Applied = PackedWrite & Partial<Pick<Decision, 'proposer'>>;
+
+export interface LogEntry {
+  readonly index: number;
+  readonly proposer: NodeId;
+  readonly writes: readonly PackedWrite[];
+  /** Called after each decision. */
+  readonly decided: (write: PackedWrite, applied: boolean) => void;
+  /** Returns work that belongs to the entry and follows its writes, if there is any. */
+  readonly finish?: () => Work | null;
+}
 
 /**
  * Wraps a state machine with its applied index and deduplication table. Mechanisms detect retries only for a limited
@@ -28,6 +39,8 @@ export class ReplicatedState {
   #logIndex = 0;
   /** How many writes of the next entry are done, because the state machine threw in the middle of it. */
   #entryOffset = 0;
+  /** The work on the next entry, once it has begun. It outlives a stop of the mechanism, which delivers it again. */
+  #entry: Work | null = null;
   #dedup = new DedupTable();
   #offers: OfferCollector | null = null;
   /**
@@ -53,7 +66,7 @@ export class ReplicatedState {
 
   /** Whether the state is exactly that after the entry at `logIndex`, with no part of the next one applied. */
   get isBetweenEntries(): boolean {
-    return this.#entryOffset === 0;
+    return this.#entryOffset === 0 && this.#entry === null;
   }
 
   /** Whether the log of this epoch may have packed entries. */
@@ -125,48 +138,65 @@ export class ReplicatedState {
    *
    * @throws RangeError if `index` is not the next index.
    */
-  applyEntry(
-    index: number,
-    proposer: NodeId,
-    writes: readonly PackedWrite[],
-    decided: (write: PackedWrite, applied: boolean) => void,
-  ): void {
+  applyEntry(index: number, proposer: NodeId, writes: readonly PackedWrite[], decided: LogEntry['decided']): void {
+    complete(this.applyInSteps({ index, proposer, writes, decided }));
+  }
+
+  /**
+   * Like `applyEntry`, but it can pause. If it is abandoned during a pause, the next call for the same entry continues
+   * from there.
+   */
+  *applyInSteps(entry: LogEntry): Work {
+    const { index } = entry;
     if (index !== this.#logIndex + 1) throw new RangeError(`expected decision ${this.#logIndex + 1} but got ${index}`);
-    const now = performance.now();
-    while (this.#entryOffset < writes.length) {
-      const write = writes[this.#entryOffset]!;
-      const applied = this.indexOf(write.session, write.sequence) > 0 ? null : this.#decide(write, proposer, now);
-      // Advance only now. If the state machine threw, the entry is delivered again after the restart.
-      this.#entryOffset++;
-      if (applied !== null) decided(write, applied);
+    try {
+      yield* (this.#entry ??= this.#applyWrites(entry));
+    } finally {
+      this.#entry = null;
     }
     this.#entryOffset = 0;
     this.#logIndex = index;
   }
 
-  #decide(write: PackedWrite, proposer: NodeId, now: number): boolean {
-    const { session, sequence, value } = write;
-    let applied = false;
-    if (this.#offers !== null) this.#collectOffer(this.#offers, session, value);
-    else if (!(this.#expectsOffers && isOffer(value)) && this.#dedup.find(session, sequence) === undefined)
-      applied = this.#change(write, proposer, now);
-    this.#applied++;
-    if (this.#isPacking) this.#dedup.setIndex(session, sequence, this.#applied);
-    return applied;
+  *#applyWrites({ proposer, writes, decided, finish }: LogEntry): Work {
+    const { machine } = this;
+    const now = performance.now();
+    while (this.#entryOffset < writes.length) {
+      if (this.#entryOffset > 0) yield;
+      const write = writes[this.#entryOffset]!;
+      const { session, sequence, value } = write;
+      if (this.indexOf(session, sequence) > 0) {
+        this.#entryOffset++;
+        continue;
+      }
+      let applied = false;
+      if (this.#offers !== null) this.#collectOffer(this.#offers, session, value);
+      else if (!(this.#expectsOffers && isOffer(value)) && this.#dedup.find(session, sequence) === undefined) {
+        const begun = machine instanceof BuiltInMachine ? machine.begin(value, proposer) : undefined;
+        if (begun === undefined) applied = this.#record(write, this.#applyOwn(value), now);
+        else applied = this.#record(write, isResult(begun) ? begun : yield* begun, now);
+      }
+      this.#applied++;
+      if (this.#isPacking) this.#dedup.setIndex(session, sequence, this.#applied);
+      // Advance only now. If the state machine threw, the entry is delivered again after the restart.
+      this.#entryOffset++;
+      decided(write, applied);
+    }
+    yield* finish?.() ?? [];
   }
 
-  #change({ session, sequence, value }: PackedWrite, proposer: NodeId, now: number): boolean {
-    if (this.machine instanceof BuiltInMachine) {
-      const result = this.machine.decide(value, proposer);
-      this.#dedup.record(session, sequence, result, now);
-      return this.machine.tookEffect(result);
-    }
+  /** Applies a command to an application's own state machine. */
+  #applyOwn(value: Uint8Array): OperationResult {
     // Copy into a buffer of its own. A view would keep the plugin's whole reply alive, and a pooled Buffer would keep
     // its pool alive.
     const command = this.machine.borrows === true ? value : Buffer.from(new Uint8Array(value).buffer);
-    const answer = this.machine.apply(command, { epoch: this.#epoch, index: this.#applied + 1 });
-    this.#dedup.record(session, sequence, answer, now);
-    return answer !== UNCHANGED;
+    return this.machine.apply(command, { epoch: this.#epoch, index: this.#applied + 1 });
+  }
+
+  /** Remembers a result, and returns whether its write took effect. */
+  #record({ session, sequence }: PackedWrite, result: OperationResult, now: number): boolean {
+    this.#dedup.record(session, sequence, result, now);
+    return this.machine instanceof BuiltInMachine ? this.machine.tookEffect(result) : result !== UNCHANGED;
   }
 
   /** In an epoch with packing, returns the index of an operation's decision, or 0 if none is known. */
@@ -231,6 +261,7 @@ export class ReplicatedState {
     this.#applied = applied;
     this.#logIndex = index;
     this.#entryOffset = 0;
+    this.#entry = null;
     this.#offers = null;
   }
 

@@ -1,5 +1,6 @@
 import type { KeyedValues, NodeId } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/network';
+import { complete, type Work } from './work.ts';
 
 /**
  * An application's replicated state machine, driven by a total-order mechanism. It must be deterministic: the same
@@ -52,14 +53,30 @@ export function isStreaming(machine: StateMachine): machine is StreamingStateMac
   return machine.snapshotChunks !== undefined && machine.restoreChunks !== undefined;
 }
 
+export function isResult(begun: ReturnType<BuiltInMachine['begin']>): begun is Uint8Array | null {
+  return begun === null || begun instanceof Uint8Array;
+}
+
 /** The built-in store, as far as the replicated state knows it. It is told each command's proposer. */
 export abstract class BuiltInMachine implements StateMachine {
   readonly borrows = true;
 
-  abstract decide(command: Uint8Array, proposer: NodeId): Uint8Array | null;
+  /** Whether a checkpoint must follow the current log entry, whatever the number of decisions since the last one. */
+  abstract readonly isCheckpointDue: boolean;
+
+  /** Returns the result of a command, or the work that applies it. No other command may begin until that has ended. */
+  abstract begin(command: Uint8Array, proposer: NodeId): Uint8Array | null | Work<Uint8Array | null>;
+  /** Does the long part of a checkpoint, which must follow before the next command. */
+  abstract prepareCheckpoint(): Work;
   /** Whether the command with this result was carried out. */
   abstract tookEffect(result: Uint8Array | null): boolean;
   abstract read(key: string): readonly Uint8Array[];
+
+  /** Applies a command at once. */
+  decide(command: Uint8Array, proposer: NodeId): Uint8Array | null {
+    const begun = this.begin(command, proposer);
+    return isResult(begun) ? begun : complete(begun);
+  }
 
   apply(command: Uint8Array): Uint8Array | null {
     return this.decide(command, '');

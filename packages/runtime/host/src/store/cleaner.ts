@@ -2,8 +2,10 @@
  * @file Reclaims the space of compacted records, oldest segment first, in two steps. A sweep copies the segment's
  * current records to the end of the log. The segment is dropped once no record in the history refers to it any more.
  */
+import type { Work } from '../state/work.ts';
 import { count, type Keyspace } from './keyspace.ts';
 import { DELETED, HEADER_BYTES, type Key } from './record.ts';
+import { StepMeter } from './scans.ts';
 import type { Segment } from './segment-log.ts';
 import type { Geometry } from './settings.ts';
 
@@ -11,20 +13,46 @@ import type { Geometry } from './settings.ts';
 const FILE_OVERHEAD = 1 / 64;
 const MAX_SWEPT_SEGMENTS = 64;
 
-/** Does one checkpoint's share of cleaning, which is about twice what a checkpoint adds. */
-export function clean(keyspace: Keyspace, geometry: Geometry): void {
-  while (canDrop(keyspace)) keyspace.log.dropOldest();
-  let [bytes, records] = [0, 0];
-  for (
-    let swept = 0;
-    swept < MAX_SWEPT_SEGMENTS && bytes < 2 * geometry.bytes && records < 2 * geometry.records;
-    swept++
-  ) {
+/** One checkpoint's share of cleaning, which is about twice what a checkpoint adds. */
+export class RoundBudget {
+  readonly #geometry: Geometry;
+  #segments = 0;
+  #bytes = 0;
+  #records = 0;
+
+  constructor(geometry: Geometry) {
+    this.#geometry = geometry;
+  }
+
+  get isLeft(): boolean {
+    const { bytes, records } = this.#geometry;
+    return this.#segments < MAX_SWEPT_SEGMENTS && this.#bytes < 2 * bytes && this.#records < 2 * records;
+  }
+
+  get isUntouched(): boolean {
+    return this.#segments === 0;
+  }
+
+  spend({ size }: Segment, records: number): void {
+    this.#segments++;
+    this.#bytes += size;
+    this.#records += records;
+  }
+}
+
+/** Does one checkpoint's share of cleaning. */
+export function* clean(keyspace: Keyspace, geometry: Geometry): Work {
+  dropUnneeded(keyspace);
+  for (const budget = new RoundBudget(geometry); budget.isLeft;) {
     const segment = nextToSweep(keyspace, geometry);
     if (segment === null) return;
-    bytes += segment.size;
-    records += sweep(keyspace, segment);
+    budget.spend(segment, yield* sweep(keyspace, segment));
   }
+}
+
+/** Drops the segments that were swept before the history starts. */
+export function dropUnneeded(keyspace: Keyspace): void {
+  while (canDrop(keyspace)) keyspace.log.dropOldest();
 }
 
 export function needsCleaning(keyspace: Keyspace, geometry: Geometry): boolean {
@@ -37,17 +65,27 @@ function canDrop({ log, state, historyStart }: Keyspace): boolean {
 }
 
 /** Sweeps only while more than half of the compacted part of the log is garbage, which bounds the copying per write. */
-function nextToSweep({ log, state, historyStart }: Keyspace, geometry: Geometry): Segment | null {
+function nextToSweep(keyspace: Keyspace, geometry: Geometry): Segment | null {
+  const { log, state, historyStart } = keyspace;
   if (state.mergeCursor !== null) return null;
   const candidates = log.segments.filter(({ sweptAt, lastRevision }) => sweptAt === 0 && lastRevision < historyStart);
-  const bytes = candidates.reduce((sum, { size }) => sum + size + FILE_OVERHEAD * geometry.bytes, 0);
-  const spaces = [state.active, ...(state.staged === null ? [] : [state.staged.space])];
-  const liveBytes = spaces.reduce((sum, space) => sum + space.bytes + HEADER_BYTES * space.keys, 0);
-  return bytes > 2 * (liveBytes + geometry.bytes) ? candidates[0]! : null;
+  const bytes = candidates.reduce((sum, segment) => sum + costOf(segment, geometry), 0);
+  return bytes > 2 * (liveBytesOf(keyspace) + geometry.bytes) ? candidates[0]! : null;
 }
 
-/** Returns the number of records in the segment. */
-function sweep(keyspace: Keyspace, segment: Segment): number {
+/** Returns the bytes that dropping a segment is worth. */
+export function costOf({ size }: Segment, geometry: Geometry): number {
+  return size + FILE_OVERHEAD * geometry.bytes;
+}
+
+/** Returns about the size of the current records. */
+export function liveBytesOf({ state }: Keyspace): number {
+  const spaces = [state.active, ...(state.staged === null ? [] : [state.staged.space])];
+  return spaces.reduce((sum, space) => sum + space.bytes + HEADER_BYTES * space.keys, 0);
+}
+
+/** Copies the current records of a segment to the end of the log. Returns the number of all its records. */
+export function* sweep(keyspace: Keyspace, segment: Segment): Work<number> {
   const { log, index, state } = keyspace;
   let records = 0;
   for (const record of log.records(segment.number)) {
@@ -55,25 +93,19 @@ function sweep(keyspace: Keyspace, segment: Segment): number {
     const isInUse = record.space === state.active.id || record.space === state.staged?.space.id;
     if (isInUse && record.size !== DELETED && index.get(record.space, record.key)?.locator === record.locator)
       keyspace.append({ ...record, kind: 'moved', previous: 0 });
+    yield;
   }
   segment.sweptAt = state.revision;
   return records;
 }
 
 /** Copies the next keys of the former space into the active one, after a merging restore. */
-export function continueMerge(keyspace: Keyspace, geometry: Geometry): void {
-  const { state, index } = keyspace;
+export function* continueMerge(keyspace: Keyspace, geometry: Geometry): Work {
+  const { state } = keyspace;
   if (state.mergeCursor === null) return;
-  const keys: Key[] = [];
-  let [bytes, isComplete] = [0, true];
-  for (const [key, { size }] of index.scan(state.former.id, { from: state.mergeCursor, to: null })) {
-    if (size === DELETED) continue;
-    isComplete = keys.length < geometry.records / 2 && bytes < geometry.bytes / 2;
-    if (!isComplete) break;
-    keys.push(key);
-    bytes += size;
-  }
+  const { keys, isComplete } = yield* nextToMerge(keyspace, geometry, state.mergeCursor);
   for (const key of keys) {
+    yield;
     const version = keyspace.get(key);
     if (version?.space !== state.former.id) continue;
     keyspace.append({ ...keyspace.recordAt(version.locator)!, space: state.active.id, kind: 'moved', previous: 0 });
@@ -81,4 +113,29 @@ export function continueMerge(keyspace: Keyspace, geometry: Geometry): void {
     count(state.active, 1, key, version);
   }
   state.mergeCursor = isComplete ? null : `${keys.at(-1)!}\0`;
+}
+
+function* nextToMerge(
+  { state, index }: Keyspace,
+  geometry: Geometry,
+  cursor: Key,
+): Work<{ readonly keys: readonly Key[]; readonly isComplete: boolean }> {
+  const meter = new StepMeter();
+  const keys: Key[] = [];
+  let bytes = 0;
+  for (let from: Key | null = cursor; from !== null; yield) {
+    const scan = index.scan(state.former.id, { from, to: null });
+    from = null;
+    for (const [key, { size }] of scan) {
+      if (size !== DELETED) {
+        if (keys.length >= geometry.records / 2 || bytes >= geometry.bytes / 2) return { keys, isComplete: false };
+        keys.push(key);
+        bytes += size;
+      }
+      if (!meter.isFullAfter()) continue;
+      from = `${key}\0`;
+      break;
+    }
+  }
+  return { keys, isComplete: true };
 }

@@ -147,12 +147,10 @@ export class LeaseTable {
     this.#holding.delete(lease);
   }
 
-  /** Records that a key has moved from one lease to another. Either may be 0. */
-  reattach(from: number, to: number): void {
-    if (from === to) return;
-    const [old, next] = [this.#leases.get(from), this.#leases.get(to)];
-    if (old !== undefined) old.keys--;
-    if (next !== undefined) next.keys++;
+  /** Records that a lease has gained keys, or with a negative number lost them. The ID may be 0. */
+  addKeys(id: number, keys: number): void {
+    const lease = this.#leases.get(id);
+    if (lease !== undefined) lease.keys += keys;
   }
 
   write(writer: AbiWriter): void {

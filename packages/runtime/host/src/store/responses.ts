@@ -1,4 +1,4 @@
-/** @file Turns what the store has computed into responses, and answers the requests that do not go through the log. */
+/** @file Turns what the store has computed into responses. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type {
   KeyEntry,
@@ -9,10 +9,13 @@ import type {
   StoreResponse,
   StoreResult,
 } from '@hypersync/kv-model';
-import { boundsOf, entryOf, type Keyspace } from './keyspace.ts';
-import { bytesOfKey, type Locator } from './record.ts';
+import { complete, type Work } from '../state/work.ts';
+import type { IsolatedKeyspace } from './isolated-keyspace.ts';
+import { entryOf, type Keyspace } from './keyspace.ts';
+import { readPage } from './queries.ts';
+import type { Locator } from './record.ts';
 import { throwIfRefused } from './refusal.ts';
-import { readRange, ResponseBudget } from './transaction.ts';
+import { StepMeter } from './scans.ts';
 
 /** Encodes a result for the deduplication table, which is part of the state's digest. */
 export function encodeResult(result: StoreResult<Locator>, revision: number): Uint8Array {
@@ -25,75 +28,72 @@ export function encodeResult(result: StoreResult<Locator>, revision: number): Ui
  * @throws The error for which the store refused it.
  * @throws HS-2058 if its result is no longer known.
  */
-export function responseTo(keyspace: Keyspace, command: StoreCommand, encoded: Uint8Array | null): StoreResponse {
+export function* readResponse(
+  keyspace: Keyspace,
+  command: StoreCommand,
+  encoded: Uint8Array | null,
+): Work<StoreResponse> {
   throwIfRefused(encoded);
   if (encoded === null) throw resultLost();
   const [revision, result] = JSON.parse(Buffer.from(encoded).toString()) as [number, StoreResult<Locator>];
   if (result.type !== command.type) throw resultLost();
-  const isOfKeys = result.type === 'put' || result.type === 'delete' || result.type === 'txn';
-  return { ...(isOfKeys ? expand(keyspace, command as KeyRequest, result) : (result as StoreResult)), revision };
+  if (result.type !== 'put' && result.type !== 'delete' && result.type !== 'txn')
+    return { ...(result as StoreResult), revision };
+  return { ...(yield* expand({ keyspace, meter: new StepMeter() }, command as KeyRequest, result)), revision };
 }
 
-function expand(keyspace: Keyspace, request: KeyRequest | undefined, result: KeyResult<Locator>): KeyResult {
-  const entryAt = (locator: Locator): KeyEntry => {
-    const record = keyspace.recordAt(locator);
-    if (record === null) throw resultLost();
-    return entryOf(
-      record.key,
-      record,
-      request?.type === 'range' && request.keysOnly === true ? undefined : record.value,
-    );
-  };
+/** Like {@link readResponse}, but at once. */
+export function responseTo(keyspace: Keyspace, command: StoreCommand, encoded: Uint8Array | null): StoreResponse {
+  return complete(readResponse(keyspace, command, encoded));
+}
+
+interface Source {
+  readonly keyspace: Keyspace;
+  readonly meter: StepMeter;
+}
+
+function* expand(source: Source, request: KeyRequest | undefined, result: KeyResult<Locator>): Work<KeyResult> {
   switch (result.type) {
-    case 'range':
-      return { ...result, entries: result.entries.map(entryAt) };
+    case 'range': {
+      const keysOnly = request?.type === 'range' && request.keysOnly === true;
+      return { ...result, entries: yield* entriesAt(source, result.entries, keysOnly) };
+    }
     case 'delete':
-      return { ...result, previous: result.previous.map(entryAt) };
+      return { ...result, previous: yield* entriesAt(source, result.previous) };
     case 'put': {
       const { previous, ...rest } = result;
-      return previous === undefined ? rest : { ...rest, previous: entryAt(previous) };
+      return previous === undefined ? rest : { ...rest, previous: (yield* entriesAt(source, [previous]))[0]! };
     }
     case 'txn': {
       const requests = request?.type === 'txn' ? request[result.succeeded ? 'success' : 'failure'] : [];
-      return { ...result, results: result.results.map((one, i) => expand(keyspace, requests[i], one)) };
+      const results: KeyResult[] = [];
+      for (const [i, one] of result.results.entries()) results.push(yield* expand(source, requests[i], one));
+      return { ...result, results };
     }
   }
 }
 
-function resultLost(): HyperSyncError {
+function* entriesAt({ keyspace, meter }: Source, locators: readonly Locator[], keysOnly = false): Work<KeyEntry[]> {
+  const entries: KeyEntry[] = [];
+  for (const locator of locators) {
+    const record = keyspace.recordAt(locator);
+    if (record === null) throw resultLost();
+    entries.push(entryOf(record.key, record, keysOnly ? undefined : record.value));
+    if (meter.isFullAfter(record.length)) yield;
+  }
+  return entries;
+}
+
+export function resultLost(): HyperSyncError {
   const message = 'The request was decided, but its result is no longer known.';
   return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { retryable: false } });
 }
 
 /**
- * Reads one page of a range, without counting.
+ * Reads one page of a range at once, without counting.
  *
  * @throws Refusal if the revision is not available.
  */
-export function pageOf(keyspace: Keyspace, request: RangeRequest): StoreResponse<RangeRequest> {
-  if (request.revision) keyspace.checkRevision(request.revision);
-  const { entries, more } = readRange(keyspace, request, new ResponseBudget());
-  const valueOf = (locator: Locator): Uint8Array | undefined =>
-    request.keysOnly === true ? undefined : keyspace.recordAt(locator)!.value;
-  const page = entries.map(([key, version]) => entryOf(key, version, valueOf(version.locator)));
-  return { type: 'range', entries: page, more, revision: keyspace.state.revision };
-}
-
-/**
- * Counts up to `limit` keys of a range at a revision. Returns the key at which to continue, or null at the end.
- *
- * @throws Refusal if the revision is not available.
- */
-export function countKeys(
-  keyspace: Keyspace,
-  request: RangeRequest & { readonly revision: number },
-  limit: number,
-): { readonly count: number; readonly next: Uint8Array | null } {
-  keyspace.checkRevision(request.revision);
-  let count = 0;
-  for (const [key] of keyspace.scan(boundsOf(request), request.revision)) {
-    if (count === limit) return { count, next: bytesOfKey(key) };
-    count++;
-  }
-  return { count, next: null };
+export function pageOf(keyspace: IsolatedKeyspace, request: RangeRequest): StoreResponse<RangeRequest> {
+  return complete(readPage(keyspace, request));
 }

@@ -1,6 +1,7 @@
 import { concatBytes, LIMITS } from '@hypersync/base';
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
 import { decodeSavedEntries, type RestoreBeginRequest, type SavedEntry } from '@hypersync/kv-model';
+import type { Work } from '../state/work.ts';
 import { count, type Keyspace } from './keyspace.ts';
 import { LeaseTable } from './leases.ts';
 import { keyOf } from './record.ts';
@@ -38,14 +39,17 @@ export class Restore {
     state.staged = { space: { id: state.nextSpace++, revision: 0, keys: 0, bytes: 0 }, overlap: { keys: 0, bytes: 0 } };
   }
 
-  add(keyspace: Keyspace, bytes: Uint8Array, quotaBytes: number): void {
+  *add(keyspace: Keyspace, bytes: Uint8Array, quotaBytes: number): Work {
     let decoded: ReturnType<typeof decodeSavedEntries>;
     try {
       decoded = decodeSavedEntries(concatBytes([this.#partial, bytes]), ENTRY_BYTES);
     } catch {
       throw new Refusal('restore-invalid', this.offset);
     }
-    for (const entry of decoded.entries) this.#stage(keyspace, entry);
+    for (const entry of decoded.entries) {
+      this.#stage(keyspace, entry);
+      yield;
+    }
     this.#partial = Uint8Array.from(decoded.rest);
     this.offset += bytes.length;
     this.#checkQuota(keyspace.state.staged!.space.bytes, quotaBytes);

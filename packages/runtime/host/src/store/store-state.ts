@@ -4,14 +4,19 @@ import type { KeyWrite } from '@hypersync/network';
 import type { RestoreBeginRequest, StoreResult } from '@hypersync/kv-model';
 import type { BlobRef, BlobStore } from '../checkpoint/blob-store.ts';
 import { CHANGED, UNCHANGED } from '../state/key-value.ts';
+import { complete, type Work } from '../state/work.ts';
 import { clean, continueMerge, needsCleaning } from './cleaner.ts';
 import type { Command, InternalCommand } from './command.ts';
-import { count, emptyKeyspace, Keyspace, quotaSize, type KeyspaceState, type Space } from './keyspace.ts';
+import { IsolatedKeyspace } from './isolated-keyspace.ts';
+import { count, emptyKeyspace, quotaSize, type KeyspaceState, type Space } from './keyspace.ts';
 import type { LeaseVoters } from './lease-ages.ts';
 import { LeaseTable, type Lease } from './leases.ts';
-import { bytesOfKey, keyOf, keyOfText, type Locator } from './record.ts';
+import { visitLeased } from './queries.ts';
+import { reclaim } from './reclaimer.ts';
+import { bytesOfKey, keyOf, keyOfText, type Key, type Locator } from './record.ts';
 import { Refusal } from './refusal.ts';
 import { Restore } from './restore.ts';
+import { StepMeter } from './scans.ts';
 import type { Geometry, StoreSettings } from './settings.ts';
 import { Transaction } from './transaction.ts';
 import { UptimeReports } from './uptime-reports.ts';
@@ -28,22 +33,33 @@ export interface StoreResources {
   readonly now: () => number;
 }
 
+type RestoreStep = Extract<Command, { type: 'restore-chunk' | 'restore-commit' }>;
+
 /** How long an interrupted restore can be resumed. */
 const RESTORE_SECONDS = 3600;
 
-/** The replicated state of the store, and the deterministic effect of each command on it. */
+/**
+ * The replicated state of the store, and the deterministic effect of each command on it.
+ *
+ * A command may pause. Readers then see the state from before it: {@link IsolatedKeyspace} hides its records, and it
+ * adds and removes leases only in its last step.
+ */
 export class StoreState {
-  readonly keyspace: Keyspace;
+  readonly keyspace: IsolatedKeyspace;
   readonly leases: LeaseTable;
   readonly uptimeReports = new UptimeReports();
   readonly #geometry: Geometry;
   #restore: Restore | null = null;
   /** The revision up to which compaction is wanted. Leases that hold history can keep it from getting there. */
   #compactTo = 0;
+  /** The revision of a requested compaction whose space has yet to be reclaimed, or 0. It is 0 at feature version 2. */
+  #reclaimBefore = 0;
   #wantsCleaning = false;
+  /** Whether the cleaning for the coming checkpoint has been done. */
+  #isCleaned = false;
 
   private constructor({ blobs, geometry }: StoreResources, state: KeyspaceState, leases: LeaseTable) {
-    this.keyspace = new Keyspace(blobs, geometry, state);
+    this.keyspace = new IsolatedKeyspace(blobs, geometry, state);
     this.leases = leases;
     this.#geometry = geometry;
   }
@@ -70,7 +86,7 @@ export class StoreState {
   }
 
   get isCheckpointDue(): boolean {
-    return this.keyspace.hasSealed || this.keyspace.log.fill >= 1 || this.#wantsCleaning;
+    return this.keyspace.hasSealed || this.keyspace.log.fill >= 1 || this.#wantsCleaning || this.#isCleaned;
   }
 
   get isMerging(): boolean {
@@ -78,7 +94,12 @@ export class StoreState {
   }
 
   get needsCleaning(): boolean {
-    return needsCleaning(this.keyspace, this.#geometry);
+    return this.isReclaiming || needsCleaning(this.keyspace, this.#geometry);
+  }
+
+  /** Whether a requested compaction has taken effect and its space has yet to be reclaimed. */
+  get isReclaiming(): boolean {
+    return this.#reclaimBefore !== 0 && this.#reclaimBefore <= this.keyspace.state.compactRevision && !this.isMerging;
   }
 
   /** Applies a write in the encoding that every feature version has, with the results of that encoding. */
@@ -100,32 +121,42 @@ export class StoreState {
       if (growth > 0 && growth > free) throw new Refusal('full', rules.quotaBytes);
     }
     keyspace.state.revision++;
-    this.leases.reattach(keyspace.write(key, value, 0)?.lease ?? 0, 0);
+    this.leases.addKeys(keyspace.write(key, value, 0)?.lease ?? 0, -1);
     this.#compact(rules);
     return expected === undefined ? null : CHANGED;
   }
 
   /** @throws Refusal */
-  execute(command: Command, proposer: NodeId, rules: EpochRules): StoreResult<Locator> | null {
+  *execute(command: Command, proposer: NodeId, rules: EpochRules): Work<StoreResult<Locator> | null> {
     try {
-      return this.#execute(command, proposer, rules);
+      return yield* this.keyspace.isolate(this.#execute(command, proposer, rules));
     } finally {
       // A refusal that abandons a restore ends its lease, and may thereby delete keys.
       this.#compact(rules);
     }
   }
 
-  /** Prepares for a checkpoint: bounds the history, cleans the log and seals the open segment. */
-  seal(rules: EpochRules): void {
+  /** Does the long part of `seal` in advance: it bounds the history and cleans the log. No command may follow first. */
+  *clean(rules: EpochRules): Work {
+    if (this.#isCleaned) return;
     const { keyspace } = this;
     const { state } = keyspace;
     this.#compactTo = Math.max(this.#compactTo, this.#startOfLast(this.#historyBytes(rules)));
     // A held history may grow larger, but not without bound.
     const forced = this.#startOfLast(Math.max(64 * this.#geometry.bytes, rules.quotaBytes));
     state.compactRevision = Math.max(state.compactRevision, Math.min(this.#compactTo, this.leases.oldestHold), forced);
-    clean(keyspace, this.#geometry);
-    keyspace.seal();
-    keyspace.hasSealed = this.#wantsCleaning = false;
+    keyspace.relocations.forgetBefore(keyspace.historyStart);
+    const isReclaiming = this.#wantsCleaning && this.isReclaiming;
+    if (!isReclaiming) yield* clean(keyspace, this.#geometry);
+    else if (!(yield* reclaim(keyspace, this.#geometry, this.#reclaimBefore))) this.#reclaimBefore = 0;
+    this.#isCleaned = true;
+  }
+
+  /** Prepares for a checkpoint: cleans the log and seals the open segment. */
+  seal(rules: EpochRules): void {
+    complete(this.clean(rules));
+    this.keyspace.seal();
+    this.keyspace.hasSealed = this.#wantsCleaning = this.#isCleaned = false;
   }
 
   /** Encodes everything but the records. A checkpoint calls it after `seal`. */
@@ -138,9 +169,15 @@ export class StoreState {
     this.#restore?.write(writer);
     this.keyspace.log.write(writer);
     // Each of the remaining parts is written only if it or a later one has content.
-    const { hasAges } = this.leases;
+    const { relocations } = this.keyspace;
+    const hasReclaiming = this.#reclaimBefore !== 0 || relocations.size > 0;
+    const hasAges = hasReclaiming || this.leases.hasAges;
     if (hasAges || this.uptimeReports.size > 0) this.uptimeReports.write(writer);
     if (hasAges) this.leases.writeAges(writer);
+    if (hasReclaiming) {
+      writer.uint(this.#reclaimBefore);
+      relocations.write(writer);
+    }
     return writer.written();
   }
 
@@ -153,17 +190,21 @@ export class StoreState {
     store.keyspace.log.restore(reader, segments);
     if (!reader.atEnd) store.uptimeReports.read(reader);
     if (!reader.atEnd) store.leases.readAges(reader);
+    if (!reader.atEnd) {
+      store.#reclaimBefore = reader.uint();
+      store.keyspace.relocations.read(reader);
+    }
     reader.end();
     return store;
   }
 
-  #execute(command: Command, proposer: NodeId, rules: EpochRules): StoreResult<Locator> | null {
+  *#execute(command: Command, proposer: NodeId, rules: EpochRules): Work<StoreResult<Locator> | null> {
     const { keyspace, leases } = this;
     switch (command.type) {
       case 'put':
       case 'delete':
       case 'txn':
-        return new Transaction(keyspace, leases).run(command, rules.quotaBytes);
+        return yield* new Transaction(keyspace, leases).run(command, rules.quotaBytes);
       case 'grant': {
         const { lease, ttlSeconds, holdsHistory } = command;
         leases.grant(lease, ttlSeconds, holdsHistory === true ? keyspace.state.revision : 0);
@@ -175,27 +216,19 @@ export class StoreState {
         return { type: 'keep-alive', lease: lease.id, ttlSeconds: lease.ttlSeconds };
       }
       case 'revoke':
-        return { type: 'revoke', deleted: this.#endLease(leases.require(command.lease)) };
+        return { type: 'revoke', deleted: yield* this.#endLease(leases.require(command.lease)) };
       case 'compact':
         keyspace.checkRevision(command.revision);
         this.#compactTo = Math.max(this.#compactTo, command.revision);
+        if (rules.featureVersion >= 3) this.#reclaimBefore = Math.max(this.#reclaimBefore, command.revision);
         return { type: 'compact' };
       case 'restore-begin':
-        return { type: 'restore-begin', offset: this.#beginRestore(command, rules).offset };
+        return { type: 'restore-begin', offset: (yield* this.#beginRestore(command, rules)).offset };
       case 'restore-chunk':
-        return this.#continueRestore(command.id, (restore) => {
-          if (command.offset === restore.offset) restore.add(keyspace, command.bytes, rules.quotaBytes);
-          return { type: 'restore-chunk', offset: restore.offset };
-        });
       case 'restore-commit':
-        return this.#continueRestore(command.id, (restore) => {
-          const keys = restore.commit(keyspace, leases, command.length, rules.quotaBytes);
-          this.#restore = null;
-          continueMerge(keyspace, this.#geometry);
-          return { type: 'restore-commit', keys };
-        });
+        return yield* this.#continueRestore(command, rules);
       case 'expire':
-        this.#expire(command, proposer, rules);
+        yield* this.#expire(command, proposer, rules);
         return null;
       case 'uptime':
         this.uptimeReports.add(proposer, command);
@@ -204,7 +237,7 @@ export class StoreState {
         leases.addAgeReport(proposer, command.report, rules);
         return null;
       case 'maintain':
-        if (this.isMerging) continueMerge(keyspace, this.#geometry);
+        if (this.isMerging) yield* continueMerge(keyspace, this.#geometry);
         else this.#wantsCleaning = this.needsCleaning;
         return null;
     }
@@ -231,34 +264,54 @@ export class StoreState {
   }
 
   /** Stops at the limit on deleted keys. The members vote again for the remaining leases. */
-  #expire({ leases }: Extract<InternalCommand, { type: 'expire' }>, voter: NodeId, { mayExpire }: EpochRules): void {
+  *#expire({ leases }: Extract<InternalCommand, { type: 'expire' }>, voter: NodeId, { mayExpire }: EpochRules): Work {
+    const ended = new Set<Lease>();
     let deleted = 0;
     for (const { id, renewals } of leases) {
       const lease = this.leases.find(id);
-      if (lease?.renewals !== renewals) continue;
+      if (lease?.renewals !== renewals || ended.has(lease)) continue;
       if (!lease.votes.includes(voter)) lease.votes = [...lease.votes, voter];
-      if (mayExpire(lease.votes)) deleted += this.#endLease(lease);
-      if (deleted >= LIMITS.deleteKeys) return;
+      if (!mayExpire(lease.votes)) continue;
+      ended.add(lease);
+      deleted += yield* this.#deleteKeysOf(lease);
+      if (deleted >= LIMITS.deleteKeys) break;
+      yield;
     }
+    for (const lease of ended) this.#removeLease(lease);
   }
 
-  /** Deletes a lease and, under one revision, its keys. Returns their number. */
-  #endLease(lease: Lease): number {
+  /** Deletes a lease and its keys. Returns their number. */
+  *#endLease(lease: Lease): Work<number> {
+    const deleted = yield* this.#deleteKeysOf(lease);
+    this.#removeLease(lease);
+    return deleted;
+  }
+
+  /** Deletes the keys of a lease under one revision. Returns their number. */
+  *#deleteKeysOf({ id }: Lease): Work<number> {
     const { keyspace } = this;
-    const keys = keyspace.leased(lease.id);
-    this.leases.remove(lease);
-    if (lease.id === this.#restore?.id) this.#restore = keyspace.state.staged = null;
+    const keys: Key[] = [];
+    yield* visitLeased(keyspace, id, (key) => keys.push(key) > 0);
     if (keys.length > 0) keyspace.state.revision++;
-    for (const key of keys) keyspace.write(key, null, 0);
+    const meter = new StepMeter();
+    for (const key of keys) {
+      keyspace.write(key, null, 0);
+      if (meter.isFullAfter(key.length)) yield;
+    }
     return keys.length;
   }
 
-  #beginRestore(request: RestoreBeginRequest, rules: EpochRules): Restore {
+  #removeLease(lease: Lease): void {
+    this.leases.remove(lease);
+    if (lease.id === this.#restore?.id) this.#restore = this.keyspace.state.staged = null;
+  }
+
+  *#beginRestore(request: RestoreBeginRequest, rules: EpochRules): Work<Restore> {
     const current = this.#restore;
     if (current?.id === request.id && current.exact === request.exact) return current;
     if (this.isMerging) throw new Refusal('restore-merging');
     if (request.id !== current?.id && this.leases.find(request.id)) throw new Refusal('lease-exists', request.id);
-    if (current !== null) this.#endLease(this.leases.require(current.id));
+    if (current !== null) yield* this.#endLease(this.leases.require(current.id));
     this.leases.grant(request.id, RESTORE_SECONDS);
     // Only the records of past revisions are reclaimed, so without writes those of abandoned restores would pile up.
     const { state } = this.keyspace;
@@ -268,15 +321,23 @@ export class StoreState {
     return this.#restore;
   }
 
-  #continueRestore<T>(id: number, step: (restore: Restore) => T): T {
+  *#continueRestore(command: RestoreStep, { quotaBytes }: EpochRules): Work<StoreResult<Locator>> {
+    const { keyspace, leases } = this;
     const restore = this.#restore;
-    if (restore?.id !== id) throw new Refusal('restore-missing');
-    const lease = this.leases.require(id);
-    this.leases.renew(lease);
+    if (restore?.id !== command.id) throw new Refusal('restore-missing');
+    const lease = leases.require(command.id);
+    leases.renew(lease);
     try {
-      return step(restore);
+      if (command.type === 'restore-chunk') {
+        if (command.offset === restore.offset) yield* restore.add(keyspace, command.bytes, quotaBytes);
+        return { type: 'restore-chunk', offset: restore.offset };
+      }
+      const keys = restore.commit(keyspace, leases, command.length, quotaBytes);
+      this.#restore = null;
+      yield* continueMerge(keyspace, this.#geometry);
+      return { type: 'restore-commit', keys };
     } catch (thrown) {
-      if (thrown instanceof Refusal) this.#endLease(lease);
+      if (thrown instanceof Refusal) yield* this.#endLease(lease);
       throw thrown;
     }
   }

@@ -3,12 +3,15 @@ import type { KeyedValues, NodeId } from '@hypersync/interface';
 import { decodeWrite } from '@hypersync/network';
 import type { BlobRef } from '../checkpoint/blob-store.ts';
 import type { Capture, Persistence } from '../checkpoint/persistence.ts';
+import { endOfTurn } from '../primitives/time.ts';
 import { UNCHANGED } from '../state/key-value.ts';
 import type { RecentValues } from '../state/recent-values.ts';
 import { BuiltInMachine } from '../state/state-machine.ts';
+import { complete, type Work } from '../state/work.ts';
 import { decodeCommand, isCommand } from './command.ts';
 import type { KeyIndex } from './key-index.ts';
 import { LeaseClock } from './lease-clock.ts';
+import { readKey } from './queries.ts';
 import { bytesOfKey, keyOfText } from './record.ts';
 import { isRefusal, Refusal } from './refusal.ts';
 import { encodeResult } from './responses.ts';
@@ -22,6 +25,9 @@ import { Watchers } from './watchers.ts';
  *
  * Commands change only memory. A checkpoint makes them durable, and after a crash the mechanism delivers the later ones
  * again. The store on disk is therefore always that of some checkpoint.
+ *
+ * A long command pauses, and readers meanwhile see the state from before it. Only watchers, listings of a lease's keys
+ * and checkpoints must wait. A paused command may be abandoned only by replacing the state.
  */
 export class Store extends BuiltInMachine implements Persistence {
   readonly interval: Persistence['interval'];
@@ -40,6 +46,11 @@ export class Store extends BuiltInMachine implements Persistence {
   #replaced: KeyIndex[] = [];
   /** Why the state cannot be used: it is being replaced, or a command failed halfway. */
   #unusable: HyperSyncError | null = null;
+  #isBusy = false;
+  /** Resolved when the work in progress ends; null if nobody waits for that. */
+  #idle: PromiseWithResolvers<void> | null = null;
+  /** Resolves once those who waited for the last command have had their turn. */
+  #waitersTurn: Promise<void> | null = null;
 
   constructor(resources: StoreResources, recent?: RecentValues) {
     super();
@@ -59,6 +70,11 @@ export class Store extends BuiltInMachine implements Persistence {
     return this.#unusable?.code === codes.nodeNotRunning;
   }
 
+  /** Whether a command or the cleaning for a checkpoint has begun and not ended. */
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
   /** @throws HS-2020 while the state is being replaced, or the error of a command that failed halfway. */
   get state(): StoreState {
     if (this.#unusable !== null) throw this.#unusable;
@@ -69,11 +85,11 @@ export class Store extends BuiltInMachine implements Persistence {
     return this.#state.isCheckpointDue;
   }
 
-  decide(value: Uint8Array, proposer: NodeId): Uint8Array | null {
+  begin(value: Uint8Array, proposer: NodeId): Uint8Array | null | Work<Uint8Array | null> {
     const { state } = this;
     this.#recent?.add(value);
+    if (isCommand(value)) return this.#run(state, this.#execute(state, value, proposer));
     try {
-      if (isCommand(value)) return this.#execute(state, value, proposer);
       const write = decodeWrite(value);
       return write === null ? null : state.write(write, this.rules);
     } catch (thrown) {
@@ -82,20 +98,30 @@ export class Store extends BuiltInMachine implements Persistence {
     }
   }
 
+  prepareCheckpoint(): Work {
+    const { state } = this;
+    return this.#run(state, state.clean(this.rules));
+  }
+
+  /** Resolves when the store is no longer busy. It stays so until the caller's next turn of the event loop. */
+  async untilIdle(): Promise<void> {
+    if (this.#isBusy) await (this.#idle ??= Promise.withResolvers<void>()).promise;
+  }
+
   tookEffect(result: Uint8Array | null): boolean {
     return result !== UNCHANGED && !isRefusal(result);
   }
 
   read(key: string): readonly Uint8Array[] {
     const { keyspace } = this.state;
-    const version = keyspace.get(keyOfText(key));
+    const version = complete(readKey(keyspace, keyOfText(key), keyspace.state.revision));
     return version === undefined ? [] : [new Uint8Array(keyspace.recordAt(version.locator)!.value)];
   }
 
   /** Returns all keys and values at once, so the caller must have checked their size. */
   entries(): readonly KeyedValues[] {
     const { keyspace } = this.state;
-    const entries = keyspace.scan({ from: '', to: null }).map(([key, { locator }]) => ({
+    const entries = keyspace.scan({ from: '', to: null }, keyspace.state.revision).map(([key, { locator }]) => ({
       key: bytesOfKey(key).toString(),
       values: [new Uint8Array(keyspace.recordAt(locator)!.value)],
     }));
@@ -111,6 +137,7 @@ export class Store extends BuiltInMachine implements Persistence {
   capture(): Capture {
     const { state } = this;
     const { log, index } = state.keyspace;
+    if (this.#isBusy) throw new Error('the store cannot be captured in the middle of a command');
     try {
       state.seal(this.rules);
     } catch (thrown) {
@@ -131,6 +158,7 @@ export class Store extends BuiltInMachine implements Persistence {
   /** Refuses all use until the state has been replaced. Watches wait meanwhile. */
   suspend(): void {
     this.#unusable = new HyperSyncError(codes.nodeNotRunning, 'The node is loading its state.');
+    this.#becomeIdle();
   }
 
   async open(meta: Uint8Array, segments: readonly BlobRef[]): Promise<void> {
@@ -148,18 +176,52 @@ export class Store extends BuiltInMachine implements Persistence {
   /** Closes the index. No checkpoint may be in progress. */
   async close(): Promise<void> {
     this.#unusable ??= new HyperSyncError(codes.clusterStopped, 'The node has been stopped.');
+    this.#becomeIdle();
     for (const index of [...this.#replaced.splice(0), this.#state.keyspace.index]) await index.close();
   }
 
-  #execute(state: StoreState, value: Uint8Array, proposer: NodeId): Uint8Array | null {
+  *#run<T>(state: StoreState, work: Work<T>): Work<T> {
+    if (this.#waitersTurn !== null) yield this.#waitersTurn;
+    this.#waitersTurn = null;
+    for (;;) {
+      if (this.state !== state) throw new HyperSyncError(codes.nodeNotRunning, 'The state has been replaced.');
+      this.#isBusy = true;
+      let step: ReturnType<typeof work.next>;
+      try {
+        step = work.next();
+      } catch (thrown) {
+        throw this.#fail(thrown);
+      }
+      if (step.done === true) {
+        this.#becomeIdle();
+        return step.value;
+      }
+      yield step.value;
+    }
+  }
+
+  #becomeIdle(): void {
+    this.#isBusy = false;
+    if (this.#idle === null) return;
+    this.#idle.resolve();
+    this.#idle = null;
+    this.#waitersTurn = endOfTurn();
+  }
+
+  *#execute(state: StoreState, value: Uint8Array, proposer: NodeId): Work<Uint8Array | null> {
     const command = decodeCommand(value);
-    if (command === null || (command.type === 'lease-ages' && this.rules.featureVersion < 3))
-      throw new Refusal('malformed');
     const before = state.keyspace.state.revision;
-    const result = state.execute(command, proposer, this.rules);
-    if (command.type === 'restore-commit') this.watchers.detach(before);
-    this.onCommand();
-    return result === null ? null : encodeResult(result, state.keyspace.state.revision);
+    try {
+      if (command === null || (command.type === 'lease-ages' && this.rules.featureVersion < 3))
+        throw new Refusal('malformed');
+      const result = yield* state.execute(command, proposer, this.rules);
+      if (command.type === 'restore-commit') this.watchers.detach(before);
+      this.onCommand();
+      return result === null ? null : encodeResult(result, state.keyspace.state.revision);
+    } catch (thrown) {
+      if (thrown instanceof Refusal) return thrown.encode();
+      throw thrown;
+    }
   }
 
   #replace(state: StoreState): void {
@@ -167,10 +229,12 @@ export class Store extends BuiltInMachine implements Persistence {
     this.#state = state;
     state.keyspace.onChange = this.watchers.changed;
     this.#unusable = null;
+    this.#becomeIdle();
   }
 
   /** Applying the command again would apply parts of it twice, so only a restart from the last checkpoint is safe. */
   #fail(thrown: unknown): HyperSyncError {
+    this.#becomeIdle();
     return (this.#unusable = errorFrom(thrown));
   }
 }

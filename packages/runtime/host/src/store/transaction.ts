@@ -1,18 +1,14 @@
 import { LIMITS } from '@hypersync/base';
-import type {
-  Comparison,
-  DeleteRequest,
-  KeyRequest,
-  KeyResult,
-  PutRequest,
-  RangeRequest,
-  RangeResult,
-} from '@hypersync/kv-model';
-import { boundsOf, quotaSize, type Keyspace } from './keyspace.ts';
+import type { Comparison, DeleteRequest, KeyRequest, KeyResult, PutRequest, RangeRequest } from '@hypersync/kv-model';
+import type { Work } from '../state/work.ts';
+import type { IsolatedKeyspace } from './isolated-keyspace.ts';
+import { boundsOf, quotaSize } from './keyspace.ts';
 import type { LeaseTable } from './leases.ts';
-import type { IndexEntry } from './memtable.ts';
 import { keyOf, type Key, type Locator, type Version } from './record.ts';
 import { Refusal } from './refusal.ts';
+import { ResponseBudget, StepMeter, visitKeys, visitPage } from './scans.ts';
+
+export { ResponseBudget };
 
 /** A request whose comparisons have been evaluated. */
 type Step =
@@ -21,39 +17,15 @@ type Step =
   | DeleteRequest
   | { readonly type: 'txn'; readonly succeeded: boolean; readonly steps: readonly Step[] };
 
-/** What is left of the size limit of one response. */
-export class ResponseBudget {
-  #keys: number = LIMITS.rangeKeys;
-  #bytes: number = LIMITS.rangeBytes;
-
-  /** Returns whether the entry still fits. The first entry always does. */
-  take(bytes: number): boolean {
-    if (this.#keys === 0 || this.#bytes <= 0) return false;
-    this.#keys--;
-    this.#bytes -= bytes;
-    return true;
-  }
-}
-
-/** Reads a range at a revision that has been checked. */
-export function readRange(keyspace: Keyspace, request: RangeRequest, budget: ResponseBudget): RangeResult<IndexEntry> {
-  const entries: IndexEntry[] = [];
-  const limit = request.limit || Number.POSITIVE_INFINITY;
-  for (const entry of keyspace.scan(boundsOf(request), request.revision || undefined)) {
-    const [key, { size }] = entry;
-    if (entries.length >= limit || !budget.take(key.length + (request.keysOnly === true ? 0 : size)))
-      return { type: 'range', entries, more: true };
-    entries.push(entry);
-  }
-  return { type: 'range', entries, more: false };
-}
+/** The revision at which a command reads, so that it sees its own writes. */
+const LATEST = Number.POSITIVE_INFINITY;
 
 /**
  * One execution of a put, delete or transaction. It checks everything before it writes, so a refusal changes nothing.
  * Results refer to records by locator, which keeps them small enough for the deduplication table.
  */
 export class Transaction {
-  readonly #keyspace: Keyspace;
+  readonly #keyspace: IsolatedKeyspace;
   readonly #leases: LeaseTable;
   readonly #budget = new ResponseBudget();
   readonly #revision: number;
@@ -62,90 +34,118 @@ export class Transaction {
   readonly #deleted = new Set<Key>();
   /** The number of keys that each lease will gain. */
   readonly #attached = new Map<number, number>();
+  /** The number of keys that each lease has gained or lost. The leases are updated last, so that no reader sees it. */
+  readonly #gained = new Map<number, number>();
   #growth = 0;
   #compared = 0;
 
-  constructor(keyspace: Keyspace, leases: LeaseTable) {
+  constructor(keyspace: IsolatedKeyspace, leases: LeaseTable) {
     this.#keyspace = keyspace;
     this.#leases = leases;
     this.#revision = keyspace.state.revision + 1;
   }
 
   /** @throws Refusal */
-  run(request: KeyRequest, quotaBytes: number): KeyResult<Locator> {
-    const step = this.#plan(request);
+  *run(request: KeyRequest, quotaBytes: number): Work<KeyResult<Locator>> {
+    const step = request.type === 'put' ? this.#planPut(request) : yield* this.#plan(request);
     if (this.#growth > 0 && this.#keyspace.usage.bytes + this.#growth > quotaBytes)
       throw new Refusal('full', quotaBytes);
-    return this.#perform(step);
+    const result = step.type === 'put' ? this.#put(step) : yield* this.#perform(step);
+    for (const [lease, keys] of this.#gained) this.#leases.addKeys(lease, keys);
+    return result;
   }
 
-  #plan(request: KeyRequest): Step {
+  *#plan(request: KeyRequest): Work<Step> {
     if (request.type === 'txn') {
-      const succeeded = request.compare.every((comparison) => this.#holds(comparison));
-      const steps = (succeeded ? request.success : request.failure).map((one) => this.#plan(one));
+      let succeeded = true;
+      for (const comparison of request.compare) {
+        succeeded = yield* this.#holds(comparison);
+        if (!succeeded) break;
+        yield;
+      }
+      const steps: Step[] = [];
+      for (const one of succeeded ? request.success : request.failure) {
+        steps.push(yield* this.#plan(one));
+        yield;
+      }
       return { type: 'txn', succeeded, steps };
     }
-    if (request.type === 'put') this.#planPut(request);
-    else if (request.type === 'delete') this.#planDelete(request);
+    if (request.type === 'put') return this.#planPut(request);
+    if (request.type === 'delete') yield* this.#planDelete(request);
     else if (request.revision) this.#keyspace.checkRevision(request.revision);
     return request;
   }
 
-  #planPut({ key: bytes, value, lease = 0 }: PutRequest): void {
+  #planPut(request: PutRequest): Step {
+    const { key: bytes, value, lease = 0 } = request;
     const key = keyOf(bytes);
     const old = this.#keyspace.get(key);
     if (old === undefined && (value === undefined || lease === 'keep')) throw new Refusal('key-missing');
     if (value !== undefined) this.#growth += old === undefined ? quotaSize(key, value.length) : value.length - old.size;
-    if (lease === 0 || lease === 'keep' || lease === old?.lease) return;
+    if (lease === 0 || lease === 'keep' || lease === old?.lease) return request;
     const attached = (this.#attached.get(lease) ?? 0) + 1;
     this.#attached.set(lease, attached);
     if (this.#leases.require(lease).keys + attached > LIMITS.deleteKeys) throw new Refusal('lease-full', lease);
+    return request;
   }
 
-  #planDelete(request: DeleteRequest): void {
+  *#planDelete(request: DeleteRequest): Work {
     const keys: Key[] = [];
     let more = false;
-    for (const [key, { size }] of this.#keyspace.scan(boundsOf(request))) {
-      if (this.#deleted.has(key)) continue;
+    yield* visitKeys(this.#keyspace, boundsOf(request), LATEST, (key, { size }) => {
+      if (this.#deleted.has(key)) return true;
       more = keys.length === request.limit;
-      if (more) break;
+      if (more) return false;
       if (this.#deleted.add(key).size > LIMITS.deleteKeys) throw new Refusal('too-many-keys');
       keys.push(key);
       this.#growth -= quotaSize(key, size);
-    }
+      return true;
+    });
     this.#deletes.set(request, { keys, more });
   }
 
-  #holds(comparison: Comparison): boolean {
-    let isEmpty = true;
-    for (const [, version] of this.#keyspace.scan(boundsOf(comparison))) {
-      isEmpty = false;
+  *#holds(comparison: Comparison): Work<boolean> {
+    // This is the outcome for a range without keys.
+    let holds = comparison.target !== 'value' && satisfies(-comparison.operand, comparison.operator);
+    yield* visitKeys(this.#keyspace, boundsOf(comparison), LATEST, (_, version) => {
       if (++this.#compared > LIMITS.deleteKeys) throw new Refusal('too-many-keys');
       const order =
         comparison.target === 'value'
           ? Buffer.compare(this.#valueOf(version), comparison.operand)
           : version[comparison.target] - comparison.operand;
-      if (!satisfies(order, comparison.operator)) return false;
-    }
-    return !isEmpty || (comparison.target !== 'value' && satisfies(-comparison.operand, comparison.operator));
+      holds = satisfies(order, comparison.operator);
+      return holds;
+    });
+    return holds;
   }
 
-  #perform(step: Step): KeyResult<Locator> {
+  *#perform(step: Step): Work<KeyResult<Locator>> {
     switch (step.type) {
-      case 'txn':
-        return { type: 'txn', succeeded: step.succeeded, results: step.steps.map((one) => this.#perform(one)) };
+      case 'txn': {
+        const results: KeyResult<Locator>[] = [];
+        for (const one of step.steps) {
+          results.push(yield* this.#perform(one));
+          yield;
+        }
+        return { type: 'txn', succeeded: step.succeeded, results };
+      }
       case 'range': {
-        const { entries, more } = readRange(this.#keyspace, step, this.#budget);
-        return { type: 'range', entries: entries.map(([, { locator }]) => locator), more };
+        const entries: Locator[] = [];
+        const scope = { revision: LATEST, budget: this.#budget };
+        const more = yield* visitPage(this.#keyspace, step, scope, (_, { locator }) => void entries.push(locator));
+        return { type: 'range', entries, more };
       }
       case 'put':
         return this.#put(step);
       case 'delete': {
         const { keys, more } = this.#deletes.get(step)!;
-        const previous = keys.flatMap((key) => {
+        const meter = new StepMeter();
+        const previous: Locator[] = [];
+        for (const key of keys) {
           const old = this.#write(key, null, 0)!;
-          return step.previous === true && this.#budget.take(key.length + old.size) ? old.locator : [];
-        });
+          if (step.previous === true && this.#budget.take(key.length + old.size)) previous.push(old.locator);
+          if (meter.isFullAfter(key.length)) yield;
+        }
         return { type: 'delete', deleted: keys.length, more, previous };
       }
     }
@@ -164,8 +164,13 @@ export class Transaction {
   #write(key: Key, value: Uint8Array | null, lease: number): Version | undefined {
     this.#keyspace.state.revision = this.#revision;
     const old = this.#keyspace.write(key, value, lease);
-    this.#leases.reattach(old?.lease ?? 0, lease);
+    this.#gain(old?.lease ?? 0, -1);
+    this.#gain(lease, 1);
     return old;
+  }
+
+  #gain(lease: number, keys: number): void {
+    if (lease !== 0) this.#gained.set(lease, (this.#gained.get(lease) ?? 0) + keys);
   }
 
   #valueOf({ locator }: Version): Uint8Array {

@@ -58,7 +58,8 @@ export class Watcher {
   }
 
   /**
-   * Returns the next changes, or none if it has found none yet. One call reads at most one segment.
+   * Returns the next changes, or none if it has found none yet. One call reads at most one segment. The store must not be
+   * busy.
    *
    * @throws Refusal if changes have been compacted before they were returned.
    */
@@ -125,7 +126,11 @@ export class Watcher {
       type: record.size === DELETED ? 'delete' : 'put',
       entry: entryOf(record.key, record, record.value),
     } as const;
-    const previous = this.#wantsPrevious ? keyspace.recordAt(record.previous) : null;
+    if (!this.#wantsPrevious) return change;
+    const previous = keyspace.recordAt(record.previous);
+    // The values that the compaction revision has replaced may have been reclaimed.
+    const replacedValue = record.size === DELETED || record.version > 1;
+    if (previous === null && replacedValue) throw new Refusal('compacted', record.modRevision + 1);
     return previous === null || previous.size === DELETED
       ? change
       : { ...change, previous: entryOf(previous.key, previous, previous.value) };

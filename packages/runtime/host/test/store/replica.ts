@@ -1,6 +1,8 @@
 import { memoryBlobs, refOf, type BlobRef, type BlobStore } from '../../src/checkpoint/blob-store.ts';
 import { encodeHead } from '../../src/checkpoint/checkpoint.ts';
 import type { Capture } from '../../src/checkpoint/persistence.ts';
+import { isResult } from '../../src/state/state-machine.ts';
+import type { Work } from '../../src/state/work.ts';
 import { DEFAULT_STORE_SETTINGS, type Geometry } from '../../src/store/settings.ts';
 import { Store } from '../../src/store/store.ts';
 import type { EpochRules } from '../../src/store/store-state.ts';
@@ -23,6 +25,8 @@ export class Replica {
   /** The hash of each checkpoint that this replica has written, by position. */
   readonly hashes = new Map<number, string>();
   durable: { readonly applied: number; readonly meta: Uint8Array; readonly refs: readonly BlobRef[] } | null = null;
+  /** Called at each pause of a command or of the cleaning. */
+  onPause: () => void = () => {};
   #pending: { readonly applied: number; readonly capture: Capture }[] = [];
   #sinceCheckpoint = 0;
 
@@ -36,10 +40,12 @@ export class Replica {
   apply(value: Uint8Array, proposer = 'a'): Uint8Array | null {
     this.applied++;
     this.#sinceCheckpoint++;
-    return this.store.decide(value, proposer);
+    const begun = this.store.begin(value, proposer);
+    return isResult(begun) ? begun : this.#finish(begun);
   }
 
   captureIfDue(): void {
+    if (this.store.isCheckpointDue) this.#finish(this.store.prepareCheckpoint());
     if (this.store.isCheckpointDue || this.#sinceCheckpoint >= this.store.interval.decisions) this.capture();
   }
 
@@ -68,5 +74,13 @@ export class Replica {
     this.#pending = [];
     this.#sinceCheckpoint = 0;
     this.applied = applied;
+  }
+
+  #finish<T>(work: Work<T>): T {
+    for (;;) {
+      const step = work.next();
+      if (step.done === true) return step.value;
+      this.onPause();
+    }
   }
 }

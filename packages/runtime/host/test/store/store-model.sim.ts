@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { IS_LONG } from '../../../../../test/strict.ts';
 import { SEED } from '../migration/simulation.ts';
 import { Trial } from './trial.ts';
@@ -9,15 +9,18 @@ import { Trial } from './trial.ts';
 const COMMANDS = 600;
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => 1000 * (SEED - 1) + i + 1);
 
-it('the store answers like the model, and its replicas write identical checkpoints', async () => {
-  const seen = new Set<string>();
-  for (const seed of seeds(IS_LONG ? 40 : 4)) {
-    const trial = new Trial(seed);
-    await trial.run(COMMANDS);
-    for (const what of trial.counts.keys()) seen.add(what);
-  }
-  const wanted = ['txn', 'revoke', 'expire', 'restore-commit', 'full', 'compacted', 'merging', 'dropped', 'watched'];
-  expect([...seen]).toEqual(expect.arrayContaining(wanted));
+describe.each([2, 3])('at feature version %i', (featureVersion) => {
+  it('the store answers like the model, and its replicas write identical checkpoints', async () => {
+    const seen = new Set<string>();
+    for (const seed of seeds(IS_LONG ? 40 : 3)) {
+      const trial = new Trial(seed, featureVersion);
+      await trial.run(COMMANDS);
+      for (const what of trial.counts.keys()) seen.add(what);
+    }
+    const outcomes = ['txn', 'revoke', 'expire', 'restore-commit', 'full', 'compacted'];
+    expect([...seen]).toEqual(expect.arrayContaining([...outcomes, 'merging', 'dropped', 'watched', 'paused']));
+    expect(seen.has('relocated')).toBe(featureVersion >= 3);
+  });
 });
 
 it.each(seeds(IS_LONG ? 6 : 1))(
@@ -25,7 +28,7 @@ it.each(seeds(IS_LONG ? 6 : 1))(
   async (seed) => {
     const directory = mkdtempSync(join(tmpdir(), 'hypersync-store-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
-    const trial = new Trial(seed, directory);
+    const trial = new Trial(seed, 2 + (seed % 2), directory);
     await trial.run(COMMANDS);
     expect(trial.counts.get('dropped')).toBeGreaterThan(0);
   },

@@ -4,11 +4,12 @@ import { isHyperSyncError } from '@hypersync/base';
 import { Prng } from '@hypersync/consensus-kit';
 import { encodeWrite, type KeyChange, type KeyWatchRequest } from '@hypersync/network';
 import { memoryBlobs } from '../../src/checkpoint/blob-store.ts';
+import { complete } from '../../src/state/work.ts';
 import { encodeCommand, isInternal, type Command } from '../../src/store/command.ts';
 import { IndexFile } from '../../src/store/index-file.ts';
-import { keyOf } from '../../src/store/record.ts';
+import { readLeasedKeys, readRange } from '../../src/store/queries.ts';
 import { Refusal, throwIfRefused } from '../../src/store/refusal.ts';
-import { countKeys, pageOf, responseTo } from '../../src/store/responses.ts';
+import { pageOf, responseTo } from '../../src/store/responses.ts';
 import type { Geometry } from '../../src/store/settings.ts';
 import type { EpochRules } from '../../src/store/store-state.ts';
 import { Watcher } from '../../src/store/watchers.ts';
@@ -43,7 +44,8 @@ function outcomeOf(work: () => unknown): unknown {
 
 /**
  * Applies random commands to the model and to three replicas. The first writes every checkpoint at once. The others
- * write them late, fall behind, restart, lose their index and install the first one's checkpoints.
+ * write them late, fall behind, restart, lose their index and install the first one's checkpoints. Whenever the first
+ * pauses in a command or in cleaning, it must answer like the model too.
  */
 export class Trial {
   /** How often each outcome and each activity of the engine has occurred. */
@@ -60,19 +62,20 @@ export class Trial {
   readonly #watches = new Set<Watch>();
 
   /** With a `directory`, the other replicas keep their indexes in real files. */
-  constructor(seed: number, directory?: string) {
+  constructor(seed: number, featureVersion: number, directory?: string) {
     const random = (this.#random = new Prng((this.#seed = seed)));
     this.#geometry = { bytes: random.pick([256, 1024]), records: random.pick([4, 16]) };
     const settings = { quotaBytes: random.pick([1000, 8000]), historyRevisions: random.pick([3, 30, 100_000]) };
     this.#rules = {
       ...settings,
-      featureVersion: 2,
+      featureVersion,
       isMember: () => true,
       mayExpire: (voters) => voters.length > seed % 2,
     };
     this.#model = new Model(this.#rules);
     this.#workload = new Workload(random, this.#model);
     this.#first = new Replica(this.#geometry, this.#rules);
+    this.#first.onPause = () => this.#checkPaused();
     this.#others = ['b', 'c'].map((name) => {
       const blobs = { ...memoryBlobs(), ...(directory && { indexFile: join(directory, `${seed}${name}`) }) };
       return new Replica(this.#geometry, this.#rules, blobs);
@@ -101,14 +104,19 @@ export class Trial {
     await this.#first.write();
     if ((keyspace.log.segments[0]?.number ?? 1) > oldest) this.#count('dropped');
     if (this.#first.store.state.isMerging) this.#count('merging');
+    if (keyspace.relocations.size > 0) this.#count('relocated');
     this.#check(this.#first);
     for (const replica of this.#others) await this.#disturb(replica);
   }
 
   #nextCommand(): Command {
     const random = this.#random;
-    const { leases, isMerging } = this.#first.store.state;
-    if (random.chance(1, isMerging ? 5 : 30)) return { type: 'maintain' };
+    const { leases, isMerging, isReclaiming } = this.#first.store.state;
+    if (random.chance(1, isMerging || isReclaiming ? 4 : 30)) return { type: 'maintain' };
+    if (this.#rules.featureVersion >= 3 && random.chance(1, 30)) {
+      const renewals = leases.find(this.#workload.lease())?.renewals ?? 0;
+      return { type: 'lease-ages', report: [{ renewals, ageMs: random.nextInt(5000) }] };
+    }
     if (!random.chance(1, 20)) return this.#workload.command();
     const id = this.#workload.lease();
     return { type: 'expire', leases: [{ id, renewals: (leases.find(id)?.renewals ?? 0) + random.pick([0, 0, 1]) }] };
@@ -179,8 +187,24 @@ export class Trial {
     this.#check(replica);
   }
 
+  /** The model applies a command only after the first replica, so it still has the state that readers must see. */
+  #checkPaused(): void {
+    const { state } = this.#first.store.state.keyspace;
+    // A restore has taken effect before its command pauses, and cleaning may follow a compaction that the model lacks.
+    const isComparable = state.compactRevision === this.#model.compactRevision;
+    if (!isComparable || !this.#random.chance(1, 4)) return;
+    this.#checkReads(this.#first);
+    this.#count('paused');
+  }
+
   /** Compares a replica that has applied all commands with the model. */
   #check(replica: Replica): void {
+    this.#checkReads(replica);
+    if (this.#watches.size < 9 && this.#random.chance(1, 10)) this.#watch(replica);
+    this.#poll(replica);
+  }
+
+  #checkReads(replica: Replica): void {
     const model = this.#model;
     const { keyspace, leases } = replica.store.state;
     const { revision } = model;
@@ -192,15 +216,14 @@ export class Trial {
     assert.deepEqual(keyspace.usage, model.usage);
     assert.equal(leases.size, model.leases.size);
     if (this.#random.chance(1, 8)) {
-      assert.equal(countKeys(keyspace, { ...EVERYTHING, revision }, 100).count, model.keys.size);
+      assert.equal(complete(readRange(keyspace, { ...EVERYTHING, limit: 1, count: true })).count, model.keys.size);
       for (const [id, { ttlSeconds }] of model.leases) {
-        const keys = model.leased(id).map(({ key }) => keyOf(key));
-        assert.deepEqual([leases.require(id).ttlSeconds, keyspace.leased(id)], [ttlSeconds, keys]);
+        const keys = model.leased(id).map(({ key }) => key);
+        assert.equal(leases.require(id).ttlSeconds, ttlSeconds);
+        if (!replica.store.isBusy) assert.deepEqual(complete(readLeasedKeys(keyspace, id)), { keys, more: false });
         assert(leases.require(id).keys >= keys.length);
       }
     }
-    if (this.#watches.size < 9 && this.#random.chance(1, 10)) this.#watch(replica);
-    this.#poll(replica);
   }
 
   #watch(replica: Replica): void {
@@ -219,7 +242,9 @@ export class Trial {
       const { request, watcher, seen } = watch;
       const batch = outcomeOf(() => watcher.next(keyspace)) as ReturnType<Watcher['next']> | 'compacted';
       if (batch === 'compacted' || this.#random.chance(1, 50)) {
-        if (batch === 'compacted') assert(watch.revision + 1 < Math.max(compactRevision, restoredAt + 1));
+        // Feature version 3 may reclaim the values that the changes of the compaction revision have replaced.
+        const oldest = compactRevision + (this.#rules.featureVersion >= 3 ? 1 : 0);
+        if (batch === 'compacted') assert(watch.revision + 1 < Math.max(oldest, restoredAt + 1));
         watch.remove();
         this.#watches.delete(watch);
         continue;

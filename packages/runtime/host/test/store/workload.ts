@@ -28,7 +28,7 @@ export class Workload {
     const draw = random.nextInt(100);
     if (draw < 5) return { type: 'grant', lease: this.lease(), ttlSeconds: 5, holdsHistory: random.chance(1, 4) };
     if (draw < 8) return { type: random.pick(['keep-alive', 'keep-alive', 'revoke'] as const), lease: this.lease() };
-    if (draw < 10) return { type: 'compact', revision: this.revision() };
+    if (draw < 10) return { type: 'compact', revision: random.pick([this.revision(), this.#recentRevision()]) };
     if (draw < 10 + (this.#model.restore === null ? 1 : this.#pace)) return this.#restoreStep();
     for (;;) {
       const request = this.#request(0);
@@ -60,6 +60,10 @@ export class Workload {
 
   lease(): number {
     return this.#random.pick(LEASES);
+  }
+
+  #recentRevision(): number {
+    return Math.max(1, this.#model.revision - this.#random.nextInt(4));
   }
 
   #value(): Uint8Array {

@@ -1,0 +1,83 @@
+/**
+ * @file Answers the requests that do not go through the log. Each reads one revision, which must stay available while
+ * it is paused.
+ */
+import type { KeyEntry, RangeRequest, StoreResponse } from '@hypersync/kv-model';
+import type { Work } from '../state/work.ts';
+import type { IsolatedKeyspace } from './isolated-keyspace.ts';
+import { boundsOf, entryOf } from './keyspace.ts';
+import { bytesOfKey, type Key, type Version } from './record.ts';
+import { ResponseBudget, StepMeter, visitKeys, visitPage } from './scans.ts';
+
+/**
+ * Reads one page of a range, without counting.
+ *
+ * @throws Refusal if the revision is not available.
+ */
+export function* readPage(keyspace: IsolatedKeyspace, request: RangeRequest): Work<StoreResponse<RangeRequest>> {
+  if (request.revision) keyspace.checkRevision(request.revision);
+  const { revision } = keyspace.state;
+  const entries: KeyEntry[] = [];
+  const more = yield* visitPage(keyspace, request, { revision, budget: new ResponseBudget() }, (key, version) => {
+    const value = request.keysOnly === true ? undefined : keyspace.recordAt(version.locator)!.value;
+    entries.push(entryOf(key, version, value));
+  });
+  return { type: 'range', entries, more, revision };
+}
+
+/**
+ * Reads one page of a range, and counts all its keys if the request says so.
+ *
+ * @throws Refusal if the revision is not available.
+ */
+export function* readRange(keyspace: IsolatedKeyspace, request: RangeRequest): Work<StoreResponse<RangeRequest>> {
+  const page = yield* readPage(keyspace, request);
+  if (request.count !== true) return page;
+  if (!page.more) return { ...page, count: page.entries.length };
+  let count = 0;
+  yield* visitKeys(keyspace, boundsOf(request), request.revision || page.revision, () => ++count > 0);
+  return { ...page, count };
+}
+
+/**
+ * Visits the keys that have a lease, in order, while `visit` returns true. No command may be paused when it starts,
+ * because the index knows only the latest lease of each key.
+ */
+export function* visitLeased(keyspace: IsolatedKeyspace, lease: number, visit: (key: Key) => boolean): Work {
+  const { revision } = keyspace.state;
+  const meter = new StepMeter();
+  for (const key of keyspace.index.leased(lease)) {
+    const version = yield* readKey(keyspace, key, revision);
+    if (version?.lease === lease && !visit(key)) return;
+    if (meter.isFullAfter()) yield;
+  }
+}
+
+/** Returns as many keys of a lease as fit into a response. No command may be paused when it starts. */
+export function* readLeasedKeys(
+  keyspace: IsolatedKeyspace,
+  lease: number,
+): Work<{ readonly keys: readonly Uint8Array[]; readonly more: boolean }> {
+  const budget = new ResponseBudget();
+  const keys: Uint8Array[] = [];
+  let more = false;
+  yield* visitLeased(keyspace, lease, (key) => {
+    more = !budget.take(key.length);
+    if (!more) keys.push(new Uint8Array(bytesOfKey(key)));
+    return !more;
+  });
+  return { keys, more };
+}
+
+/** Returns the version that a key has at an available revision, if it exists then. */
+export function* readKey(keyspace: IsolatedKeyspace, key: Key, revision: number): Work<Version | undefined> {
+  const latest = keyspace.get(key);
+  if (latest !== undefined && latest.modRevision <= revision) return latest;
+  if (revision >= keyspace.state.revision && !keyspace.hasUncommitted) return undefined;
+  let found: Version | undefined;
+  yield* visitKeys(keyspace, { from: key, to: `${key}\0` }, revision, (_, version) => {
+    found = version;
+    return false;
+  });
+  return found;
+}

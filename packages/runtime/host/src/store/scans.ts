@@ -1,0 +1,129 @@
+/**
+ * @file Scans that can pause. None keeps a scan of the index open across a pause, because the index changes in the
+ * background.
+ */
+import { LIMITS } from '@hypersync/base';
+import type { RangeRequest } from '@hypersync/kv-model';
+import type { Work } from '../state/work.ts';
+import type { IsolatedKeyspace } from './isolated-keyspace.ts';
+import { boundsOf } from './keyspace.ts';
+import { merged, type Bounds, type IndexEntry } from './memtable.ts';
+import { DELETED, type Key, type LogRecord, type Version } from './record.ts';
+
+const STEP_KEYS = 256;
+/** A record counts as one more key for each this many bytes, because its value may be read. */
+const BYTES_PER_KEY = 4096;
+
+/** Measures the work of a loop, and divides it into steps. */
+export class StepMeter {
+  #keys = 0;
+
+  /** Counts a key or a record, and returns whether the step is over. */
+  isFullAfter(bytes = 0): boolean {
+    this.#keys += 1 + bytes / BYTES_PER_KEY;
+    if (this.#keys < STEP_KEYS) return false;
+    this.#keys = 0;
+    return true;
+  }
+}
+
+/** What is left of the size limit of one response. */
+export class ResponseBudget {
+  #keys: number = LIMITS.rangeKeys;
+  #bytes: number = LIMITS.rangeBytes;
+
+  /** Returns whether the entry still fits. The first entry always does. */
+  take(bytes: number): boolean {
+    if (this.#keys === 0 || this.#bytes <= 0) return false;
+    this.#keys--;
+    this.#bytes -= bytes;
+    return true;
+  }
+}
+
+/** Returns whether to go on. It must not write. */
+type Visitor = (key: Key, version: Version) => boolean;
+
+/**
+ * Visits the keys that exist at a revision, in order. The revision must stay available across the pauses. A command
+ * passes infinity to see its own writes.
+ */
+export function* visitKeys(keyspace: IsolatedKeyspace, bounds: Bounds, revision: number, visit: Visitor): Work {
+  const meter = new StepMeter();
+  for (let { from } = bounds; ;) {
+    let last: IndexEntry | null = null;
+    for (const entry of latestVersions(keyspace, { from, to: bounds.to }, revision)) {
+      const [key, latest] = entry;
+      if (meter.isFullAfter(latest.size)) {
+        last = entry;
+        break;
+      }
+      const version = latest.modRevision > revision ? nearVersion(keyspace, latest, revision, meter) : latest;
+      if (version !== null && version.modRevision > revision) {
+        last = [key, version];
+        break;
+      }
+      if (version !== null && version.size !== DELETED && !visit(key, version)) return;
+    }
+    if (last === null) return;
+    const [key, latest] = last;
+    const version = yield* versionAt(keyspace, latest, revision, meter);
+    if (version !== null && version.size !== DELETED && !visit(key, version)) return;
+    from = `${key}\0`;
+    if (from === bounds.to) return;
+    yield;
+  }
+}
+
+/**
+ * Visits one page of a range, and returns whether more keys follow.
+ *
+ * @param revision The revision to read if the request names none.
+ */
+export function* visitPage(
+  keyspace: IsolatedKeyspace,
+  request: RangeRequest,
+  { revision, budget }: { readonly revision: number; readonly budget: ResponseBudget },
+  visit: (key: Key, version: Version) => void,
+): Work<boolean> {
+  let left = request.limit || Number.POSITIVE_INFINITY;
+  let more = false;
+  yield* visitKeys(keyspace, boundsOf(request), request.revision || revision, (key, version) => {
+    more = left-- === 0 || !budget.take(key.length + (request.keysOnly === true ? 0 : version.size));
+    if (!more) visit(key, version);
+    return !more;
+  });
+  return more;
+}
+
+/** Yields the latest version of each key that may have existed at the revision. */
+function latestVersions(keyspace: IsolatedKeyspace, bounds: Bounds, revision: number): Iterable<IndexEntry> {
+  const existing = keyspace.scan(bounds);
+  if (revision >= keyspace.state.revision && !keyspace.hasUncommitted) return existing;
+  // The index adds the keys that have been deleted since.
+  return merged(existing, keyspace.index.scan(keyspace.state.active.id, bounds, revision));
+}
+
+/** Follows a key's earlier records toward a revision until the step is over. Returns null if it did not exist then. */
+function nearVersion(keyspace: IsolatedKeyspace, from: Version, revision: number, meter: StepMeter): LogRecord | null {
+  let record = keyspace.recordAt(from.locator);
+  for (let isFull = false; !isFull && record !== null && record.modRevision > revision;) {
+    isFull = meter.isFullAfter(record.length);
+    record = keyspace.recordAt(record.previous);
+  }
+  return record;
+}
+
+function* versionAt(
+  keyspace: IsolatedKeyspace,
+  from: Version,
+  revision: number,
+  meter: StepMeter,
+): Work<Version | null> {
+  let version: Version | null = from;
+  while (version !== null && version.modRevision > revision) {
+    yield;
+    version = nearVersion(keyspace, version, revision, meter);
+  }
+  return version;
+}
