@@ -195,8 +195,8 @@ export interface SimulationOptions<G extends Guarantee = Guarantee> {
   /** An interval [from, until] in which the honest nodes are partitioned into two halves. Attackers can reach both. */
   readonly cutHonest?: readonly [Micros, Micros];
   /**
-   * Puts one member out of step from a fifth to three fifths of the fault phase. All members must be ready at the end of
-   * that phase. Others are then lost up to the fault bound, so the cluster recovers only if this member votes again.
+   * Puts one member out of step from a fifth to three fifths of the fault phase. All members must be ready at the end
+   * of that phase. Others are then lost up to the fault bound, so the cluster recovers only if this member votes again.
    * Use it with `faults: 'none'`.
    */
   readonly outage?: Outage;
