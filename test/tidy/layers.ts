@@ -131,6 +131,7 @@ export const PACKAGES: readonly PackageRules[] = [
 export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   'packages/runtime/host/src': [
     'primitives',
+    'state/dedup',
     'state',
     'sandbox',
     'sandbox/prelude',

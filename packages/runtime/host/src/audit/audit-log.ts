@@ -293,7 +293,7 @@ export class AuditLog {
     return lines;
   }
 
-  /** Whether a write to the current file would be lost, or would leave a hole. After a failed write its size is open. */
+  /** Whether a write to the current file would be lost or leave a hole. After a failed write, that is not known. */
   async #isTailDamaged(): Promise<boolean> {
     const { path, file, size } = this.#tail;
     if (file === null || this.#problem !== null) return false;

@@ -65,7 +65,7 @@ async function findingsOf(scrub: Scrub): Promise<readonly Finding[]> {
   return findings;
 }
 
-/** Starts a node and writes to it. `older` is a copy of its directory from before the last write and the last change. */
+/** Starts a node and writes to it. `older` is a copy of its directory from before the last changes. */
 async function running(ids = ['a']) {
   const [directory, older] = [newFolder(), newFolder()];
   const node = await start(directory, ids);

@@ -119,7 +119,7 @@ export class Log {
     return (await this.#spare?.catch(() => null)) ?? null;
   }
 
-  /** Starts to preallocate the next segment afresh. No other call may be in progress, but appends may follow at once. */
+  /** Starts to preallocate the next segment afresh. No other call may be in progress, but one may follow at once. */
   replaceSpare(): Promise<Segment> {
     const old = this.#spare?.catch(() => null);
     const number = this.#active.number + 1;

@@ -25,7 +25,7 @@ export interface DiskOptions {
   readonly segmentBytes?: number;
   /** Awaited before each write to the log, for data that must be durable first. If it rejects, the flush fails. */
   readonly beforeWrite?: () => Promise<void>;
-  /** Called with the number of records in the log, before recovery changes a file. If it throws, the log is not opened. */
+  /** Called with the number of records before recovery changes a file. If it throws, the log is not opened. */
   readonly checkLength?: (records: number) => void;
   /** Called with the number of records in the log after each write, before that is acknowledged. */
   readonly afterWrite?: (records: number) => void;
