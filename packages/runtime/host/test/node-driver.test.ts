@@ -22,7 +22,7 @@ type Answer = Partial<Effects> & { deadline?: number | null };
 /** Sets up a driver with a scripted mechanism, and logs its outputs in order. */
 function stage(
   answers: (inputs: readonly Input[]) => Answer,
-  options: { wantsWallTime?: boolean; keys?: KeyRing } = {},
+  options: { wantsWallTime?: boolean; keys?: KeyRing; paused?: Promise<void> } = {},
 ) {
   const log: string[] = [];
   const batches: { now: number; inputs: readonly Input[] }[] = [];
@@ -57,7 +57,10 @@ function stage(
     keys: options.keys ?? { sign: async () => Uint8Array.of(9), verify: async () => true },
     port: {
       send: (to, bytes) => void log.push(`send ${to} ${bytes[0]}`),
-      deliver: (decision) => void log.push(`deliver ${decision.value[0]}`),
+      *deliver(decision) {
+        if (options.paused !== undefined) yield options.paused;
+        log.push(`deliver ${decision.value[0]}`);
+      },
       install: ({ index }) => void log.push(`install ${index}`),
       evidence: ({ kind }) => void log.push(`evidence ${kind}`),
       sealed: () => void log.push('sealed'),
@@ -110,6 +113,52 @@ const decision = (mark: number) => ({
   certificate: new Uint8Array(),
 });
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+describe('while a delivery is paused', () => {
+  /** Feeds the driver one message for each answer, and lets it step as far as it will. */
+  async function pausedWith(answers: Answer[]) {
+    const { promise: paused, resolve: resume } = Promise.withResolvers<void>();
+    const world = stage(() => answers.shift() ?? {}, { paused });
+    await world.driver.start();
+    for (let left = answers.length; left > 0; left--) {
+      world.driver.receive('b', Uint8Array.of(0), 'bulk');
+      await turn();
+      await turn();
+    }
+    return { ...world, resume };
+  }
+
+  it('messages are sent, and later deliveries, the end of the epoch and an install wait in order', async () => {
+    const state = new Uint8Array();
+    const sealed = { sign: { nextEpoch: 2, metadata: state }, position: decision(2).position, state };
+    const world = await pausedWith([
+      { deliver: [decision(1)] },
+      { send: [send(1)], deliver: [decision(2)], sealed },
+      { send: [send(2)], install: { index: 4, state } },
+    ]);
+    expect(world.log).toEqual(['send b 1']);
+    world.resume();
+    while (!world.driver.isIdle) await turn();
+    expect(world.log).toEqual(['send b 1', 'deliver 1', 'deliver 2', 'sealed', 'send b 2', 'install 4']);
+  });
+
+  it('the mechanism pauses once 64 MiB of decisions are waiting', async () => {
+    const large = { ...decision(1), value: new Uint8Array(1_000_000) };
+    const world = await pausedWith(Array.from({ length: 80 }, () => ({ deliver: [large] })));
+    expect(world.batches.length).toBeLessThan(70);
+    world.resume();
+    while (!world.driver.isIdle) await turn();
+    expect(world.batches.flatMap(({ inputs }) => inputs)).toHaveLength(80);
+  });
+
+  it('a stop abandons it', async () => {
+    const world = await pausedWith([{ deliver: [decision(1)] }]);
+    world.driver.stop(new HyperSyncError('HS-2021', 'Stopped.'));
+    world.resume();
+    await turn();
+    expect(world.log).toEqual([]);
+  });
+});
 
 describe('the order of effects', () => {
   it('sends independent messages, installs, delivers and resolves before it sends messages that wait for the disk', async () => {

@@ -274,7 +274,9 @@ export class NodeDriver {
     return true;
   }
 
-  /** Whether the mechanism is waiting for a timer or a message, with no step, delivery, flush or signature in progress. */
+  /**
+   * Whether the mechanism is waiting for a timer or a message, with no step, delivery, flush or signature in progress.
+   */
   get isIdle(): boolean {
     const isWorking = this.#stepping || !this.#deliveries.isEmpty || this.#commit.isFlushing;
     return this.#started && !isWorking && this.#cryptoInFlight === 0;

@@ -21,7 +21,10 @@ export interface NodePort {
   sealed(end: Sealed): void;
   /** Called when the role, leader, term or readiness has changed. */
   status(status: Status): void;
-  /** Called after every step and every later slice of its deliveries, so that waiting callers can recheck their conditions. */
+  /**
+   * Called after every step and every later slice of its deliveries, so that waiting callers can recheck their
+   * conditions.
+   */
   stepped(): void;
   /** Reports the members that the mechanism now counts on (mechanisms with `joint` membership changes). */
   membership(membership: Membership): void;

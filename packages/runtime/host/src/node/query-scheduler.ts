@@ -2,8 +2,9 @@ import { endOfTurn } from '../primitives/time.ts';
 import { Slice, type Work } from '../state/work.ts';
 
 /**
- * Runs a node's queries. The first step of each runs at once, which is all that most need. The others share one slice in
- * each turn of the event loop and take turns in it, so that many long queries hold up neither the node nor a short one.
+ * Runs a node's queries. The first step of each runs at once, which is all that most need. The others share one slice
+ * in each turn of the event loop and take turns in it, so that many long queries hold up neither the node nor a short
+ * one.
  */
 export class QueryScheduler {
   /** Each function runs one step of a query, and returns whether that has ended. */

@@ -17,8 +17,8 @@ const MAX_RELOCATED = { records: 2, bytes: 16 } as const;
 /** A key with more changes than this in the history counts as referring to each of its earlier records. */
 const MAX_FOLLOWED_CHANGES = 32;
 /**
- * The values that the changes of the compaction revision have replaced belong to a compacted revision. They are kept for
- * watches only if they make up no more than this share of their segment.
+ * The values that the changes of the compaction revision have replaced belong to a compacted revision. They are kept
+ * for watches only if they make up no more than this share of their segment.
  */
 const MAX_OPTIONAL_SHARE = 1 / 16;
 

@@ -137,7 +137,7 @@ export class Store extends BuiltInMachine implements Persistence {
   capture(): Capture {
     const { state } = this;
     const { log, index } = state.keyspace;
-    if (this.#isBusy) throw new Error('the store cannot be captured in the middle of a command');
+    if (this.#isBusy) throw new TypeError('the store cannot be captured in the middle of a command');
     try {
       state.seal(this.rules);
     } catch (thrown) {

@@ -58,8 +58,8 @@ export class Watcher {
   }
 
   /**
-   * Returns the next changes, or none if it has found none yet. One call reads at most one segment. The store must not be
-   * busy.
+   * Returns the next changes, or none if it has found none yet. One call reads at most one segment. The store must not
+   * be busy.
    *
    * @throws Refusal if changes have been compacted before they were returned.
    */
