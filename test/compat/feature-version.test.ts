@@ -8,7 +8,7 @@ import { IS_LONG } from '../strict.ts';
 import { Cluster } from './cluster.ts';
 import { releasedDeployment, upgradedDeployment } from './deployment.ts';
 import { output, runtimeOf } from './programs.ts';
-import { LIVE_RELEASES } from './releases.ts';
+import { isSince020, LIVE_RELEASES } from './releases.ts';
 
 /** Returns the digest of every file below a directory. */
 function contentsOf(directory: string): Readonly<Record<string, string>> {
@@ -59,7 +59,8 @@ describe.for(LIVE_RELEASES)('a cluster formed by $version', (release) => {
     await cluster.expectEntries([last], entries);
     expect((await hypersync('status')).running).toMatchObject({
       featureVersion: release.featureVersion,
-      availableFeatureVersion: release.featureVersion,
+      // Release 0.1.0 sends no reports, so after a rollback its peers still have the last one of the newer release.
+      ...(isSince020(release) && { availableFeatureVersion: release.featureVersion }),
     });
     const obstacle = `Node \\"${last}\\" runs a release that does not support feature version ${FEATURE_VERSION}`;
     await expect(hypersync('feature-version', 'raise', '--yes')).rejects.toThrow(obstacle);
