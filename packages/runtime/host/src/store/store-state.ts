@@ -1,7 +1,7 @@
 import { LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, type KeyedValues, type NodeId } from '@hypersync/interface';
 import type { KeyWrite } from '@hypersync/network';
-import type { RestoreBeginRequest, StoreResult } from '@hypersync/kv-model';
+import type { PutRequest, RestoreBeginRequest, StoreResult } from '@hypersync/kv-model';
 import type { BlobRef, BlobStore } from '../checkpoint/blob-store.ts';
 import { CHANGED, UNCHANGED } from '../state/key-value.ts';
 import { complete, type Work } from '../state/work.ts';
@@ -124,6 +124,15 @@ export class StoreState {
     this.leases.addKeys(keyspace.write(key, value, 0)?.lease ?? 0, -1);
     this.#compact(rules);
     return expected === undefined ? null : CHANGED;
+  }
+
+  /** Like `execute` for a put, which is the most common command and never pauses. */
+  put(request: PutRequest, rules: EpochRules): StoreResult<Locator> {
+    try {
+      return new Transaction(this.keyspace, this.leases).runPut(request, rules.quotaBytes);
+    } finally {
+      this.#compact(rules);
+    }
   }
 
   /** @throws Refusal */

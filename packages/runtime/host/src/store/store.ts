@@ -8,7 +8,7 @@ import { UNCHANGED } from '../state/key-value.ts';
 import type { RecentValues } from '../state/recent-values.ts';
 import { BuiltInMachine } from '../state/state-machine.ts';
 import { complete, type Work } from '../state/work.ts';
-import { decodeCommand, isCommand } from './command.ts';
+import { decodeCommand, isCommand, type Command } from './command.ts';
 import type { KeyIndex } from './key-index.ts';
 import { LeaseClock } from './lease-clock.ts';
 import { readKey } from './queries.ts';
@@ -88,10 +88,18 @@ export class Store extends BuiltInMachine implements Persistence {
   begin(value: Uint8Array, proposer: NodeId): Uint8Array | null | Work<Uint8Array | null> {
     const { state } = this;
     this.#recent?.add(value);
-    if (isCommand(value)) return this.#run(state, this.#execute(state, value, proposer));
     try {
-      const write = decodeWrite(value);
-      return write === null ? null : state.write(write, this.rules);
+      if (!isCommand(value)) {
+        const write = decodeWrite(value);
+        return write === null ? null : state.write(write, this.rules);
+      }
+      const command = decodeCommand(value);
+      if (command === null || (command.type === 'lease-ages' && this.rules.featureVersion < 3))
+        throw new Refusal('malformed');
+      if (command.type !== 'put') return this.#run(state, this.#execute(state, command, proposer));
+      const result = state.put(command, this.rules);
+      this.onCommand();
+      return encodeResult(result, state.keyspace.state.revision);
     } catch (thrown) {
       if (thrown instanceof Refusal) return thrown.encode();
       throw this.#fail(thrown);
@@ -208,12 +216,9 @@ export class Store extends BuiltInMachine implements Persistence {
     this.#waitersTurn = endOfTurn();
   }
 
-  *#execute(state: StoreState, value: Uint8Array, proposer: NodeId): Work<Uint8Array | null> {
-    const command = decodeCommand(value);
+  *#execute(state: StoreState, command: Command, proposer: NodeId): Work<Uint8Array | null> {
     const before = state.keyspace.state.revision;
     try {
-      if (command === null || (command.type === 'lease-ages' && this.rules.featureVersion < 3))
-        throw new Refusal('malformed');
       const result = yield* state.execute(command, proposer, this.rules);
       if (command.type === 'restore-commit') this.watchers.detach(before);
       this.onCommand();

@@ -47,12 +47,29 @@ export class Transaction {
 
   /** @throws Refusal */
   *run(request: KeyRequest, quotaBytes: number): Work<KeyResult<Locator>> {
-    const step = request.type === 'put' ? this.#planPut(request) : yield* this.#plan(request);
+    const step = yield* this.#plan(request);
+    this.#checkQuota(quotaBytes);
+    const result = yield* this.#perform(step);
+    this.#updateLeases();
+    return result;
+  }
+
+  /** Like `run` for a single put, which never pauses. */
+  runPut(request: PutRequest, quotaBytes: number): KeyResult<Locator> {
+    this.#planPut(request);
+    this.#checkQuota(quotaBytes);
+    const result = this.#put(request);
+    this.#updateLeases();
+    return result;
+  }
+
+  #checkQuota(quotaBytes: number): void {
     if (this.#growth > 0 && this.#keyspace.usage.bytes + this.#growth > quotaBytes)
       throw new Refusal('full', quotaBytes);
-    const result = step.type === 'put' ? this.#put(step) : yield* this.#perform(step);
+  }
+
+  #updateLeases(): void {
     for (const [lease, keys] of this.#gained) this.#leases.addKeys(lease, keys);
-    return result;
   }
 
   *#plan(request: KeyRequest): Work<Step> {
