@@ -51,6 +51,7 @@ export const simulation: ComplianceOptions<'total-order'> = {
   sometimes: [
     { name: 'view begun with prepared requests', seen: ({ status }) => Number(status?.detail['newViewRequests']) > 0 },
     { name: 'two views failed in a row', seen: ({ status }) => Number(status?.detail['failedViews']) > 1 },
+    { name: 'complaint for a straggler', seen: ({ status }) => status?.detail['complaint'] === 'straggler' },
     { name: 'state transfer', seen: ({ status }) => status?.detail['transferring'] === true },
     { name: 'stable checkpoint', seen: ({ status }) => Number(status?.detail['stable']) > 0 },
     { name: 'snapshot in place of the log', seen: ({ status }) => Number(status?.detail['snapshotIndex']) > 0 },
