@@ -6,7 +6,7 @@ import { endOfTurn } from '../primitives/time.ts';
 import { IndexFile } from './index-file.ts';
 import { isInUse, type IndexProgress, type Obsolete } from './index-root.ts';
 import type { Change } from './index-tree.ts';
-import { mayExistAt, Memtable, merged, type Bounds, type IndexEntry, type Selection } from './memtable.ts';
+import { Memtable, merged, type Bounds, type IndexEntry, type Selection } from './memtable.ts';
 import { DELETED, SEGMENT_SPAN, versionOf, type Key, type Version } from './record.ts';
 import type { Segment, SegmentLog } from './segment-log.ts';
 import type { Geometry } from './settings.ts';
@@ -87,8 +87,10 @@ export class KeyIndex {
       bounds,
       ({ live, newestDelete }, range) => newestDelete > revision || !memtable.hidesAll(range, live),
     );
-    for (const entry of merged(recent, stored))
-      if (mayExistAt(entry[1], revision) && mayExistAt(memtable.get(entry[0]) ?? entry[1], revision)) yield entry;
+    for (const entry of merged(recent, stored)) {
+      const [key, { size, modRevision }] = entry;
+      if (size === DELETED ? modRevision > revision : !memtable.hides(key)) yield entry;
+    }
   }
 
   /** Returns a superset of the keys that have this lease, sorted. */

@@ -11,7 +11,7 @@ export interface Bounds {
 export const isWithin = ({ from, to }: Bounds, key: Key): boolean => key >= from && (to === null || key < to);
 
 /** Whether a key whose latest version is this one may have existed at a revision. */
-export const mayExistAt = ({ size, modRevision }: Version, revision: number): boolean =>
+const mayExistAt = ({ size, modRevision }: Version, revision: number): boolean =>
   size !== DELETED || modRevision > revision;
 
 /** A chunk is split when it reaches this size, which bounds the cost of an insertion. */
@@ -90,6 +90,11 @@ export class Memtable {
 
   get size(): number {
     return this.#entries.size;
+  }
+
+  /** Whether it has deleted a key that exists according to the index file. */
+  hides(key: Key): boolean {
+    return this.#hiding > 0 && this.#entries.get(key)?.hides === true;
   }
 
   get(key: Key): Version | undefined {

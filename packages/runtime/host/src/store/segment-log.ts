@@ -21,8 +21,6 @@ export interface Segment extends BlobRef {
 const LINK_BYTES = 32;
 /** Sealed segments are read in pages of this size, each of which has a CRC-32. */
 const PAGE_BYTES = 2048;
-/** A read covers at least this much from the start of its record, so that most records take one system call. */
-const READ_AHEAD_BYTES = 1152;
 
 /** Consecutive verified pages of a segment. */
 interface Pages {
@@ -47,6 +45,8 @@ export class SegmentLog {
   readonly #checksums = new WeakMap<Segment, Buffer>();
   /** The pages of the last read. Keys that are listed together were often written together. */
   #lastRead: Pages | null = null;
+  /** A read expects a record as long as the last one, up to a page, so that most take one system call. */
+  #readAhead = HEADER_BYTES;
   /** The content of sealed segments that are not on disk yet, by hash. */
   readonly #unwritten = new Map<string, Buffer>();
   /** The number of the open segment. */
@@ -140,6 +140,7 @@ export class SegmentLog {
     if (unwritten !== undefined) return readRecord(unwritten, offset, locator);
     let pages = this.#readPages(segment, offset, offset + HEADER_BYTES);
     const end = offset + lengthAt(pages.bytes, offset - pages.start);
+    this.#readAhead = Math.min(end - offset, PAGE_BYTES);
     pages = this.#readPages(segment, offset, end);
     return readRecord(pages.bytes, offset - pages.start, locator);
   }
@@ -209,7 +210,7 @@ export class SegmentLog {
       this.#checksums.set(segment, checksums);
     }
     const start = from - (from % PAGE_BYTES);
-    const end = Math.min(Math.ceil(Math.max(to, from + READ_AHEAD_BYTES) / PAGE_BYTES) * PAGE_BYTES, segment.size);
+    const end = Math.min(Math.ceil(Math.max(to, from + this.#readAhead) / PAGE_BYTES) * PAGE_BYTES, segment.size);
     const bytes = this.#blobs.read(segment.hash, start, end - start);
     if (start + bytes.length < end)
       throw damagedBlob(this.#blobs, segment.hash, start + bytes.length, 'it is truncated');
