@@ -46,8 +46,8 @@ interface ScrubPosition {
  * The file that maps each key to its latest record, and each segment to the checksums of its pages. It is derived from
  * the segments, so it need not be durable: after a power loss it is consistent but may be behind.
  *
- * The root is read once and then kept in memory. Every other row is verified against it whenever it is read, so a method
- * returns what was written or throws: HS-2024 for damage, and HS-2027 for another failure.
+ * The root is read once and then kept in memory. Every other row is verified against it whenever it is read, so a
+ * method returns what was written or throws: HS-2024 for damage, and HS-2027 for another failure.
  */
 export class IndexFile {
   readonly #database: IndexDatabase;
@@ -188,7 +188,7 @@ export class IndexFile {
   }
 
   /**
-   * Verifies every row as it is on disk, in steps between which the file may be written. Yields the bytes that each read.
+   * Verifies every row as it is on disk, in steps between which the file may be written. Yields each step's size.
    *
    * @param segments Returns the segments that exist at the time, oldest first.
    */

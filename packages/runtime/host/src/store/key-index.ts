@@ -74,8 +74,8 @@ export class KeyIndex {
   }
 
   /**
-   * Yields the latest versions in key order, except for deletes up to a revision. It skips runs of those without reading
-   * them. The index must not change until the scan has ended.
+   * Yields the latest versions in key order, except for deletes up to a revision. It skips runs of those without
+   * reading them. The index must not change until the scan has ended.
    */
   *scan(space: number, bounds: Bounds, revision = Number.POSITIVE_INFINITY): Generator<IndexEntry> {
     this.#checkUsable();
