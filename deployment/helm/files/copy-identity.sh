@@ -49,7 +49,8 @@ if [ -z "$interval" ]; then
   exit
 fi
 
-trap 'kill "$!" 2>/dev/null; exit 0' TERM INT
+# The signal may come while no sleep is running, and a failed kill must not become the exit status.
+trap 'kill "${!:-}" 2>/dev/null || true; exit 0' TERM INT
 while :; do
   copy || echo "The files of $POD_NAME are incomplete. The previous ones stay in use." >&2
   sleep "$interval" &

@@ -72,6 +72,8 @@ describe('a node without a quorum', () => {
     try {
       await client.propose('color', 'blue');
       await Promise.all(others.map((node) => node.stop({ drainMs: 0 })));
+      // The election timeout must not count against the client's, which a busy machine would then exceed.
+      await first!.until(() => !first!.isReady, 30_000);
       await expect(client.propose('color', 'red')).rejects.toMatchObject({ code: 'HS-2059' });
     } finally {
       client.close();
