@@ -189,6 +189,44 @@ tests:
               summary: "The mechanism plugin of n2 is failing"
               description: "Find the error code in the node.failed log event and look it up with hypersync explain. The node restarts the plugin automatically, with backoff."
 
+  - name: HyperSyncDamageFound
+    interval: 1m
+    input_series:
+      # A node that finds damage while it starts never reports a zero.
+      - { series: 'hypersync_state_damage_total{job="hypersync",instance="n1",kind="index"}', values: "1x70" }
+      - { series: 'hypersync_state_damage_total{job="hypersync",instance="n2",kind="segment"}', values: "0x64 1x5" }
+      - { series: 'hypersync_state_damage_total{job="hypersync",instance="sound",kind="index"}', values: "0x70" }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: HyperSyncDamageFound
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "n1 has found damaged or diverged data in the last hour"
+              description: "The state.damaged and state.repaired events say what it found and whether it is repaired. Check the disk and the memory of the machine."
+      - eval_time: 66m
+        alertname: HyperSyncDamageFound
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hypersync, instance: n2 }
+            exp_annotations:
+              summary: "n2 has found damaged or diverged data in the last hour"
+              description: "The state.damaged and state.repaired events say what it found and whether it is repaired. Check the disk and the memory of the machine."
+
+  - name: HyperSyncDamageNotRepaired
+    interval: 1m
+    input_series:
+      - { series: 'hypersync_state_unrepaired{job="hypersync",instance="n1",kind="segment"}', values: "1x5" }
+      - { series: 'hypersync_state_unrepaired{job="hypersync",instance="healed",kind="segment"}', values: "1 0x4" }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: HyperSyncDamageNotRepaired, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: HyperSyncDamageNotRepaired
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hypersync, instance: n1, kind: segment }
+            exp_annotations:
+              summary: "n1 has not repaired damage of kind segment"
+              description: "Run hypersync status on the node for the cause and the steps, and hypersync check to compare all members."
+
   - name: HyperSyncStateNearlyFull
     interval: 1m
     input_series:

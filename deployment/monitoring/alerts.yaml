@@ -112,6 +112,21 @@ groups:
           summary: "The state of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota"
           description: "Writes that grow the state are refused at the quota. Delete keys, or raise the quota with hypersync quota."
 
+      - alert: HyperSyncDamageFound
+        expr: sum without (kind) (hypersync_state_damage_total) > 0 unless sum without (kind) (hypersync_state_damage_total) == sum without (kind) (hypersync_state_damage_total offset 1h)
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged or diverged data in the last hour"
+          description: "The state.damaged and state.repaired events say what it found and whether it is repaired. Check the disk and the memory of the machine."
+
+      - alert: HyperSyncDamageNotRepaired
+        expr: hypersync_state_unrepaired > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has not repaired damage of kind {{ $labels.kind }}"
+          description: "Run hypersync status on the node for the cause and the steps, and hypersync check to compare all members."
+
       - alert: HyperSyncAuditNotWritten
         expr: hypersync_audit_failing == 1
         for: 1m

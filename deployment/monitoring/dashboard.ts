@@ -80,10 +80,12 @@ const CLUSTER: readonly Line[] = [
         'State size and quota',
         [
           [of('hypersync_state_size_bytes'), NODE],
+          [of('hypersync_state_disk_bytes'), `${NODE} on disk`],
           [`min(${of('hypersync_state_quota_bytes')})`, 'quota'],
         ],
         { unit: 'bytes', description: 'Writes that would grow the state beyond the quota are refused.' },
       ),
+      stat('Unrepaired damage', [`sum(${of('hypersync_state_unrepaired')})`, 'findings']),
       stat('Feature version', [`min(${of('hypersync_feature_version')})`, 'version']),
     ],
   },

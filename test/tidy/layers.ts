@@ -151,6 +151,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'requests',
     'migration',
     'lifecycle',
+    'integrity',
     'node',
     'multisig',
     'recovery',

@@ -5,6 +5,7 @@ import {
   featureVersionOf,
   storeSettingsOf,
   type Epoch,
+  type IntegrityReport,
   type MemberReport,
   type Node,
   type NumberedEvent,
@@ -17,8 +18,25 @@ export const getCluster: Handler = async (_call, { node, clock }) => clusterAsJs
 /** Builds the status report that the CLI and the dashboard show, with units in the field names. */
 async function clusterAsJson(node: Node, clock: Clock): Promise<object> {
   const report = await reportOf(node);
-  return { ...report, at: timeOf(clock.now()), members: report.members.map(memberAsJson) };
+  const { members, integrity } = report;
+  return {
+    ...report,
+    at: timeOf(clock.now()),
+    members: members.map(memberAsJson),
+    integrity: integrityAsJson(integrity),
+  };
 }
+
+function integrityAsJson({ agreedAt, scrubbedAt, ...rest }: IntegrityReport): object {
+  return {
+    ...rest,
+    agreedAt: agreedAt === null ? null : timeOf(agreedAt),
+    scrubbedAt: scrubbedAt === null ? null : timeOf(scrubbedAt),
+  };
+}
+
+export const checkCluster: Handler = ({ parameters: { timeoutMs } }, { node }) =>
+  node().integrity.check(timeoutMs === undefined ? {} : { timeoutMs: Number(timeoutMs) });
 
 export const getMechanismInUse: Handler = async (_call, { node }) => {
   const { descriptor, epoch } = node();

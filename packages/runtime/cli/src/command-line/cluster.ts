@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import type { CheckFlags } from '../commands/check.ts';
 import type { MembersFlags, MigrateFlags } from '../commands/cluster.ts';
 import type { FeatureVersionFlags } from '../commands/feature-version.ts';
 import type { QuotaFlags } from '../commands/quota.ts';
@@ -25,6 +26,11 @@ function addStatus(add: Add): void {
     add<StatusFlags>('status', 'show the desired, installed and running state of a node', async (context, flags) =>
       (await online()).status(context, flags),
     ).option('--wait <seconds>', 'wait up to this long for the node to become ready'),
+  );
+  viaApi(
+    add<CheckFlags>('check', 'have every member verify its files, and compare their states', async (context, flags) =>
+      (await online()).check(context, flags),
+    ).option('--timeout <seconds>', 'how long the members may take to verify their files (default: 300)'),
   );
 }
 

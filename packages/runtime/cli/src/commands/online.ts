@@ -1,4 +1,5 @@
 /** @file Commands that work with a node or its data directory, bundled as one chunk. */
+export { check } from './check.ts';
 export { members, migrate } from './cluster.ts';
 export { featureVersion } from './feature-version.ts';
 export { quota } from './quota.ts';

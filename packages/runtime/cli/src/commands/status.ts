@@ -1,6 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { describeQuarantine, type Health, type Quarantine, type StateUsage, type Unreadiness } from '@hypersync/host';
+import {
+  describeQuarantine,
+  type Finding,
+  type Health,
+  type IntegrityReport,
+  type Quarantine,
+  type StateUsage,
+  type Unreadiness,
+} from '@hypersync/host';
 import { integerFlag, type Context } from '../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import { withInstallation } from '../installation.ts';
@@ -47,10 +55,16 @@ interface Running {
   readonly reason: Unreadiness | null;
   readonly members: readonly RunningMember[];
   readonly fault: string | null;
+  /** What to do about a fault of the stored data; otherwise null. */
+  readonly remedy: string | null;
   readonly quarantined: readonly Quarantine[];
   readonly featureVersion: number;
   readonly availableFeatureVersion: number;
   readonly state: StateUsage | null;
+  /** The damage that the node has found and not repaired yet. */
+  readonly damage: readonly Finding[];
+  /** The number of findings that it has repaired since it started. */
+  readonly repairs: number;
 }
 
 /** Shows the desired, installed and running state side by side. Exits with an error if the node is not ready. */
@@ -106,7 +120,9 @@ function problemOf(running: Running): HyperSyncError | null {
     });
   if (fault !== null)
     return new HyperSyncError(codes.nodeNotRunning, `The mechanism on node "${node}" is not running: ${fault}`, {
-      hint: `Run hypersync explain ${fault.split(':', 1)[0]} for the remedy, and check the log of node "${node}" for the cause.`,
+      hint:
+        running.remedy ??
+        `Run hypersync explain ${fault.split(':', 1)[0]} for the remedy, and check the log of node "${node}" for the cause.`,
     });
   return new HyperSyncError(codes.requestTimeout, reason.message, { hint: remedyFor(reason, downMembers(running)) });
 }
@@ -137,13 +153,15 @@ interface ClusterAnswer {
   readonly status: { readonly ready: boolean } | null;
   readonly mayStillFail: number;
   readonly migration: string;
-  readonly fault: { readonly code: string; readonly message: string } | null;
+  readonly fault: { readonly code: string; readonly message: string; readonly hint?: string } | null;
   readonly members: readonly { readonly id: string; readonly peer: Omit<RunningMember, 'id'> | null }[];
   /** Nodes of release 0.1.0 do not report this and the following fields. */
   readonly health?: Health;
   readonly featureVersion?: number;
   readonly availableFeatureVersion?: number;
   readonly state?: StateUsage | null;
+  /** Nodes of release 0.2.0 do not report this either. */
+  readonly integrity?: Pick<IntegrityReport, 'damage' | 'repaired'>;
 }
 
 async function runningOf(remote: Remote): Promise<Running> {
@@ -170,10 +188,13 @@ async function runningOf(remote: Remote): Promise<Running> {
       problem: peer?.problem ?? null,
     })),
     fault: fault === null ? null : `${fault.code}: ${fault.message}`,
+    remedy: fault?.hint ?? null,
     quarantined: installation.quarantined ?? [],
     featureVersion: cluster.featureVersion ?? 1,
     availableFeatureVersion: cluster.availableFeatureVersion ?? 1,
     state: cluster.state ?? null,
+    damage: cluster.integrity?.damage ?? [],
+    repairs: Object.values(cluster.integrity?.repaired ?? {}).reduce((sum, count) => sum + count, 0),
   };
 }
 
@@ -236,7 +257,8 @@ const mechanismText = (running: Running | null): string =>
 function clusterLines(running: Running | null, problem: HyperSyncError | null, style: Style): readonly string[] {
   if (running === null) return ['', style.red(problem?.message ?? 'The node is not responding.')];
   const { node, leader, members, mayStillFail, ready, reason } = running;
-  if (reason?.kind === 'not-running') return ['', style.red(reason.message), ...quarantineLines(running, style)];
+  if (reason?.kind === 'not-running')
+    return ['', style.red(reason.message), ...damageLines(running, style), ...quarantineLines(running, style)];
   const health = ready ? style.green('is ready') : style.red('is not ready');
   return [
     '',
@@ -251,6 +273,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
       ? style.red('The cluster has lost its quorum and makes no decisions.')
       : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
     ...stateLines(running, style),
+    ...damageLines(running, style),
     ...migrationLines(running),
     ...quarantineLines(running, style),
   ];
@@ -271,6 +294,13 @@ function stateLines({ state, featureVersion, availableFeatureVersion }: Running,
     isNearlyFull ? style.yellow(`${usageText(state)} Delete keys, or see hypersync quota.`) : usageText(state),
     version,
   ];
+}
+
+function damageLines({ damage, repairs }: Running, style: Style): readonly string[] {
+  const lines = damage.map(({ problem }) => style.red(`Not repaired yet: ${plain(problem)}`));
+  if (repairs === 0) return lines;
+  const times = repairs === 1 ? 'once' : `${repairs} times`;
+  return [...lines, style.yellow(`The node has repaired its data ${times} since it started. Check its disk.`)];
 }
 
 function quarantineLines({ quarantined }: Running, style: Style): readonly string[] {

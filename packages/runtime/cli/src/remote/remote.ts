@@ -52,10 +52,11 @@ export class Remote {
 
   /**
    * Sends a request and parses the JSON response.
+   * @param workMs How much longer than usual the node may take to answer.
    * @throws HS-2213 if the node is unreachable or stops responding.
    */
-  async request<T>(method: 'GET' | 'POST' | 'PUT', path: string, body?: object): Promise<T> {
-    const timeout = this.#timeout(method === 'GET' ? LOCAL_TIMEOUT_MS : CLUSTER_TIMEOUT_MS);
+  async request<T>(method: 'GET' | 'POST' | 'PUT', path: string, body?: object, workMs = 0): Promise<T> {
+    const timeout = this.#timeout(workMs + (method === 'GET' ? LOCAL_TIMEOUT_MS : CLUSTER_TIMEOUT_MS));
     return (await this.#json(await this.#send(method, path, timeout, body), path, timeout)) as T;
   }
 

@@ -73,6 +73,12 @@ export const AUDIT_EVENTS = {
   'discovery.failed': ['cluster', 'The addresses of the members could not be looked up.', 'code'],
   'state.fetching': ['cluster', 'The node started to fetch a checkpoint from its peers.', ''],
   'state.fetched': ['cluster', 'The node loaded a checkpoint from its peers.', ''],
+  'state.damaged': [
+    'cluster',
+    'The node found a damaged file, or a state that differs from that of other members.',
+    'kind, file',
+  ],
+  'state.repaired': ['cluster', 'The node repaired what it had found.', 'kind, file, seconds'],
   'log.cut': ['cluster', 'A torn write was removed from the write-ahead log.', 'file, offset'],
   'node.failed': ['cluster', 'The mechanism failed.', 'code'],
   'node.restarted': ['cluster', 'The mechanism was restarted.', ''],

@@ -18,18 +18,24 @@ export interface BlobStore extends DamageListener {
   readonly indexFile: string;
   /** Returns the hashes of all blobs. Call it first: it also discards what a crash left incomplete. */
   list(): Promise<readonly string[]>;
-  /** Stores a blob atomically and durably. The caller must not change `bytes` afterwards. */
+  /** Stores or replaces a blob atomically and durably. The caller must not change `bytes` afterwards. */
   write(hash: string, bytes: Uint8Array): Promise<void>;
   /**
    * Returns `length` bytes, or fewer at the end of the blob. The caller must not change them.
    *
-   * @throws HS-2024 if the blob is missing.
+   * @throws HS-2024 if the blob is missing or unreadable.
    */
   read(hash: string, offset: number, length: number): Buffer;
+  /** Returns a whole blob as a restart would find it, or null if it is missing, unreadable or of another size. */
+  readStored(ref: BlobRef): Promise<Buffer | null>;
   remove(hash: string): Promise<void>;
+  /** Returns null if there is no root. A corrupt one is reported as damage, and counts as none. */
   readRoot(): Promise<Uint8Array | null>;
   /** Replaces the root atomically and durably. */
   writeRoot(bytes: Uint8Array): Promise<void>;
+  removeRoot(): Promise<void>;
+  /** Returns the size of all files, including the index. */
+  diskBytes(): Promise<number>;
   /** Releases open files. A later call opens them again. */
   close(): void;
 }
@@ -59,9 +65,12 @@ export function memoryBlobs(): BlobStore {
       if (blob === undefined) throw damagedBlob(this, hash, 0, 'it is missing');
       return blob.subarray(offset, offset + length);
     },
+    readStored: async ({ hash }) => blobs.get(hash) ?? null,
     remove: async (hash) => void blobs.delete(hash),
     readRoot: async () => root,
     writeRoot: async (bytes) => void (root = bytes),
+    removeRoot: async () => void (root = null),
+    diskBytes: async () => 0,
     close: () => {},
   };
 }

@@ -1,3 +1,4 @@
+import { codes, errorFrom } from '@hypersync/base';
 import type { LogPosition } from '@hypersync/network';
 import { readVerified, refOf, type BlobRef, type BlobStore } from './blob-store.ts';
 import {
@@ -9,7 +10,7 @@ import {
   type Checkpoint,
   type Head,
 } from './checkpoint.ts';
-import { damagedBlob } from './damage.ts';
+import { damagedBlob, damagedRoot } from './damage.ts';
 import type { Capture, Persistence } from './persistence.ts';
 
 /** The blobs of this many checkpoints are kept, because a mechanism may offer an older one than the latest. */
@@ -20,6 +21,9 @@ const RETAINED = 4;
 const PIN_MS = 30_000;
 const PIN_CHECKPOINTS = 1024;
 
+/** The last use of a blob that was found at the start, and that no known checkpoint names. */
+const UNKNOWN = -1;
+
 /**
  * A node's checkpoints. It writes them one at a time, in order, and deletes the blobs that no recent one needs. The
  * root changes only after all blobs are durable, so a crash at any point leaves a complete checkpoint.
@@ -28,9 +32,16 @@ export class CheckpointLog {
   readonly blobs: BlobStore;
   /** For each stored blob, the sequence number of the last checkpoint that needs it. */
   readonly #lastUse = new Map<string, number>();
+  /** The blobs that failed a check. They count as absent until they are written again. */
+  readonly #damaged = new Set<string>();
+  readonly #writing = new Map<string, Promise<void>>();
   /** For the sequence number of each checkpoint that a peer is fetching, when it last asked. */
   readonly #pins = new Map<number, number>();
   #recent: readonly Checkpoint[] = [];
+  /** The head and the other blobs of the latest checkpoint, once it has been written or restored. */
+  #inUse: ReadonlyMap<string, BlobRef> = new Map();
+  /** The content of the head that was last written or read. */
+  #head: { readonly hash: string; readonly bytes: Uint8Array } | null = null;
   #sequence = 0;
   #queue: Promise<unknown> = Promise.resolve();
   #backlog = 0;
@@ -42,9 +53,13 @@ export class CheckpointLog {
   static async open(blobs: BlobStore): Promise<CheckpointLog> {
     const log = new CheckpointLog(blobs);
     // Blobs of no known checkpoint stay for now, because they may belong to an interrupted transfer.
-    for (const hash of await blobs.list()) log.#lastUse.set(hash, 0);
+    for (const hash of await blobs.list()) log.#lastUse.set(hash, UNKNOWN);
     const root = await blobs.readRoot();
-    if (root !== null) log.#recent = [decodeCheckpoint(root)];
+    try {
+      if (root !== null) log.#recent = [decodeCheckpoint(root)];
+    } catch {
+      damagedRoot(blobs, 'it does not describe a checkpoint');
+    }
     return log;
   }
 
@@ -56,6 +71,20 @@ export class CheckpointLog {
   /** The checkpoints that this node can serve, oldest first. */
   get recent(): readonly Checkpoint[] {
     return this.#recent;
+  }
+
+  /** The blobs of the latest checkpoint, by hash. */
+  get inUse(): ReadonlyMap<string, BlobRef> {
+    return this.#inUse;
+  }
+
+  /** Whether no blob at all is stored. */
+  get isEmpty(): boolean {
+    return this.#lastUse.size === 0;
+  }
+
+  get damaged(): ReadonlySet<string> {
+    return this.#damaged;
   }
 
   /** The number of checkpoints whose work has not finished. */
@@ -83,13 +112,14 @@ export class CheckpointLog {
       const checkpoint = { epoch, index, head: refOf(bytes) };
       await this.add(checkpoint.head, bytes);
       await this.#commit(checkpoint, blobs);
+      this.#head = { hash: checkpoint.head.hash, bytes };
       return checkpoint;
     });
     this.#backlog++;
     const settled = this.#enqueue(async () => {
       await durable;
       await capture.settle();
-      await this.#collectGarbage();
+      await this.#collectGarbage(RETAINED);
     }).finally(() => this.#backlog--);
     return { durable, settled };
   }
@@ -97,13 +127,14 @@ export class CheckpointLog {
   /**
    * Makes a checkpoint the latest and loads it into the machine. Returns its encoded deduplication table.
    *
-   * @throws HS-2024 if one of its blobs is missing.
+   * @throws HS-2024 if one of its blobs is missing or corrupt. That blob is then among the `damaged`.
    */
   restore(checkpoint: Checkpoint, machine: Persistence): Promise<Uint8Array> {
     return this.#enqueue(async () => {
       const { dedup, meta, blobs } = this.headOf(checkpoint);
-      const missing = blobs.find((ref) => !this.has(ref));
-      if (missing !== undefined) throw damagedBlob(this.blobs, missing.hash, 0, 'it is missing');
+      const missing = blobs.filter((ref) => !this.has(ref));
+      const [error] = missing.map(({ hash }) => damagedBlob(this.blobs, hash, 0, 'it is missing'));
+      if (error !== undefined) throw error;
       await this.#commit(checkpoint, blobs);
       await machine.open(meta, blobs);
       return dedup;
@@ -111,17 +142,99 @@ export class CheckpointLog {
   }
 
   headOf({ head }: Checkpoint): Head {
-    return decodeHead(readVerified(this.blobs, head));
+    if (this.#head?.hash !== head.hash) this.#head = { hash: head.hash, bytes: readVerified(this.blobs, head) };
+    return decodeHead(this.#head.bytes);
   }
 
   has({ hash }: Pick<BlobRef, 'hash'>): boolean {
-    return this.#lastUse.has(hash);
+    return this.#lastUse.has(hash) && !this.#damaged.has(hash);
   }
 
-  /** Stores a blob whose content the caller has verified. */
-  async add(ref: BlobRef, bytes: Uint8Array): Promise<void> {
-    if (!this.has(ref)) await this.blobs.write(ref.hash, bytes);
-    this.#lastUse.set(ref.hash, this.#sequence);
+  /** Stores a blob whose content the caller has verified. It replaces a file that may be corrupt. */
+  async add({ hash }: BlobRef, bytes: Uint8Array): Promise<void> {
+    if (!this.has({ hash }) || this.#lastUse.get(hash) === UNKNOWN) {
+      const writing = this.#writing.get(hash) ?? this.blobs.write(hash, bytes);
+      this.#writing.set(hash, writing);
+      await writing.finally(() => this.#writing.delete(hash));
+      this.#damaged.delete(hash);
+    }
+    this.#lastUse.set(hash, this.#sequence);
+  }
+
+  markDamaged(hash: string): void {
+    this.#damaged.add(hash);
+  }
+
+  /** Returns a blob's content from the file that reads use. Reports it as damaged, and returns null, if that is wrong. */
+  verify(ref: BlobRef): Uint8Array | null {
+    try {
+      return readVerified(this.blobs, ref);
+    } catch (thrown) {
+      if (errorFrom(thrown).code !== codes.storageCorrupt) throw thrown;
+      return null;
+    }
+  }
+
+  /** Whether a restart would find the right content of a blob. */
+  async isStoredIntact(ref: BlobRef): Promise<boolean> {
+    return (await this.#readStored(ref)) !== null;
+  }
+
+  /**
+   * Rewrites a damaged blob if its right content is in memory, in a file that is still open, or in a file that an
+   * operator has put back.
+   */
+  async repairLocally(ref: BlobRef): Promise<void> {
+    const head = this.#head?.hash === ref.hash ? this.#head.bytes : null;
+    const bytes = head ?? this.verify(ref) ?? (await this.#readStored(ref));
+    if (bytes !== null) await this.add(ref, bytes);
+  }
+
+  /** Deletes the damaged blobs that the latest checkpoint does not need. No checkpoint may be being fetched. */
+  removeUnusedDamage(): Promise<void> {
+    return this.#enqueue(async () => {
+      for (const hash of this.#damaged) if (!this.#inUse.has(hash)) await this.#remove(hash);
+    });
+  }
+
+  /** Reports the root as damaged unless it names the latest checkpoint. */
+  verifyRoot(): Promise<void> {
+    return this.#enqueue(async () => {
+      const [{ latest }, root] = [this, await this.blobs.readRoot()];
+      if (latest !== null && (root === null || Buffer.compare(root, encodeCheckpoint(latest)) !== 0))
+        damagedRoot(this.blobs, root === null ? 'it is missing' : 'it names another checkpoint');
+    });
+  }
+
+  rewriteRoot(): Promise<void> {
+    return this.#enqueue(() =>
+      this.latest === null ? this.blobs.removeRoot() : this.blobs.writeRoot(encodeCheckpoint(this.latest)),
+    );
+  }
+
+  /**
+   * Discards all checkpoints, durably. Every head goes, so that no descriptor leads back to them. The other blobs of the
+   * latest stay, because most of them also belong to the state that will be fetched.
+   */
+  discard(): Promise<void> {
+    return this.#enqueue(async () => {
+      const kept = new Set(this.#inUse.keys());
+      if (this.latest !== null) kept.delete(this.latest.head.hash);
+      for (const hash of this.#lastUse.keys()) if (!kept.has(hash)) await this.#remove(hash);
+      await this.blobs.removeRoot();
+      this.#recent = [];
+      this.#inUse = new Map();
+      this.#head = null;
+    });
+  }
+
+  /** Deletes what only earlier checkpoints need. No checkpoint may be being fetched. */
+  releaseEarlier(): Promise<void> {
+    return this.#enqueue(async () => {
+      if (this.#inUse.size === 0) return;
+      this.#recent = this.#recent.slice(-1);
+      await this.#collectGarbage(1);
+    });
   }
 
   /** Keeps the checkpoint with this head for a while longer. */
@@ -130,24 +243,32 @@ export class CheckpointLog {
     if (sequence !== undefined) this.#pins.set(sequence, performance.now());
   }
 
+  async #readStored(ref: BlobRef): Promise<Uint8Array | null> {
+    const bytes = await this.blobs.readStored(ref);
+    return bytes !== null && refOf(bytes).hash === ref.hash ? bytes : null;
+  }
+
   async #commit(checkpoint: Checkpoint, blobs: readonly BlobRef[]): Promise<void> {
     if (!isSameCheckpoint(this.latest, checkpoint)) {
       await this.blobs.writeRoot(encodeCheckpoint(checkpoint));
       this.#recent = [...this.#recent, checkpoint].slice(-RETAINED);
     }
     this.#sequence++;
-    for (const { hash } of [checkpoint.head, ...blobs]) this.#lastUse.set(hash, this.#sequence);
+    this.#inUse = new Map([checkpoint.head, ...blobs].map((ref) => [ref.hash, ref]));
+    for (const hash of this.#inUse.keys()) this.#lastUse.set(hash, this.#sequence);
   }
 
-  async #collectGarbage(): Promise<void> {
+  async #collectGarbage(retained: number): Promise<void> {
     for (const [sequence, at] of this.#pins)
       if (performance.now() - at > PIN_MS || this.#sequence - sequence > PIN_CHECKPOINTS) this.#pins.delete(sequence);
-    const oldest = Math.min(this.#sequence - RETAINED + 1, ...this.#pins.keys());
-    for (const [hash, sequence] of this.#lastUse) {
-      if (sequence >= oldest) continue;
-      this.#lastUse.delete(hash);
-      await this.blobs.remove(hash);
-    }
+    const oldest = Math.min(this.#sequence - retained + 1, ...this.#pins.keys());
+    for (const [hash, sequence] of this.#lastUse) if (sequence < oldest) await this.#remove(hash);
+  }
+
+  async #remove(hash: string): Promise<void> {
+    this.#lastUse.delete(hash);
+    await this.blobs.remove(hash);
+    this.#damaged.delete(hash);
   }
 
   #enqueue<T>(work: () => Promise<T>): Promise<T> {

@@ -1,13 +1,13 @@
-import type { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { corruptionError } from '../storage/storage-error.ts';
 
 /** A part of the stored state that failed its check. */
 export type Damage =
   | { readonly kind: 'blob'; readonly hash: string; readonly error: HyperSyncError }
-  | { readonly kind: 'index'; readonly error: HyperSyncError };
+  | { readonly kind: 'index' | 'root'; readonly error: HyperSyncError };
 
 export interface DamageListener {
-  /** Called with each finding before its error is thrown, whoever made the read. It must not throw or read the state. */
+  /** Called with each finding before its error is thrown. It must not throw or read the state. */
   onDamage: (damage: Damage) => void;
 }
 
@@ -26,4 +26,27 @@ export function damagedIndex(listener: DamageListener, what: string): HyperSyncE
   const error = corruptionError('The file state/index.sqlite in the data directory', 0, what, HINT);
   listener.onDamage({ kind: 'index', error });
   return error;
+}
+
+/** Reports that the file which names the latest checkpoint is not as it was written. */
+export function damagedRoot(listener: DamageListener, what: string): void {
+  const error = corruptionError('The file state/checkpoint in the data directory', 0, what, HINT);
+  listener.onDamage({ kind: 'root', error });
+}
+
+/** Returns the error for damaged blobs that no other member can provide. */
+export function unrepairableError(hashes: readonly string[]): HyperSyncError {
+  const [first] = hashes;
+  const more = hashes.length > 1 ? `, and so are ${hashes.length - 1} more` : '';
+  const what = first === undefined ? 'A file in state/' : `The file state/${first}`;
+  const message = `${what} in the data directory is missing or corrupt${more}. No other member can provide it.`;
+  return new HyperSyncError(codes.storageCorrupt, message, {
+    details: { files: hashes.map((hash) => `state/${hash}`) },
+    hint: 'If a copy of the data directory has a file of that name, put it back; the name is the SHA-256 of the right content. Otherwise stop the node, move its data directory aside, start it empty, and run hypersync snapshot restore with your latest backup.',
+  });
+}
+
+/** Whether an error comes from {@link unrepairableError}. */
+export function isUnrepairable({ code, details }: HyperSyncError): boolean {
+  return code === codes.storageCorrupt && 'files' in details;
 }

@@ -1,15 +1,29 @@
 import { closeSync, constants, openSync, readSync } from 'node:fs';
+import { open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { codes, errorFrom } from '@hypersync/base';
 import { createAtomically, readDurable, replaceDurably } from '../storage/durable-file.ts';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
-import type { BlobStore } from './blob-store.ts';
-import { damagedBlob } from './damage.ts';
+import type { BlobRef, BlobStore } from './blob-store.ts';
+import { damagedBlob, damagedRoot } from './damage.ts';
 
 /** Enough for the segments of the largest state, since a scan in key order reads from all of them. */
 const OPEN_FILES = 4096;
 const ROOT_BYTES = 1024;
 const HASH = /^[0-9a-f]{64}$/;
+const READ_ONLY = constants.O_RDONLY | constants.O_NOFOLLOW;
+/** The errors that concern one file, as opposed to the process or its permissions. */
+const DAMAGE = new Map([
+  ['ENOENT', 'it is missing'],
+  ['EFBIG', 'it is too large'],
+  ['EIO', 'the disk cannot read it'],
+  ['EBADMSG', 'the file system has found it corrupt'],
+  ['EUCLEAN', 'the file system has found it corrupt'],
+]);
+
+const damageIn = (thrown: unknown): string | undefined =>
+  DAMAGE.get((thrown as NodeJS.ErrnoException | undefined)?.code ?? '');
 
 /**
  * Keeps blobs in a directory with this layout:
@@ -43,8 +57,10 @@ export class DirectoryBlobs implements BlobStore {
     });
   }
 
-  write(hash: string, bytes: Uint8Array): Promise<void> {
-    return this.#io('write to', () => createAtomically(nodeLogFiles, this.#path(hash), (file) => file.write(bytes, 0)));
+  async write(hash: string, bytes: Uint8Array): Promise<void> {
+    await this.#io('write to', () => createAtomically(nodeLogFiles, this.#path(hash), (file) => file.write(bytes, 0)));
+    // An open descriptor would go on reading the file that this one has replaced.
+    this.#closeFile(hash);
   }
 
   read(hash: string, offset: number, length: number): Buffer {
@@ -52,22 +68,54 @@ export class DirectoryBlobs implements BlobStore {
     try {
       return bytes.subarray(0, readSync(this.#descriptor(hash), bytes, 0, length, offset));
     } catch (thrown) {
-      if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') throw damagedBlob(this, hash, 0, 'it is missing');
+      const damage = damageIn(thrown);
+      if (damage !== undefined) throw damagedBlob(this, hash, offset, damage);
+      throw storageError(thrown, `Cannot read ${this.#path(hash)}`);
+    }
+  }
+
+  async readStored({ hash, size }: BlobRef): Promise<Buffer | null> {
+    try {
+      await using file = await open(this.#path(hash), READ_ONLY);
+      return (await file.stat()).size === size ? await file.readFile() : null;
+    } catch (thrown) {
+      if (damageIn(thrown) !== undefined) return null;
       throw storageError(thrown, `Cannot read ${this.#path(hash)}`);
     }
   }
 
   remove(hash: string): Promise<void> {
     this.#closeFile(hash);
-    return this.#io('delete from', () => nodeLogFiles.remove(this.#path(hash)));
+    return this.#io('delete from', () => rm(this.#path(hash), { force: true }));
   }
 
-  readRoot(): Promise<Uint8Array | null> {
-    return readDurable(this.#path('checkpoint'), ROOT_BYTES);
+  async readRoot(): Promise<Uint8Array | null> {
+    try {
+      return await readDurable(this.#path('checkpoint'), ROOT_BYTES);
+    } catch (thrown) {
+      const { code, cause } = errorFrom(thrown);
+      if (code !== codes.storageCorrupt && damageIn(cause) === undefined) throw thrown;
+      damagedRoot(this, 'it is unreadable, or its length or checksum is wrong');
+      return null;
+    }
   }
 
   writeRoot(bytes: Uint8Array): Promise<void> {
     return replaceDurably(this.#path('checkpoint'), bytes);
+  }
+
+  removeRoot(): Promise<void> {
+    return this.#io('delete from', async () => {
+      await rm(this.#path('checkpoint'), { force: true });
+      await nodeLogFiles.syncFolder(this.#directory);
+    });
+  }
+
+  async diskBytes(): Promise<number> {
+    const names = await nodeLogFiles.list(this.#directory).catch(() => []);
+    // A file may be deleted after it was listed.
+    const files = await Promise.allSettled(names.map((name) => stat(this.#path(name))));
+    return files.reduce((sum, file) => sum + (file.status === 'fulfilled' ? file.value.size : 0), 0);
   }
 
   close(): void {
@@ -78,7 +126,7 @@ export class DirectoryBlobs implements BlobStore {
     let descriptor = this.#open.get(hash);
     if (descriptor !== undefined) return descriptor;
     if (this.#open.size >= OPEN_FILES) this.#closeFile(this.#open.keys().next().value!);
-    descriptor = openSync(this.#path(hash), constants.O_RDONLY | constants.O_NOFOLLOW);
+    descriptor = openSync(this.#path(hash), READ_ONLY);
     this.#open.set(hash, descriptor);
     return descriptor;
   }

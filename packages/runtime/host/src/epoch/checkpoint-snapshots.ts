@@ -8,6 +8,8 @@ import type { Snapshots } from './snapshots.ts';
 
 /** With more checkpoints than this waiting for the disk, the mechanism pauses. That bounds the memory they hold. */
 const MAX_BACKLOG = 4;
+/** After this many damaged blobs in a row the mechanism fails, and its restart continues after a backoff. */
+const RESTORE_ATTEMPTS = 16;
 
 export interface CheckpointDeps {
   readonly log: CheckpointLog;
@@ -16,6 +18,10 @@ export interface CheckpointDeps {
   readonly fetch: (wanted: Checkpoint, signal: AbortSignal) => Promise<Checkpoint>;
   /** Called when the state starts or stops waiting for a checkpoint. */
   readonly loading: (isLoading: boolean) => void;
+  /** Called after each log entry, and after the capture if one was due. */
+  readonly applied: () => void;
+  /** Called when a checkpoint is durable. Resolves when its descriptor may go to the mechanism. */
+  readonly taken: (checkpoint: Checkpoint) => Promise<void>;
 }
 
 /**
@@ -33,6 +39,8 @@ export class CheckpointSnapshots implements Snapshots {
   #missing: Checkpoint | null = null;
   /** The index of the last checkpoint that was loaded. */
   #loaded = 0;
+  /** The index of the last checkpoint whose descriptor has gone to the mechanism. */
+  #compacted = 0;
   /** Returns the last checkpoint, once it is durable. Null if this epoch has neither taken nor inherited one. */
   #last: (() => Promise<Checkpoint>) | null = null;
   #decisions = 0;
@@ -63,24 +71,35 @@ export class CheckpointSnapshots implements Snapshots {
     return index <= this.#loaded;
   }
 
-  applied(_index: number, value: Uint8Array, writes: number): void {
+  isCheckpointDue(value: Uint8Array, writes: number): boolean {
     const { machine } = this.#deps;
+    const { decisions, bytes } = machine.interval;
+    const isLimitReached = this.#decisions + writes >= decisions || this.#bytes + value.length >= bytes;
+    return this.#member.state.complete && (isLimitReached || machine.isCheckpointDue);
+  }
+
+  applied(_index: number, value: Uint8Array, writes: number): void {
     if (!this.#member.state.complete) return;
+    const isDue = this.isCheckpointDue(value, writes);
     this.#decisions += writes;
     this.#bytes += value.length;
-    const { decisions, bytes } = machine.interval;
-    if (this.#decisions < decisions && this.#bytes < bytes && !machine.isCheckpointDue) return;
-    const compact = (checkpoint: Checkpoint): void => {
-      const { descriptor, driver } = this.#member;
-      if (descriptor.capabilities.snapshot === 'log') driver.compact(checkpoint.index, encodeCheckpoint(checkpoint));
-    };
-    this.#take().then(compact).catch(this.#fail);
+    if (isDue) this.#take().then(this.#compact).catch(this.#fail);
+    this.#deps.applied();
   }
 
   /** Returns the durable checkpoint of the final state. Repeating the call, even after a restart, gives the same. */
   final(): Promise<Checkpoint> {
     return this.#decisions === 0 && this.#last !== null ? this.#last() : this.#take();
   }
+
+  readonly #compact = async (checkpoint: Checkpoint): Promise<void> => {
+    await this.#deps.taken(checkpoint);
+    const { descriptor, driver } = this.#member;
+    if (descriptor.capabilities.snapshot !== 'log' || checkpoint.index <= Math.max(this.#compacted, this.#loaded))
+      return;
+    this.#compacted = checkpoint.index;
+    driver.compact(checkpoint.index, encodeCheckpoint(checkpoint));
+  };
 
   #take(): Promise<Checkpoint> {
     const { state, genesis } = this.#member;
@@ -100,15 +119,12 @@ export class CheckpointSnapshots implements Snapshots {
   }
 
   async #load(wanted: Checkpoint, signal: AbortSignal): Promise<void> {
-    const { log, machine, fetch, loading } = this.#deps;
+    const { log, loading } = this.#deps;
     const { state } = this.#member;
     state.awaitCheckpoint();
     loading(true);
     await log.idle();
-    const checkpoint = await fetch(wanted, signal);
-    signal.throwIfAborted();
-    this.#missing = checkpoint;
-    const dedup = await log.restore(checkpoint, machine);
+    const { checkpoint, dedup } = await this.#restore(wanted, signal);
     // The next incarnation of the mechanism loads it again, so that its first decision follows what it was told.
     signal.throwIfAborted();
     this.#loaded = this.#indexOf(checkpoint);
@@ -117,6 +133,21 @@ export class CheckpointSnapshots implements Snapshots {
     this.#last = async () => checkpoint;
     this.#decisions = this.#bytes = 0;
     loading(false);
+  }
+
+  /** Fetches and opens a checkpoint. A blob that turns out to be damaged is fetched too. */
+  async #restore(wanted: Checkpoint, signal: AbortSignal): Promise<{ checkpoint: Checkpoint; dedup: Uint8Array }> {
+    const { log, machine, fetch } = this.#deps;
+    for (let checkpoint = wanted, attempts = 1; ; attempts++) {
+      checkpoint = await fetch(checkpoint, signal);
+      signal.throwIfAborted();
+      this.#missing = checkpoint;
+      try {
+        return { checkpoint, dedup: await log.restore(checkpoint, machine) };
+      } catch (thrown) {
+        if (errorFrom(thrown).code !== codes.storageCorrupt || attempts === RESTORE_ATTEMPTS) throw thrown;
+      }
+    }
   }
 
   /** The checkpoint with which an epoch starts has a position in an earlier one. */

@@ -344,7 +344,7 @@ export class EpochMember {
       this.#keepCertificate(position.index, certificate);
       this.deps.events.decided({ position, proposer, session, sequence, key, value, certificate }, applied);
     };
-    const finish = (): Work | null => this.#prepareCheckpoint();
+    const finish = (): Work | null => this.#prepareCheckpoint(entry.value, packed?.length ?? 1);
     try {
       yield* state.applyInSteps({ index, proposer, writes: packed ?? [entry], decided, finish });
     } catch (cause) {
@@ -356,9 +356,9 @@ export class EpochMember {
   }
 
   /** Returns the long part of the checkpoint that is certain to follow the current entry, if one is. */
-  #prepareCheckpoint(): Work | null {
-    const { machine, complete: isComplete } = this.state;
-    const isDue = machine instanceof BuiltInMachine && isComplete && machine.isCheckpointDue;
+  #prepareCheckpoint(value: Uint8Array, writes: number): Work | null {
+    const { machine } = this.state;
+    const isDue = machine instanceof BuiltInMachine && this.snapshots.isCheckpointDue(value, writes);
     return isDue ? machine.prepareCheckpoint() : null;
   }
 

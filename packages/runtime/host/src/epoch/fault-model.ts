@@ -1,4 +1,4 @@
-import type { Descriptor, FaultBounds, Member } from '@hypersync/interface';
+import type { Descriptor, FaultBounds, Member, NodeId } from '@hypersync/interface';
 import type { PlainConfig } from '../plugins/config.ts';
 
 /** The members of an epoch, and the faults that its mechanism and configuration tolerate. */
@@ -23,6 +23,19 @@ export function includesHonestMember(
   if (faults.model === 'crash') return matching.length > faultyStores(config);
   const weigh = (some: readonly Member[]): number => some.reduce((sum, { weight }) => sum + weight, 0);
   return weigh(matching) * faults.safety.denominator >= faults.safety.numerator * weigh(members);
+}
+
+/**
+ * Returns the value that more than half of the members claim, if one of those must be honest; otherwise null. The
+ * majority is by count, because a member's weight says nothing about its disk.
+ */
+export function majorityClaim(model: FaultModel, claims: ReadonlyMap<NodeId, string>): string | null {
+  for (const value of new Set(claims.values())) {
+    const claimsIt = ({ id }: Member): boolean => claims.get(id) === value;
+    const isMajority = 2 * model.members.filter(claimsIt).length > model.members.length;
+    if (isMajority && includesHonestMember(model, claimsIt)) return value;
+  }
+  return null;
 }
 
 /** Whether an epoch ends only after every member has reported its final position or has been declared lost. */

@@ -19,14 +19,17 @@ export interface SnapshotOwner {
 export class InlineSnapshots implements Snapshots {
   readonly #member: SnapshotOwner;
   readonly #schedule: SnapshotSchedule;
+  readonly #onApplied: () => void;
   #transferring = false;
 
-  constructor(member: SnapshotOwner) {
+  /** @param onApplied Called after each log entry. */
+  constructor(member: SnapshotOwner, onApplied: () => void = () => {}) {
     const { self, genesis, descriptor } = member;
     const { epoch, transferred } = genesis;
     const place = descriptor.faults.model === 'crash' ? epoch.members.findIndex(({ id }) => id === self) : 0;
     const stateBytes = transferred.kind === 'application' ? transferred.snapshot.length : 0;
     this.#member = member;
+    this.#onApplied = onApplied;
     this.#schedule = new SnapshotSchedule({ place, members: epoch.members.length, stateBytes });
   }
 
@@ -35,6 +38,10 @@ export class InlineSnapshots implements Snapshots {
   }
 
   includes(): boolean {
+    return false;
+  }
+
+  isCheckpointDue(): boolean {
     return false;
   }
 
@@ -52,6 +59,7 @@ export class InlineSnapshots implements Snapshots {
 
   applied(index: number, value: Uint8Array): void {
     const { descriptor, state } = this.#member;
+    this.#onApplied();
     const isDue = this.#schedule.countDecision(index, value);
     if (descriptor.capabilities.snapshot !== 'log' || !state.complete || !isDue || this.#deferForTransfer()) return;
     const snapshot = state.snapshot();

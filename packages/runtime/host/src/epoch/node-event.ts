@@ -3,6 +3,7 @@ import type { Decision, Membership, Misbehaviour, NodeId, Sealed } from '@hypers
 import type { PeerState } from '@hypersync/network';
 import type { EpochCertificate } from './certifier.ts';
 import type { Convicted } from './convictions.ts';
+import type { Finding } from './finding.ts';
 
 /** An event on one node. Each node emits its own events, so a decision appears once on every node that delivers it. */
 export type NodeEvent =
@@ -37,5 +38,8 @@ export type NodeEvent =
   | { readonly type: 'migration-failed'; readonly node: NodeId; readonly to: string; readonly error: HyperSyncError }
   /** The node started or finished fetching a checkpoint, because it has joined or is too far behind for the log. */
   | { readonly type: 'state-transfer'; readonly node: NodeId; readonly isFinished: boolean }
+  /** The node found damage in its data, or a difference from the state of other members. */
+  | { readonly type: 'state-damaged'; readonly node: NodeId; readonly finding: Finding }
+  | { readonly type: 'state-repaired'; readonly node: NodeId; readonly finding: Finding; readonly seconds: number }
   | { readonly type: 'node-failed'; readonly node: NodeId; readonly error: HyperSyncError }
   | { readonly type: 'node-restarted'; readonly node: NodeId };

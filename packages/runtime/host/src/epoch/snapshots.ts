@@ -10,6 +10,8 @@ export interface Snapshots {
   install(install: Install): void;
   /** Whether the state already includes this log entry, because it was loaded from a later snapshot. */
   includes(index: number): boolean;
+  /** Whether `applied` will take a checkpoint if it is called with this entry. */
+  isCheckpointDue(value: Uint8Array, writes: number): boolean;
   /** Called after each log entry has been applied, with the number of writes in it. */
   applied(index: number, value: Uint8Array, writes: number): void;
 }

@@ -4,7 +4,7 @@ import type { HandshakeMessage } from '@hypersync/network';
 import type { StorageIds } from '../datadir/storage-ids.ts';
 import { decodeGenesis, encodeEpoch, encodeGenesis, type Epoch, type Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
+import { includesHonestMember, majorityClaim, type FaultModel } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
 import type { NodeDeps } from './deps.ts';
@@ -32,8 +32,8 @@ export interface CatchUpOptions {
   readonly later: (callback: () => void, ms: number) => void;
   readonly send: (to: NodeId, message: PeerMessage) => void;
   /**
-   * Called with the encoded genesis of a later epoch that enough peers have announced. Resolves to false if it is
-   * malformed or this node cannot run it.
+   * Called with the encoded genesis of a later epoch that enough peers have announced, or with the majority's genesis
+   * of this epoch. Resolves to false if it is malformed or this node cannot run it.
    */
   readonly adopt: (from: NodeId, genesis: Uint8Array) => Promise<boolean>;
   readonly storageIds: StorageIds;
@@ -41,6 +41,8 @@ export interface CatchUpOptions {
   readonly isRunning: () => boolean;
   /** Called when enough members report that this node used a different data directory earlier in the epoch. */
   readonly onStateLost: (epoch: number) => void;
+  /** Called when a majority has started this epoch from another state. Its genesis is then fetched. */
+  readonly onDiverged?: () => void;
 }
 
 /** The epoch that this node is in. */
@@ -53,6 +55,8 @@ export interface OwnEpoch extends FaultModel {
   readonly digest: string;
   /** The encoded genesis, which is served to lagging peers. */
   readonly bytes: Uint8Array;
+  /** Whether the genesis holds a checkpoint, which must be the same on every member. */
+  readonly hasCheckpoint?: boolean;
 }
 
 export function ownEpoch({
@@ -63,7 +67,8 @@ export function ownEpoch({
   const { number: epoch, members, config } = genesis.epoch;
   const bytes = encodeGenesis(genesis);
   const [record, digest] = [sha512Hex(encodeEpoch(genesis.epoch)), sha512Hex(bytes)];
-  return { self, epoch, record, digest, bytes, members, config, faults: descriptor.faults };
+  const hasCheckpoint = genesis.transferred.kind === 'checkpoint';
+  return { self, epoch, record, digest, bytes, hasCheckpoint, members, config, faults: descriptor.faults };
 }
 
 /** A download of a later epoch's genesis, all from one peer. */
@@ -125,6 +130,13 @@ export class CatchUp {
     // Peers that entered this epoch before us have already sent their handshake and will not repeat it.
     for (const [peer, storageIds] of this.#earlyHandshakes)
       for (const handshake of storageIds) this.#checkHandshake(own, peer, handshake);
+    this.#compareGenesis(own);
+  }
+
+  /** Call when this node has replaced the genesis of its epoch. What it knows about its peers still holds. */
+  replace(own: OwnEpoch): void {
+    this.#own = own;
+    this.#adopted = null;
   }
 
   /** The handshake message. It precedes all mechanism messages, so that a peer knows whether to accept them. */
@@ -195,6 +207,7 @@ export class CatchUp {
         // Repeat the notice: the lane for it may not have been connected when the peer's handshake arrived.
         if (this.#lostState.has(from)) this.#options.send(from, { t: 'forgot', epoch: own.epoch });
         if (message.epoch > own.epoch) this.#onLaterEpoch(own, from);
+        if (message.epoch === own.epoch) this.#compareGenesis(own);
         return;
       case 'life':
         return message.epoch > own.epoch
@@ -210,6 +223,17 @@ export class CatchUp {
       case 'part':
         return this.#receiveChunk(from, message);
     }
+  }
+
+  #compareGenesis(own: OwnEpoch): void {
+    if (own.hasCheckpoint !== true || this.#fetch !== null || this.#adopted !== null) return;
+    const peers = [...this.#announcements].filter(
+      ([id, { epoch }]) => epoch === own.epoch && !this.#mismatched.has(id),
+    );
+    const digest = majorityClaim(own, new Map(peers.map(([id, announcement]) => [id, announcement.digest])));
+    if (digest === null || digest === own.digest) return;
+    this.#options.onDiverged?.();
+    this.#startFetch(digest);
   }
 
   #keepHandshake(from: NodeId, handshake: Handshake): void {

@@ -17,6 +17,13 @@ export interface TransferPeers {
   readonly connected: () => readonly NodeId[];
 }
 
+/** The epoch for which a checkpoint is fetched. */
+export interface TransferEpoch extends FaultModel {
+  readonly number: number;
+  /** Called each time that no peer has provided some blob of this checkpoint. It may throw to give up. */
+  readonly onUnavailable: (checkpoint: Checkpoint) => void;
+}
+
 /** One attempt to fetch one checkpoint. */
 interface Attempt {
   readonly head: string;
@@ -37,12 +44,16 @@ export class CheckpointTransfer {
   readonly #notifier = new ChangeNotifier();
   /** The requested chunks by peer, blob and offset. The value is null until the chunk has arrived. */
   readonly #requested = new Map<string, Uint8Array | null>();
-  /** The checkpoints that each peer has last listed. */
   readonly #listed = new Map<NodeId, readonly Checkpoint[]>();
 
   constructor(log: CheckpointLog, peers: TransferPeers) {
     this.#log = log;
     this.#peers = peers;
+  }
+
+  /** The checkpoints that each peer has last listed. */
+  get listed(): ReadonlyMap<NodeId, readonly Checkpoint[]> {
+    return this.#listed;
   }
 
   receive(from: NodeId, message: TransferMessage): void {
@@ -65,16 +76,13 @@ export class CheckpointTransfer {
    * Stores all blobs of a checkpoint and returns it. If the peers no longer have them, it switches to a later
    * checkpoint of the epoch that enough members list that one of them must be honest. It keeps trying until aborted.
    */
-  async fetch(
-    wanted: Checkpoint,
-    epoch: FaultModel & { readonly number: number },
-    signal: AbortSignal,
-  ): Promise<Checkpoint> {
+  async fetch(wanted: Checkpoint, epoch: TransferEpoch, signal: AbortSignal): Promise<Checkpoint> {
     const abort = (): void => this.#notifier.notify();
     signal.addEventListener('abort', abort);
     try {
       for (let target = wanted; ;) {
         if (await this.#fetchAll(target, signal)) return target;
+        epoch.onUnavailable(target);
         for (const peer of this.#peers.connected()) this.#peers.send(peer, { t: 'want-checkpoints' });
         await this.#notifier.until(() => signal.aborted, POLL_MS);
         signal.throwIfAborted();
@@ -85,19 +93,38 @@ export class CheckpointTransfer {
     }
   }
 
-  #laterThan(target: Checkpoint, epoch: FaultModel & { readonly number: number }): Checkpoint | undefined {
-    const isListedBy = (id: NodeId, checkpoint: Checkpoint): boolean =>
-      this.#listed.get(id)?.some((one) => isSameCheckpoint(one, checkpoint)) === true;
-    return [...this.#listed.values()]
+  /** Replaces one damaged blob. Returns false if no peer provides it. */
+  repair(ref: BlobRef, signal: AbortSignal): Promise<boolean> {
+    return this.#fetchBlob(ref, { head: '', signal, busy: new Map(), unreliable: new Set() });
+  }
+
+  /**
+   * Returns the newest other checkpoint that is not before the target. Where members list different checkpoints for one
+   * position, only the one that most of them list counts, so that this node does not copy a diverged state.
+   */
+  #laterThan(target: Checkpoint, epoch: TransferEpoch): Checkpoint | undefined {
+    const listers = (checkpoint: Checkpoint): NodeId[] =>
+      epoch.members.flatMap(({ id }) =>
+        this.#listed.get(id)?.some((one) => isSameCheckpoint(one, checkpoint)) ? id : [],
+      );
+    const candidates = [...this.#listed.values()]
       .flat()
-      .filter((one) => one.epoch === epoch.number && (target.epoch < one.epoch || target.index < one.index))
-      .sort((a, b) => b.index - a.index)
-      .find((one) => includesHonestMember(epoch, ({ id }) => isListedBy(id, one)));
+      .filter((one) => one.epoch === epoch.number && (target.epoch < one.epoch || target.index <= one.index));
+    const isTrusted = (checkpoint: Checkpoint): boolean => {
+      const own = listers(checkpoint);
+      const rivals = candidates.filter((one) => one.index === checkpoint.index && !isSameCheckpoint(one, checkpoint));
+      const isOutvoted = (rival: Checkpoint): boolean =>
+        !isVouchedFor(listers(rival)) || listers(rival).length < own.length;
+      return isVouchedFor(own) && rivals.every(isOutvoted);
+    };
+    const isVouchedFor = (ids: readonly NodeId[]): boolean => includesHonestMember(epoch, ({ id }) => ids.includes(id));
+    return candidates.sort((a, b) => b.index - a.index).find((one) => !isSameCheckpoint(one, target) && isTrusted(one));
   }
 
   /** Returns false if some blob is not available from any peer. */
   async #fetchAll(checkpoint: Checkpoint, signal: AbortSignal): Promise<boolean> {
     const attempt: Attempt = { head: checkpoint.head.hash, signal, busy: new Map(), unreliable: new Set() };
+    if (this.#log.has(checkpoint.head)) this.#log.verify(checkpoint.head);
     if (!(await this.#fetchBlob(checkpoint.head, attempt))) return false;
     const waiting = [...new Map(this.#log.headOf(checkpoint).blobs.map((ref) => [ref.hash, ref])).values()];
     let isAvailable = true;
@@ -114,6 +141,7 @@ export class CheckpointTransfer {
   async #fetchBlob(ref: BlobRef, attempt: Attempt): Promise<boolean> {
     const { busy, unreliable, signal } = attempt;
     const load = (peer: NodeId): number => busy.get(peer) ?? 0;
+    if (this.#log.damaged.has(ref.hash)) await this.#log.repairLocally(ref);
     for (const tried = new Set<NodeId>(); !this.#log.has(ref);) {
       signal.throwIfAborted();
       const candidates = this.#peers.connected().filter((peer) => !tried.has(peer) && !unreliable.has(peer));
@@ -164,7 +192,7 @@ export class CheckpointTransfer {
     try {
       if (this.#log.has({ hash: blob })) return this.#log.blobs.read(blob, offset, CHUNK_BYTES);
     } catch {
-      // The peer asks another node. This one reports the damage when it needs the blob itself.
+      // The read has reported the damage, and the peer asks another node.
     }
     return new Uint8Array();
   }

@@ -1,6 +1,8 @@
 import type { Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Transport, TransportHandlers } from '@hypersync/network';
+import type { Checkpoint } from '../checkpoint/checkpoint.ts';
+import type { Damage } from '../checkpoint/damage.ts';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { KeyRing } from '../driver/key-ring.ts';
 import type { CallMessage } from '../epoch/call-messages.ts';
@@ -65,12 +67,27 @@ export interface NodeDeps {
   readonly traces?: Traces;
 }
 
+/** Learns what the comparison and the repair of a node's state depend on. */
+export interface StateObserver {
+  onDamage(damage: Damage): void;
+  /** Called when a majority has started this epoch from another state than this node. */
+  onGenesisDiffers(): void;
+  onEntryApplied(): void;
+  /** Called when a checkpoint is durable. Resolves when its descriptor may go to the mechanism. */
+  onCheckpoint(checkpoint: Checkpoint): Promise<void>;
+  /** Whether peers may have this blob. The head of a checkpoint that may be diverged is held back. */
+  mayServe(hash: string): boolean;
+  /** Called when a peer has listed its checkpoints. */
+  onCheckpointsListed(): void;
+}
+
 /** The callbacks through which the epoch manager reports to its node. */
 export interface EpochManagerEvents {
   readonly emit: (event: NodeEvent) => void;
   readonly notifier: ChangeNotifier;
   /** Called when the built-in store may have gained background work. */
   readonly storeChanged?: () => void;
+  readonly observer?: StateObserver;
   /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
   readonly peerCall?: (from: NodeId, message: CallMessage) => void;

@@ -4,23 +4,24 @@ import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
 import { EpochCertifier } from '../epoch/certifier.ts';
 import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
-import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
-import { threatOf } from '../epoch/threat.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import { CatchUp, GRACE_MS, ownEpoch, validateGenesis, type OwnEpoch } from './catch-up.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
 import { Exclusion } from './exclusion.ts';
+import { loadMember } from './load-member.ts';
 import { NodeState } from './node-state.ts';
 import { PreviousEpoch } from './previous-epoch.ts';
 import { PeerRouter } from './peer-router.ts';
-import { peerAddresses, removedError, sendToMembers, stateLostError } from './peers.ts';
+import { peerAddresses, removedError, stateLostError } from './peers.ts';
 import { preflight } from './preflight.ts';
 import { Preloader } from './preload.ts';
+import { Reloader } from './reloader.ts';
 import { nextEpochEntry, proposeInitialState } from './state-transfer.ts';
-import { exportState } from './state-export.ts';
+import { subjectToCertify } from './subject-to-certify.ts';
 import { Supervisor } from './supervisor.ts';
 
 const onLastFlushFailed = bestEffortErrorHandler('Storing the log marks of peers');
@@ -35,6 +36,7 @@ export class EpochManager {
   readonly #reports: EpochReports;
   readonly #preloader: Preloader;
   readonly #previous: PreviousEpoch;
+  readonly #reloader: Reloader;
   readonly #router: PeerRouter;
   readonly #supervisor: Supervisor;
   readonly #exclusion: Exclusion;
@@ -84,8 +86,13 @@ export class EpochManager {
     this.state = new NodeState(
       deps,
       { connected, send: (to, message) => this.send(to, message, message.t === 'blob' ? 'bulk' : 'control') },
-      { loading: (isLoading) => this.#onLoading(isLoading), storeChanged: () => events.storeChanged?.() },
+      {
+        loading: (isLoading) => this.#onLoading(isLoading),
+        storeChanged: () => events.storeChanged?.(),
+        observer: events.observer,
+      },
     );
+    this.#reloader = new Reloader({ state: this.state, storage, load: (genesis) => this.#load(genesis) });
     this.#router = new PeerRouter({
       transfer: (from, message) => this.state.receive(from, message),
       progress: this.health.progress,
@@ -196,9 +203,22 @@ export class EpochManager {
   }
 
   async restart(): Promise<void> {
-    await this.member.restart();
+    const { member } = this;
+    await (this.#reloader.isNeededFor(member) ? this.#reload(member) : member.restart());
     this.#announceToAll();
     this.#events.emit({ type: 'node-restarted', node: this.#deps.self });
+  }
+
+  /** Call when damage has been repaired, so that a mechanism that has failed because of it need not wait. */
+  resetRestarts(): void {
+    this.#supervisor.resetRestarts();
+  }
+
+  /** Stops serving until the process is restarted or the node enters another epoch. */
+  halt(reason: HyperSyncError): void {
+    this.#member?.retire(reason).catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
+    this.#exclusion.exclude(reason);
+    this.#announceToAll();
   }
 
   /** Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if it could not. */
@@ -222,48 +242,34 @@ export class EpochManager {
     await this.#deps.storage.storageIds.flush().catch(onLastFlushFailed);
   }
 
-  async #load(genesis: Genesis): Promise<EpochMember> {
-    const { self, plugin, keys, time, record } = this.#deps;
-    const { epoch } = genesis;
-    const send: Transport['send'] = (to, channel, bytes, lane) => {
-      this.health.progress.introduce(to, lane);
-      return this.#transport?.send(to, channel, bytes, lane) ?? false;
-    };
-    const sender = { self, send };
-    const { state, ...snapshots } = await this.state.enter(genesis, plugin(epoch.mechanism).descriptor);
-    const member: EpochMember = new EpochMember(self, genesis, state, {
-      ...snapshots,
-      exportState,
-      plugin: plugin(epoch.mechanism),
-      keys: keys(epoch.members),
-      time,
+  #load(genesis: Genesis): Promise<EpochMember> {
+    return loadMember(genesis, {
+      deps: this.#deps,
+      events: this.#events,
+      state: this.state,
+      preloader: this.#preloader,
+      reports: this.#reports,
+      send: (to, channel, bytes, lane) => {
+        this.health.progress.introduce(to, lane);
+        return this.#transport?.send(to, channel, bytes, lane) ?? false;
+      },
       seed: this.#randomSeed,
-      dedupSince: this.#member?.dedupSince,
-      openRealm: (wanted) => this.#preloader.openRealm(wanted),
-      ...(record === undefined ? {} : { record }),
-      openDisk: (number) => this.#preloader.openDisk(number),
-      send: (to, bytes, lane) => sendToMembers(sender, epoch, to, bytes, lane),
-      events: this.#eventsOf(() => member),
+      current: () => this.#member,
+      onSealed: (member, end) => this.#onSealed(member, end),
+      onFailure: (member, error) => this.#onFailure(member, error),
     });
-    // On failure, close what was opened so far, which would block the next attempt.
-    await cleanUpOnError(member.load(), (error) => member.end(error));
-    return member;
   }
 
-  #eventsOf(member: () => EpochMember): MemberEvents {
-    const node = this.#deps.self;
-    const { emit, notifier } = this.#events;
-    return {
-      decided: (decision, applied) => emit({ type: 'decision', node, decision, applied }),
-      evidence: (report) => this.#reports.evidence(report),
-      membership: (membership) => emit({ type: 'membership', node, membership }),
-      sealed: (end) => this.#onSealed(member(), end),
-      status: (status) => {
-        if (member() === this.#member) this.#reports.status(status);
-      },
-      stepped: () => notifier.notify(),
-      failed: (error) => this.#onFailure(member(), error),
-    };
+  async #reload(old: EpochMember): Promise<void> {
+    const member = await this.#reloader.reload(old);
+    if (member === null) return;
+    this.#member = member;
+    if (member.genesis !== old.genesis) {
+      const own = ownEpoch(member);
+      this.#catchUp?.replace(own);
+      this.certifier.enter(subjectToCertify(member, own));
+    }
+    await this.run().catch((thrown: unknown) => this.#onFailure(member, errorFrom(thrown)));
   }
 
   /**
@@ -308,21 +314,32 @@ export class EpochManager {
       storageIds: this.#deps.storage.storageIds,
       isRunning: () => this.#member?.driver.ended === null && !this.#member.state.isLoading,
       onStateLost: (epoch) => this.#onStateLost(epoch),
+      onDiverged: () => this.#events.observer?.onGenesisDiffers(),
     });
     this.#catchUp.enter(own);
   }
 
   async #adopt(from: NodeId, bytes: Uint8Array): Promise<boolean> {
     const genesis = await validateGenesis(from, bytes, this.#deps, this.#preloader, this.#events.emit);
-    if (genesis !== null) this.#enter(async () => ({ genesis, offer: null }));
-    return genesis !== null;
+    if (genesis === null) return false;
+    const isCurrent = (): boolean =>
+      genesis.epoch.number === this.#member?.genesis.epoch.number && genesis.epoch.number >= this.#storedEpoch;
+    const correct = async (): Promise<void> =>
+      isCurrent() ? this.#reloader.correctGenesis(this.member, genesis) : undefined;
+    const failed = (thrown: unknown): void => {
+      this.#catchUp?.adoptionFailed();
+      this.#fail(errorFrom(thrown));
+    };
+    if (isCurrent()) this.#supervisor.enqueue(() => correct().catch(failed));
+    else this.#enter(async () => ({ genesis, offer: null }));
+    return true;
   }
 
   #switchTo(member: EpochMember): void {
     const own = ownEpoch(member);
-    const { epoch, members } = own;
+    const { epoch } = own;
     const { mechanism } = member.genesis.epoch;
-    const { self, plugin, keys } = this.#deps;
+    const { self } = this.#deps;
     this.#invited = [];
     this.#exclusion.lift();
     this.#reports.begin();
@@ -334,10 +351,7 @@ export class EpochManager {
     this.#announceToAll();
     this.#router.epochEntered();
     this.#events.emit({ type: 'epoch', node: self, epoch, mechanism, convictions: member.genesis.convictions });
-    const { module } = plugin(mechanism);
-    const { record, digest } = own;
-    const subject = { epoch, mechanism, record, beginning: digest, threatLevel: threatOf(member.genesis).level };
-    this.certifier.enter({ ...subject, members, plugin: module, keys: keys(members) });
+    this.certifier.enter(subjectToCertify(member, own));
     this.#events.notifier.notify();
   }
 
@@ -406,10 +420,8 @@ export class EpochManager {
   }
 
   #onStateLost(epoch: number): void {
-    const error = stateLostError(this.#deps.self, epoch);
     this.#deps.storage.storageIds.markStateLost(epoch);
-    this.#member?.retire(error).catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
-    this.#exclusion.exclude(error);
+    this.halt(stateLostError(this.#deps.self, epoch));
   }
 
   #dropPrevious(): void {

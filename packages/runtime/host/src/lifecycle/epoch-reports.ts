@@ -1,4 +1,5 @@
-import type { Misbehaviour, NodeId, Sealed, Status } from '@hypersync/interface';
+import type { Decision, Misbehaviour, NodeId, Sealed, Status } from '@hypersync/interface';
+import type { LogPosition } from '@hypersync/network';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
 /** Limit on reports of one kind against one member in one epoch. */
@@ -15,6 +16,8 @@ export class EpochReports {
   readonly #emit: (event: NodeEvent) => void;
   readonly #counts = new Map<string, number>();
   #leadership: { readonly leader: NodeId; readonly term: number } | null = null;
+  /** The position of the last decision that was reported under total order. */
+  #decided: LogPosition = { epoch: 0, index: 0 };
 
   constructor(self: NodeId, emit: (event: NodeEvent) => void) {
     this.#self = self;
@@ -30,6 +33,16 @@ export class EpochReports {
   /** The last leader reported in this epoch. */
   get leader(): NodeId | null {
     return this.#leadership?.leader ?? null;
+  }
+
+  /** A state that was reloaded from a checkpoint applies some decisions again. Those are not reported twice. */
+  decision(decision: Decision, applied: boolean): void {
+    const { position } = decision;
+    if (position.class === 'total-order') {
+      if (position.epoch === this.#decided.epoch && position.index <= this.#decided.index) return;
+      this.#decided = position;
+    }
+    this.#emit({ type: 'decision', node: this.#self, decision, applied });
   }
 
   status({ leader, term, detail }: Status): void {

@@ -1,31 +1,35 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId } from '@hypersync/interface';
 import { isSameCheckpoint, type Checkpoint } from '../checkpoint/checkpoint.ts';
 import { CheckpointLog } from '../checkpoint/checkpoint-log.ts';
+import { unrepairableError, type Damage } from '../checkpoint/damage.ts';
 import { streamedPersistence, type Persistence } from '../checkpoint/persistence.ts';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { Epoch, Genesis, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember, MemberDeps } from '../epoch/epoch-member.ts';
 import { featureVersionOf, hasCheckpoints, hasPackedEntries } from '../epoch/features.ts';
+import { InlineSnapshots } from '../epoch/inline-snapshots.ts';
 import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
+import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import { KeyValue } from '../state/key-value.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
 import { isStreaming, type StateMachine } from '../state/state-machine.ts';
 import { GEOMETRY } from '../store/settings.ts';
 import { Store } from '../store/store.ts';
 import { CheckpointTransfer, type TransferPeers } from './checkpoint-transfer.ts';
-import type { NodeDeps } from './deps.ts';
+import type { NodeDeps, StateObserver } from './deps.ts';
 
 export interface NodeStateEvents {
   /** Called when the state starts or stops waiting for a checkpoint. */
   readonly loading: (isLoading: boolean) => void;
   /** Called when the built-in store may have gained background work. */
   readonly storeChanged: () => void;
+  readonly observer: StateObserver | undefined;
 }
 
 /** A state machine together with its checkpoints. */
-interface Checkpointed {
+export interface Checkpointed {
   readonly machine: StateMachine;
   readonly persistence: Persistence;
   readonly log: CheckpointLog;
@@ -43,6 +47,11 @@ export class NodeState {
   #checkpointed: Checkpointed | null = null;
   /** The checkpoint with which this node last ended an epoch. The machine stays at it until the next one starts. */
   #final: Checkpoint | null = null;
+  /** Whether the state in memory must not be used again. */
+  #isInvalid = false;
+  /** Whether the checkpoints are diverged and have not been discarded yet. */
+  #isDiverged = false;
+  #isEntering = false;
 
   constructor(deps: NodeDeps, peers: TransferPeers, events: NodeStateEvents) {
     this.#deps = deps;
@@ -54,13 +63,52 @@ export class NodeState {
     return this.#checkpointed?.log.recent ?? [];
   }
 
+  /** Null until an epoch has needed checkpoints. */
+  get checkpointed(): Checkpointed | null {
+    return this.#checkpointed;
+  }
+
+  /** Whether the state must be loaded again before the mechanism restarts, as after a command that failed halfway. */
+  get needsReload(): boolean {
+    const machine = this.#checkpointed?.machine;
+    return this.#isInvalid || (machine instanceof Store && !machine.isUsable && !machine.isLoading);
+  }
+
+  /** Whether `enter` is bringing the state to the start of a member. */
+  get isEntering(): boolean {
+    return this.#isEntering;
+  }
+
+  /** Takes the state out of use until the next `enter`. The caller must stop the member that applies decisions to it. */
+  invalidate(): void {
+    this.#isInvalid = true;
+    const machine = this.#checkpointed?.machine;
+    if (machine instanceof Store) machine.suspend();
+  }
+
+  /** Like `invalidate`, but the checkpoints are wrong too. No peer gets them any more. */
+  async discard(): Promise<void> {
+    this.invalidate();
+    this.#isDiverged = true;
+    await this.#checkpointed?.log.discard();
+    this.#isDiverged = false;
+  }
+
   /** Returns the state with which a member starts or resumes an epoch. No other member may be applying decisions. */
   async enter(
     genesis: Genesis,
     descriptor: Descriptor,
   ): Promise<{ state: ReplicatedState } & Pick<MemberDeps, 'snapshots'>> {
     const { epoch } = genesis;
-    if (!this.#usesCheckpoints(epoch, descriptor)) return { state: inlineStateAt(genesis, this.#deps.machine) };
+    const { loading, observer } = this.#events;
+    const applied = (): void => observer?.onEntryApplied();
+    if (this.#isDiverged) await this.discard();
+    if (this.needsReload) this.#final = null;
+    if (!this.#usesCheckpoints(epoch, descriptor)) {
+      this.#isInvalid = false;
+      const state = inlineStateAt(genesis, this.#deps.machine);
+      return { state, snapshots: (member) => new InlineSnapshots(member, applied) };
+    }
     const checkpointed = await this.#open();
     const { machine, persistence, log, transfer } = checkpointed;
     if (machine instanceof Store) {
@@ -69,10 +117,19 @@ export class NodeState {
       if (this.#deps.machine instanceof KeyValue) this.#deps.machine.clear();
     }
     const state = new ReplicatedState(machine);
-    const start = await this.#position(state, genesis, checkpointed);
+    this.#isInvalid = false;
+    this.#isEntering = true;
+    const positioned = this.#position(state, genesis, checkpointed).finally(() => (this.#isEntering = false));
+    const start = await cleanUpOnError(positioned, async () => this.invalidate());
+    const onUnavailable = (checkpoint: Checkpoint): void => {
+      // The only member of an epoch may still be waiting for the state of the members that it has replaced.
+      const isOwn = checkpoint.epoch === epoch.number || log.damaged.size > 0;
+      if (epoch.members.length === 1 && isOwn) throw unrepairableError([...log.damaged]);
+    };
     const fetch = (wanted: Checkpoint, signal: AbortSignal): Promise<Checkpoint> =>
-      transfer.fetch(wanted, { ...epoch, faults: descriptor.faults }, signal);
-    const deps = { log, machine: persistence, fetch, loading: this.#events.loading };
+      transfer.fetch(wanted, { ...epoch, faults: descriptor.faults, onUnavailable }, signal);
+    const taken = async (checkpoint: Checkpoint): Promise<void> => observer?.onCheckpoint(checkpoint);
+    const deps = { log, machine: persistence, fetch, loading, applied, taken };
     return { state, snapshots: (member) => new CheckpointSnapshots(member, deps, start) };
   }
 
@@ -88,8 +145,11 @@ export class NodeState {
   }
 
   receive(from: NodeId, message: TransferMessage): void {
-    if (this.#checkpointed !== null) this.#checkpointed.transfer.receive(from, message);
+    const isWithheld =
+      this.#isDiverged || (message.t === 'want-blob' && this.#events.observer?.mayServe(message.blob) === false);
+    if (this.#checkpointed !== null && !isWithheld) this.#checkpointed.transfer.receive(from, message);
     else if (message.t === 'want-blob') this.#peers.send(from, { ...message, t: 'blob', bytes: new Uint8Array() });
+    if (message.t === 'checkpoints') this.#events.observer?.onCheckpointsListed();
   }
 
   /** Call after all members have ended. */
@@ -112,6 +172,7 @@ export class NodeState {
     if (this.#checkpointed !== null) return this.#checkpointed;
     const { machine: own, storage, time, geometry = GEOMETRY, keepsRecentValues } = this.#deps;
     const { blobs } = storage;
+    blobs.onDamage = this.#onDamage;
     const log = await CheckpointLog.open(blobs);
     const common = { log, transfer: new CheckpointTransfer(log, this.#peers) };
     if (isStreaming(own)) {
@@ -129,7 +190,7 @@ export class NodeState {
   /** Brings the machine to the latest point of the epoch that is on disk. Returns the checkpoint there, if any. */
   async #position(state: ReplicatedState, genesis: Genesis, checkpointed: Checkpointed): Promise<Checkpoint | null> {
     const { epoch, transferred } = genesis;
-    const { machine, persistence, log } = checkpointed;
+    const { machine, log } = checkpointed;
     const first = transferred.kind === 'checkpoint' ? transferred.checkpoint : null;
     state.enter(epoch.number, hasPackedEntries(epoch), featureVersionOf(epoch));
     if (first !== null && isSameCheckpoint(this.#final, first)) {
@@ -141,7 +202,9 @@ export class NodeState {
     state.resume(0, EMPTY_DEDUP_TABLE);
     if (transferred.kind === 'awaited') state.awaitOffer();
     if (latest !== null && (latest.epoch === epoch.number || isSameCheckpoint(first, latest))) {
-      state.resume(latest.epoch === epoch.number ? latest.index : 0, await log.restore(latest, persistence));
+      const dedup = await this.#restore(latest, epoch, checkpointed);
+      if (dedup === null) state.awaitCheckpoint();
+      else state.resume(latest.epoch === epoch.number ? latest.index : 0, dedup);
       return latest;
     }
     if (first !== null) state.awaitCheckpoint();
@@ -149,6 +212,27 @@ export class NodeState {
     else if (machine instanceof Store) machine.load([]);
     return first;
   }
+
+  /**
+   * Loads a checkpoint from the disk, and returns its deduplication table. Returns null if a blob is damaged, so that
+   * the member fetches it once it has peers.
+   */
+  async #restore(checkpoint: Checkpoint, epoch: Epoch, { log, persistence }: Checkpointed): Promise<Uint8Array | null> {
+    try {
+      return await log.restore(checkpoint, persistence);
+    } catch (thrown) {
+      if (errorFrom(thrown).code !== codes.storageCorrupt || log.damaged.size === 0) throw thrown;
+      // Without its head, the root may merely be outdated. The mechanism then has the descriptor of a later checkpoint.
+      const isAlone = epoch.members.length === 1 && (log.has(checkpoint.head) || log.isEmpty);
+      if (isAlone || !this.#deps.autoRestart) throw unrepairableError([...log.damaged]);
+      return null;
+    }
+  }
+
+  readonly #onDamage = (damage: Damage): void => {
+    if (damage.kind === 'blob') this.#checkpointed?.log.markDamaged(damage.hash);
+    this.#events.observer?.onDamage(damage);
+  };
 
   /**
    * Writes the first checkpoint of a cluster whose feature version is being raised. The old epoch is untouched, so a

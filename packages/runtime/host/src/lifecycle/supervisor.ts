@@ -36,6 +36,11 @@ export class Supervisor {
     if (!this.#stopped) this.#restartBackoff.schedule(async () => this.enqueue(() => this.#restart(member)));
   }
 
+  /** Call when the cause of earlier failures is gone. A pending restart and the next one are prompt again. */
+  resetRestarts(): void {
+    if (!this.#stopped) this.#restartBackoff.reset();
+  }
+
   /** Calls `retry` after a backoff, to attempt a failed epoch transition again. */
   scheduleTransition(retry: () => void): void {
     if (!this.#stopped) this.#transitionBackoff.schedule(async () => retry());

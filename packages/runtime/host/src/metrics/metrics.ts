@@ -6,6 +6,7 @@ import { clusterMetrics } from './cluster-metrics.ts';
 import { single, type Family, type Sample } from './family.ts';
 import { governanceMetrics } from './governance-metrics.ts';
 import { installationMetrics } from './installation-metrics.ts';
+import { integrityMetrics } from './integrity-metrics.ts';
 import type * as Prometheus from '@prometheus-io/client';
 import { runningQuarantines } from './running-quarantines.ts';
 
@@ -53,7 +54,8 @@ export class Metrics {
       'Whether the vendor has quarantined the plugin or runtime that this node is running.',
       (await runningQuarantines(host, node)).length > 0,
     );
-    return [...installation, quarantined, ...clusterMetrics(node, await reportOf(node)), ...this.#governance(node)];
+    const cluster = clusterMetrics(node, await reportOf(node));
+    return [...installation, quarantined, ...cluster, ...(await integrityMetrics(node)), ...this.#governance(node)];
   }
 
   /** Governance metrics exist only under the Byzantine fault model. */

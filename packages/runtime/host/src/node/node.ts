@@ -3,6 +3,7 @@ import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import { SessionPool, type PeerState } from '@hypersync/network';
 import type { Checkpoint } from '../checkpoint/checkpoint.ts';
+import { isUnrepairable } from '../checkpoint/damage.ts';
 import type { EpochCertificate } from '../epoch/certifier.ts';
 import type { Convicted } from '../epoch/convictions.ts';
 import type { Epoch, TransferredState } from '../epoch/epoch.ts';
@@ -12,6 +13,7 @@ import type { NodeEvent } from '../epoch/node-event.ts';
 import { adaptiveQuorumOf } from '../epoch/threat.ts';
 import type { Health } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
+import { Integrity } from '../integrity/integrity.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
 import { EpochManager } from '../lifecycle/epoch-manager.ts';
 import { exportState } from '../lifecycle/state-export.ts';
@@ -64,6 +66,8 @@ export class Node {
     isConnected: (id) => this.peers.some((peer) => peer.id === id && peer.connected),
     send: (to, message) => this.#epochs.send(to, message, 'bulk'),
   });
+  /** Comparison with the other members, scrubbing and repair. */
+  readonly integrity: Integrity;
   readonly #housekeeping: StoreHousekeeping;
   readonly #governor: Governor;
   /** The node's statistics and recent events since it started. */
@@ -89,7 +93,14 @@ export class Node {
     this.#housekeeping = new StoreHousekeeping(this, deps.time);
     this.#governor = new Governor(this, deps.time);
     this.store = new NodeStore(this, this.#housekeeping);
+    this.integrity = new Integrity({
+      node: deps,
+      epochs: () => this.#epochs,
+      calls: this.peerCalls,
+      emit: (event) => this.emit(event),
+    });
     this.#epochs = new EpochManager(instrument(deps, this.record), {
+      observer: this.integrity.observer,
       emit: (event) => {
         if (event.type === 'epoch') this.record.entered(this.epoch);
         this.emit(event);
@@ -130,6 +141,7 @@ export class Node {
    * @throws HS-2009 to HS-2011 if the plugin fails.
    */
   run(): Promise<void> {
+    this.integrity.start();
     return this.#epochs.run();
   }
 
@@ -346,6 +358,7 @@ export class Node {
     if (drainMs > 0) await this.#drain(drainMs);
     this.#housekeeping.stop();
     this.#governor.stop();
+    await this.integrity.stop();
     await this.#epochs.end(new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`), drainMs);
     this.#notifier.notify();
     this.store.recheckWatches();
@@ -372,6 +385,8 @@ export class Node {
   #runningMember(): EpochMember {
     if (this.ended !== null) throw this.ended;
     const { member, fault } = this;
+    if (fault !== null && isUnrepairable(fault))
+      throw new HyperSyncError(codes.nodeNotRunning, fault.message, { hint: fault.hint });
     if (fault === null || this.#autoRestart) return member;
     throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.id}" is not running: ${fault.message}`);
   }

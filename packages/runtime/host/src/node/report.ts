@@ -1,8 +1,10 @@
+import { codes, type HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { commonFeatureVersion, featureVersionOf } from '../epoch/features.ts';
 import type { Health, MemberHealth } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
+import type { IntegrityReport } from '../integrity/integrity.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { Node } from './node.ts';
@@ -26,8 +28,8 @@ export interface NodeReport {
   readonly leader: NodeId | null;
   /** The mechanism's status; null while it is not running. */
   readonly status: Status | null;
-  /** Why the mechanism is not running, or null if it is. */
-  readonly fault: { readonly code: string; readonly message: string } | null;
+  /** Why the mechanism is not running, or null if it is. For damaged data, `hint` gives the steps to take. */
+  readonly fault: { readonly code: string; readonly message: string; readonly hint?: string } | null;
   /** Under total order, the number of this epoch's decisions applied to the state machine. */
   readonly applied: number;
   readonly members: readonly MemberReport[];
@@ -47,6 +49,8 @@ export interface NodeReport {
   readonly availableFeatureVersion?: number;
   /** The size of the state and its quota; null if they are not known. */
   readonly state?: StateUsage | null;
+  /** What this node has found and repaired in its data. */
+  readonly integrity?: IntegrityReport;
 }
 
 /** Builds a node's status report. It also works for a node whose mechanism has failed. */
@@ -67,7 +71,7 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     mechanism: { id: descriptor.id, version: descriptor.version, guarantee: descriptor.guarantee },
     leader,
     status,
-    fault: fault === null ? null : { code: fault.code, message: fault.message },
+    fault: fault === null ? null : describeFault(fault),
     applied: member.state.applied,
     members,
     mayStillFail: health.mayStillFail,
@@ -77,6 +81,7 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     featureVersion: featureVersionOf(epoch),
     availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node.id, health)),
     state,
+    integrity: node.integrity.report,
   };
 }
 
@@ -86,6 +91,10 @@ function supportedByAll(self: NodeId, { members }: Health): number {
   const supportedBy = ({ state, versions }: MemberHealth): number =>
     state === 'up' && versions !== null ? commonFeatureVersion(ownRuntime, versions.runtime) : 1;
   return Math.min(...members.map(supportedBy));
+}
+
+function describeFault({ code, message, hint }: HyperSyncError): NodeReport['fault'] {
+  return code === codes.storageCorrupt ? { code, message, hint } : { code, message };
 }
 
 function withCondition(peer: PeerState, { state, problem }: MemberHealth): PeerState {

@@ -9,12 +9,27 @@ export class RestartBackoff {
   #retry = 0;
   #failedAt = -Infinity;
   #timer: NodeJS.Timeout | null = null;
+  #pending: (() => Promise<void>) | null = null;
 
   schedule(start: () => Promise<void>): void {
     const now = performance.now();
     this.#retry = now - this.#failedAt < BACKOFF.maxMs ? this.#retry + 1 : 0;
     this.#failedAt = now;
-    this.#timer = setTimeout(() => void start(), backoffDelay(BACKOFF, this.#retry));
+    this.#pending = start;
+    const run = (): void => {
+      if (this.#pending === start) this.#pending = null;
+      void start();
+    };
+    this.#timer = setTimeout(run, backoffDelay(BACKOFF, this.#retry));
+  }
+
+  /** Forgets the earlier failures, and shortens the wait of a pending retry accordingly. */
+  reset(): void {
+    const pending = this.#pending;
+    this.#failedAt = -Infinity;
+    if (pending === null) return;
+    this.stop();
+    this.schedule(pending);
   }
 
   stop(): void {

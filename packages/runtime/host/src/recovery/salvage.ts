@@ -101,10 +101,13 @@ function withoutCommits(blobs: BlobStore): BlobStore {
     list: () => blobs.list(),
     write: (hash, bytes) => blobs.write(hash, bytes),
     read: (hash, offset, length) => blobs.read(hash, offset, length),
+    readStored: (ref) => blobs.readStored(ref),
     readRoot: () => blobs.readRoot(),
+    diskBytes: () => blobs.diskBytes(),
     close: () => blobs.close(),
     remove: async () => {},
     writeRoot: async () => {},
+    removeRoot: async () => {},
   };
 }
 

@@ -1,4 +1,4 @@
-import type { JsonValue } from '@hypersync/base';
+import { codes, type JsonValue } from '@hypersync/base';
 import { describeConviction } from '../epoch/convictions.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
@@ -33,18 +33,8 @@ export function describeEvent(event: DescribableEvent): EventDescription {
       const { epoch } = event.end.position;
       return { id: 'epoch.ended', level: 'info', text: `Epoch ${epoch} has ended`, facts: { epoch } };
     }
-    case 'certificate': {
-      const { epoch, confidence, signatures } = event.certificate;
-      const who = signatures.map(({ member }) => member).join(', ');
-      const text = `Epoch ${epoch} is certified with confidence "${confidence}"; signers: ${who}`;
-      // Include the whole certificate, so that the audit log entry serves as proof.
-      return {
-        id: 'epoch.certified',
-        level: 'info',
-        text,
-        facts: event.certificate as unknown as EventDescription['facts'],
-      };
-    }
+    case 'certificate':
+      return describeCertificate(event);
     case 'peer':
       return describePeer(event.peer);
     case 'stranger': {
@@ -73,14 +63,16 @@ export function describeEvent(event: DescribableEvent): EventDescription {
       const { code, message } = event.error;
       return { id: 'discovery.failed', level: 'warn', text: `${code}: ${message}`, facts: { code } };
     }
-    case 'node-failed': {
-      const { code, message } = event.error;
-      return { id: 'node.failed', level: 'error', text: `${code}: ${message}`, facts: { code } };
-    }
+    case 'node-failed':
+      return describeFailure(event);
     case 'migration-failed':
       return describeFailedMigration(event);
     case 'state-transfer':
       return event.isFinished ? STATE_FETCHED : STATE_FETCHING;
+    case 'state-damaged':
+      return describeDamage(event);
+    case 'state-repaired':
+      return describeRepair(event);
     case 'log-cut':
       return describeTruncation(event);
     case 'node-restarted':
@@ -120,6 +112,36 @@ function describeEpoch({
 function describeFailedMigration({ to, error }: Extract<NodeEvent, { type: 'migration-failed' }>): EventDescription {
   const text = `The migration to ${to} did not complete. ${error.code}: ${error.message}`;
   return { id: 'migration.failed', level: 'warn', text, facts: { code: error.code, to } };
+}
+
+function describeCertificate({ certificate }: Extract<NodeEvent, { type: 'certificate' }>): EventDescription {
+  const { epoch, confidence, signatures } = certificate;
+  const who = signatures.map(({ member }) => member).join(', ');
+  const text = `Epoch ${epoch} is certified with confidence "${confidence}"; signers: ${who}`;
+  // Include the whole certificate, so that the audit log entry serves as proof.
+  return { id: 'epoch.certified', level: 'info', text, facts: certificate as unknown as EventDescription['facts'] };
+}
+
+function describeFailure({
+  error: { code, message, hint },
+}: Extract<NodeEvent, { type: 'node-failed' }>): EventDescription {
+  const steps = code === codes.storageCorrupt ? ` ${hint}` : '';
+  return { id: 'node.failed', level: 'error', text: `${code}: ${message}${steps}`, facts: { code } };
+}
+
+function describeDamage({
+  finding: { kind, file, problem },
+}: Extract<NodeEvent, { type: 'state-damaged' }>): EventDescription {
+  return { id: 'state.damaged', level: 'error', text: problem, facts: { kind, file } };
+}
+
+function describeRepair({
+  finding: { kind, file },
+  seconds,
+}: Extract<NodeEvent, { type: 'state-repaired' }>): EventDescription {
+  const what =
+    file === null ? 'The state agrees with that of the other members again' : `The damage to ${file} is repaired`;
+  return { id: 'state.repaired', level: 'warn', text: `${what}, after ${seconds} s`, facts: { kind, file, seconds } };
 }
 
 function describeTruncation({ file, offset }: Extract<NodeEvent, { type: 'log-cut' }>): EventDescription {

@@ -105,6 +105,33 @@ export const CLUSTER = {
     answers: { 200: EVENTS },
     errors: [codes.nodeNotReady, codes.rateLimited],
   },
+  checkCluster: {
+    method: 'POST',
+    path: '/v1/cluster/check',
+    tag: 'cluster',
+    summary: 'Have every member verify its files, and compare their states',
+    description: 'Members repair what they find. The response comes when all have read their files.',
+    role: 'admin',
+    action: 'cluster:admin',
+    parameters: {
+      timeoutMs: {
+        in: 'query',
+        description: 'How long the members may take to verify their files. The default is five minutes.',
+        schema: { type: 'integer', minimum: 1, maximum: 3_600_000 },
+        example: 60_000,
+      },
+    },
+    answers: {
+      200: { description: 'The result for each member, whether or not all are sound.', schema: 'ClusterCheck' },
+    },
+    errors: [
+      codes.nodeNotReady,
+      codes.nodeNotRunning,
+      codes.clusterStopped,
+      codes.nodeNotInCluster,
+      codes.storageCorrupt,
+    ],
+  },
   getMigration: {
     method: 'GET',
     path: '/v1/cluster/migration',

@@ -17,6 +17,7 @@ import {
   text,
 } from '../schema.ts';
 import { HEALTH_SCHEMAS } from './health.ts';
+import { INTEGRITY_SCHEMAS } from './integrity.ts';
 
 const LEADER = orNull(
   text('Node ID of the leader; null if the mechanism is leaderless or there is currently no leader.'),
@@ -114,18 +115,25 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       featureVersion: FEATURES.featureVersion,
       availableFeatureVersion: count('The highest feature version that every member is known to support.'),
       state: refOrNull('StateUsage', 'Null if the size of the state is not known.'),
+      integrity: ref('Integrity'),
     },
-    ['health', 'migrationTarget', 'featureVersion', 'availableFeatureVersion', 'state'],
+    ['health', 'migrationTarget', 'featureVersion', 'availableFeatureVersion', 'state', 'integrity'],
   ),
   StateUsage: object('The size and the quota of the replicated state.', {
     bytes: count('The size that counts against the quota.'),
     quotaBytes: count('Writes that would grow the state beyond this size are refused.'),
   }),
   ...HEALTH_SCHEMAS,
-  Fault: object('Why the mechanism is not running.', {
-    code: text('Error code, of the form HS-nnnn.'),
-    message: text('Error message.'),
-  }),
+  ...INTEGRITY_SCHEMAS,
+  Fault: object(
+    'Why the mechanism is not running.',
+    {
+      code: text('Error code, of the form HS-nnnn.'),
+      message: text('Error message.'),
+      hint: text('For damaged data, the steps to take.'),
+    },
+    ['hint'],
+  ),
   CurrentMechanism: object(
     'The mechanism that the cluster runs.',
     {

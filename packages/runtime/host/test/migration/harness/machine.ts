@@ -37,6 +37,11 @@ export class SimulatedDataDirectory {
     this.#simulation = simulation;
   }
 
+  /** The stored blobs, for changes behind the node's back. */
+  get blobs(): BlobStore {
+    return this.#kept.blobs;
+  }
+
   /** Opens the directory for a new incarnation, after the previous one has ended. */
   async open(incarnation: Incarnation): Promise<NodeStorage> {
     for (const disk of this.#open) await disk.close();
@@ -73,7 +78,7 @@ export class SimulatedDataDirectory {
   async #reach(incarnation: Incarnation, what: string, about?: string): Promise<void> {
     await this.#simulation.take('disk');
     incarnation.step(what, about);
-    if (incarnation.isOver) throw new Error('the machine is off');
+    if (incarnation.isOver) throw new HyperSyncError('HS-2021', 'The machine is off.');
     if (incarnation.isFull && what.startsWith('before')) throw new HyperSyncError('HS-2027', 'No space is left.');
   }
 

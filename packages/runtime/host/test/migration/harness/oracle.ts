@@ -8,9 +8,16 @@ export class Oracle {
   readonly #decisions = new Map<string, string>();
   readonly #sealed = new Map<NodeId, number>();
 
+  /** No plugin is slow here, so a node may fail only because it was stopped or removed, or its disk is full. */
+  readonly #allowedFailures = ['HS-2021', 'HS-2027', 'HS-2052'];
+
+  /** Lets nodes also fail because their data is damaged, and while they reload it. */
+  allowDamage(): void {
+    this.#allowedFailures.push('HS-2020', 'HS-2024');
+  }
+
   saw(event: NodeEvent): void {
-    // No plugin is slow here, so a node may fail only because it was stopped or removed, or its disk is full.
-    if (event.type === 'node-failed' && !['HS-2021', 'HS-2027', 'HS-2052'].includes(event.error.code))
+    if (event.type === 'node-failed' && !this.#allowedFailures.includes(event.error.code))
       throw new Error(`${event.node} fails: ${event.error.message}`, { cause: event.error });
     if (event.type === 'sealed') {
       const { position, sign } = event.end;

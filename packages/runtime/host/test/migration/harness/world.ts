@@ -2,6 +2,7 @@ import type { MechanismPlugin, NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import { EventStream } from '../../../src/primitives/event-stream.ts';
 import { ChangeNotifier } from '../../../src/primitives/notifier.ts';
+import type { BlobStore } from '../../../src/checkpoint/blob-store.ts';
 import type { ClusterMember, Epoch } from '../../../src/epoch/epoch.ts';
 import type { Migration, MigrationTarget } from '../../../src/migration/coordinator.ts';
 import { requiredAuthorizers } from '../../../src/migration/compatibility.ts';
@@ -124,6 +125,10 @@ export class World {
   /** Returns the epochs for which a node's data directory holds data. */
   epochsOf(id: NodeId): readonly number[] {
     return [...this.#folders.get(id)!.epochs];
+  }
+
+  blobsOf(id: NodeId): BlobStore {
+    return this.#folders.get(id)!.blobs;
   }
 
   /** Copies a node's log of its current epoch. The returned function puts the copy back. */

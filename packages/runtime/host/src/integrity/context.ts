@@ -1,0 +1,58 @@
+import type { NodeId } from '@hypersync/interface';
+import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { FaultModel } from '../epoch/fault-model.ts';
+import type { EpochManager } from '../lifecycle/epoch-manager.ts';
+import type { Checkpointed } from '../lifecycle/node-state.ts';
+import type { PeerCalls } from '../requests/peer-calls.ts';
+import type { Findings } from './findings.ts';
+
+/** What the parts of this folder share. */
+export interface IntegrityContext {
+  readonly self: NodeId;
+  readonly epochs: () => EpochManager;
+  readonly calls: PeerCalls;
+  readonly findings: Findings;
+  /** Aborted when the node stops. */
+  readonly signal: AbortSignal;
+}
+
+/** Returns the node's member in the current epoch; null if it has none, or no longer takes part. */
+export function currentMember({ epochs }: IntegrityContext): EpochMember | null {
+  const manager = epochs();
+  return manager.isMember && manager.ended === null ? manager.member : null;
+}
+
+/** Returns the checkpoints in which the current epoch keeps its state; null if it uses none. */
+export function currentCheckpoints(context: IntegrityContext): Checkpointed | null {
+  const usesThem = currentMember(context)?.snapshots instanceof CheckpointSnapshots;
+  return usesThem ? context.epochs().state.checkpointed : null;
+}
+
+/** Whether the state in memory is neither waiting for a checkpoint nor about to be loaded again. */
+export function isStateLoaded(context: IntegrityContext): boolean {
+  const { state } = context.epochs();
+  return currentMember(context)?.state.isLoading === false && !state.needsReload && !state.isEntering;
+}
+
+export function faultModelOf({ genesis, descriptor }: EpochMember): FaultModel {
+  return { ...genesis.epoch, faults: descriptor.faults };
+}
+
+export function peersOf({ self, genesis }: EpochMember): NodeId[] {
+  return genesis.epoch.members.map(({ id }) => id).filter((id) => id !== self);
+}
+
+/** Resolves to true after a delay, or to false as soon as the signal is aborted. It does not keep the process alive. */
+export function pause(ms: number, signal: AbortSignal): Promise<boolean> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', done);
+      resolve(!signal.aborted);
+    };
+    const timer = setTimeout(done, ms).unref();
+    if (signal.aborted) done();
+    else signal.addEventListener('abort', done);
+  });
+}

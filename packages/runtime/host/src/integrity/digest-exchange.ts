@@ -1,0 +1,103 @@
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { AbiReader, AbiWriter, type NodeId } from '@hypersync/interface';
+import type { LogPosition } from '@hypersync/network';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { pause, peersOf, type IntegrityContext } from './context.ts';
+import type { StateDigests } from './state-digests.ts';
+
+/** The request is an epoch and a log index. The reply is the digest there, or empty if the member has missed it. */
+const TOPIC = 'state-digest';
+const DIGEST_BYTES = 32;
+
+/** The log's rate is sampled for this long. Each further attempt picks a position this many samples ahead. */
+const SAMPLE_MS = 100;
+const LEADS = [2, 5, 15];
+
+/** A peer's requests may take this share of the time, after a first allowance. */
+const PEER_TIME_SHARE = 0.02;
+const PEER_ALLOWANCE_MS = 1000;
+
+/** The members' digests at one log position. */
+export interface Round extends LogPosition {
+  readonly digests: ReadonlyMap<NodeId, string>;
+  /** Why each of the other members has none. */
+  readonly problems: ReadonlyMap<NodeId, string>;
+}
+
+const MISSED = 'It was not at the same position of the log.';
+
+/**
+ * Collects the digests of all members at one log position, without a log entry. An idle cluster is at the current
+ * position. In a busy one, the position is a little ahead, and each member computes its digest on arriving there.
+ */
+export class DigestExchange {
+  readonly #context: IntegrityContext;
+  readonly #digests: StateDigests;
+  /** For each peer, when the time spent on its requests will have been earned. */
+  readonly #paidAt = new Map<NodeId, number>();
+  readonly #pending = new Map<NodeId, number>();
+
+  constructor(context: IntegrityContext, digests: StateDigests) {
+    this.#context = context;
+    this.#digests = digests;
+    context.calls.serve(TOPIC, (request, from) => this.#answer(request, from));
+  }
+
+  /** Returns the attempt with the most digests. */
+  async collect(member: EpochMember): Promise<Round> {
+    const { signal } = this.#context;
+    let best = await this.#round(member, 0);
+    for (const lead of LEADS) {
+      if (signal.aborted || ![...best.problems.values()].includes(MISSED)) break;
+      const before = member.state.logIndex;
+      await pause(SAMPLE_MS, signal);
+      const round = await this.#round(member, lead * (member.state.logIndex - before));
+      if (round.digests.size >= best.digests.size) best = round;
+    }
+    return best;
+  }
+
+  async #round(member: EpochMember, lead: number): Promise<Round> {
+    const position = { epoch: member.genesis.epoch.number, index: member.state.logIndex + lead };
+    const digests = new Map<NodeId, string>();
+    const problems = new Map<NodeId, string>();
+    const ask = async (id: NodeId): Promise<void> => {
+      try {
+        const digest = id === member.self ? (await this.#digests.at(position))?.hash : await this.#ask(id, position);
+        if (digest === undefined) problems.set(id, MISSED);
+        else digests.set(id, digest);
+      } catch (thrown) {
+        problems.set(id, errorFrom(thrown).message);
+      }
+    };
+    // The requests leave before this node spends time on its own digest.
+    await Promise.all([...peersOf(member), member.self].map(ask));
+    return { ...position, digests, problems };
+  }
+
+  async #ask(peer: NodeId, { epoch, index }: LogPosition): Promise<string | undefined> {
+    const writer = new AbiWriter(32, 32);
+    writer.uint(epoch);
+    writer.uint(index);
+    const reply = await this.#context.calls.call(peer, TOPIC, writer.written());
+    return reply.length === DIGEST_BYTES ? Buffer.from(reply).toString('hex') : undefined;
+  }
+
+  async #answer(request: Uint8Array, from: NodeId): Promise<Uint8Array> {
+    const reader = new AbiReader(request, false);
+    const position = { epoch: reader.uint(), index: reader.uint() };
+    const debtMs = (): number => Math.max(0, (this.#paidAt.get(from) ?? 0) - performance.now());
+    const pending = this.#pending.get(from) ?? 0;
+    if (pending >= LEADS.length || debtMs() * PEER_TIME_SHARE > PEER_ALLOWANCE_MS)
+      throw new HyperSyncError(codes.rateLimited, 'It has been asked for its digest too often.');
+    this.#pending.set(from, pending + 1);
+    try {
+      const digest = await this.#digests.at(position);
+      if (digest === null) return new Uint8Array();
+      this.#paidAt.set(from, performance.now() + debtMs() + digest.costMs / PEER_TIME_SHARE);
+      return Buffer.from(digest.hash, 'hex');
+    } finally {
+      this.#pending.set(from, (this.#pending.get(from) ?? 1) - 1);
+    }
+  }
+}

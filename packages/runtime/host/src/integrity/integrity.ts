@@ -1,0 +1,125 @@
+import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import type { Checkpoint } from '../checkpoint/checkpoint.ts';
+import type { Finding } from '../epoch/finding.ts';
+import type { NodeEvent } from '../epoch/node-event.ts';
+import type { NodeDeps, StateObserver } from '../lifecycle/deps.ts';
+import { ClusterChecker, type ClusterCheck } from './cluster-check.ts';
+import { Comparison } from './comparison.ts';
+import { currentCheckpoints, isStateLoaded, pause, type IntegrityContext } from './context.ts';
+import { DigestExchange } from './digest-exchange.ts';
+import { Findings, type FindingCounts } from './findings.ts';
+import { Repair } from './repair.ts';
+import { Scrubber } from './scrubber.ts';
+import { StateDigests } from './state-digests.ts';
+
+const CHECK_TIMEOUT_MS = 300_000;
+/** The files of earlier checkpoints are deleted when no checkpoint has followed for this long, or twice as long. */
+const RELEASE_MS = 5000;
+
+/** What a node has found and repaired since it started. Times are in ms since the Unix epoch. */
+export interface IntegrityReport {
+  /** The findings that it has not repaired yet. */
+  readonly damage: readonly Finding[];
+  readonly found: FindingCounts;
+  readonly repaired: FindingCounts;
+  /** When a majority last had the same state; null if none has yet. */
+  readonly agreedAt: number | null;
+  /** When the node last finished verifying all its files; null if it has not yet. */
+  readonly scrubbedAt: number | null;
+  readonly scrubbedBytes: number;
+}
+
+export interface IntegrityDeps extends Pick<IntegrityContext, 'epochs' | 'calls'> {
+  readonly node: Pick<NodeDeps, 'self' | 'storage' | 'reporting'>;
+  readonly emit: (event: NodeEvent) => void;
+}
+
+/** Finds and repairs damage to a node's data. Nodes that share a process do no background work for it. */
+export class Integrity {
+  readonly #onReleaseFailed = backgroundErrorHandler('Deleting earlier checkpoints');
+  readonly #node: IntegrityDeps['node'];
+  readonly #stopping = new AbortController();
+  readonly #context: IntegrityContext;
+  readonly #repair: Repair;
+  readonly #scrubber: Scrubber;
+  readonly #comparison: Comparison;
+  readonly #checker: ClusterChecker;
+  #isStarted = false;
+  /** @internal */
+  readonly observer: StateObserver;
+
+  /** @internal */
+  constructor({ node, epochs, calls, emit }: IntegrityDeps) {
+    const { self } = node;
+    const context = { self, epochs, calls, findings: new Findings(self, emit), signal: this.#stopping.signal };
+    const digests = new StateDigests(context);
+    const onDiverged = (problem: string): void => {
+      this.#repair.onDiverged(problem);
+      this.#comparison.compareSoon();
+    };
+    this.#node = node;
+    this.#context = context;
+    this.#repair = new Repair(context);
+    this.#scrubber = new Scrubber(context, node.storage);
+    this.#comparison = new Comparison(context, new DigestExchange(context, digests), onDiverged);
+    this.#checker = new ClusterChecker(context, this.#scrubber, this.#comparison);
+    this.observer = {
+      onDamage: (damage) => this.#repair.onDamage(damage),
+      onGenesisDiffers: () => onDiverged(`Node "${self}" has started the epoch from another state than a majority.`),
+      onEntryApplied: () => digests.onEntryApplied(),
+      onCheckpoint: async (checkpoint) => (this.#isStarted ? this.#comparison.onCheckpoint(checkpoint) : undefined),
+      mayServe: (hash) => this.#comparison.mayServe(hash),
+      onCheckpointsListed: () => this.#comparison.compareCheckpoints(),
+    };
+  }
+
+  get report(): IntegrityReport {
+    const { open, found, repaired } = this.#context.findings;
+    const { finishedAt: scrubbedAt, bytes: scrubbedBytes } = this.#scrubber;
+    const { agreedAt } = this.#comparison;
+    return { damage: open, found: { ...found }, repaired: { ...repaired }, agreedAt, scrubbedAt, scrubbedBytes };
+  }
+
+  /**
+   * Has every member verify its files, and then compares their states. A member repairs what it finds.
+   *
+   * @param options.timeoutMs How long the members may take to verify their files. The default is five minutes.
+   * @throws HS-2020 if this node is not a member.
+   */
+  check({ timeoutMs = CHECK_TIMEOUT_MS }: { readonly timeoutMs?: number } = {}): Promise<ClusterCheck> {
+    const { ended } = this.#context.epochs();
+    return ended === null ? this.#checker.check(timeoutMs) : Promise.reject(ended);
+  }
+
+  /** Returns the size of the files that hold the state, including history, garbage and the index. */
+  diskBytes(): Promise<number> {
+    return this.#node.storage.blobs.diskBytes();
+  }
+
+  /** @internal */
+  start(): void {
+    if (this.#isStarted || this.#node.reporting === undefined) return;
+    this.#isStarted = true;
+    this.#scrubber.start();
+    void this.#comparison.run();
+    void this.#releaseWhenIdle();
+  }
+
+  /** @internal Resolves when nothing here uses the data directory any more. */
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    this.#context.findings.changes.notify();
+    await Promise.all([this.#repair.idle(), this.#scrubber.idle()]);
+  }
+
+  /** Checkpoints delete the files of earlier ones, so without this an idle node would keep its last few. */
+  async #releaseWhenIdle(): Promise<void> {
+    const { signal } = this.#context;
+    let previous: Checkpoint | null = null;
+    while (await pause(RELEASE_MS, signal)) {
+      const log = isStateLoaded(this.#context) ? currentCheckpoints(this.#context)?.log : undefined;
+      if (log !== undefined && log.latest === previous) await log.releaseEarlier().catch(this.#onReleaseFailed);
+      previous = log?.latest ?? null;
+    }
+  }
+}

@@ -1,0 +1,153 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import { unrepairableError, type Damage } from '../checkpoint/damage.ts';
+import type { Finding } from '../epoch/finding.ts';
+import type { Checkpointed } from '../lifecycle/node-state.ts';
+import { Store } from '../store/store.ts';
+import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
+
+/** The wait between attempts doubles from the first value to the second. */
+const FIRST_RETRY_MS = 20;
+const MAX_RETRY_MS = 1000;
+
+const ROOT_FILE = 'state/checkpoint';
+const INDEX_FILE = 'state/index.sqlite';
+
+/**
+ * Repairs the state of a running node.
+ *
+ * - A blob is replaced with a peer's copy while the node goes on serving. Only the reads that need it fail meanwhile.
+ * - For a bad index, or after a command has failed halfway, the mechanism restarts from the latest checkpoint.
+ * - For a diverged state, it restarts without any checkpoint, and so fetches one from its peers.
+ */
+export class Repair {
+  readonly #onFailed = backgroundErrorHandler('Repairing the state');
+  readonly #context: IntegrityContext;
+  #running: Promise<void> | null = null;
+  #retryMs = FIRST_RETRY_MS;
+  #isRootDamaged = false;
+  /** Why the mechanism must stop so that the state is loaded again; null if it need not. */
+  #reloadReason: HyperSyncError | null = null;
+
+  constructor(context: IntegrityContext) {
+    this.#context = context;
+  }
+
+  /** Resolves when the work in progress has noticed that the node is stopping. */
+  async idle(): Promise<void> {
+    await this.#running;
+  }
+
+  onDamage(damage: Damage): void {
+    this.#context.findings.add(findingFor(damage));
+    if (damage.kind === 'root') this.#isRootDamaged = true;
+    const machine = currentCheckpoints(this.#context)?.machine;
+    // An index that is being opened rebuilds itself.
+    if (damage.kind === 'index' && machine instanceof Store && !machine.isLoading) this.#reload(damage.error);
+    this.#wake();
+  }
+
+  /** Stops serving a state that differs from that of a majority. */
+  onDiverged(problem: string): void {
+    const { findings, epochs } = this.#context;
+    findings.add({ kind: 'divergence', file: null, problem });
+    findings.resolve(({ kind }) => kind === 'dispute');
+    if (currentCheckpoints(this.#context) === null) return epochs().halt(divergedError(problem, REPLACE_HINT));
+    epochs().state.discard().catch(this.#onFailed);
+    this.#reloadReason = divergedError(problem, FETCH_HINT);
+    this.#stopMechanism();
+    this.#wake();
+  }
+
+  #reload(reason: HyperSyncError): void {
+    this.#context.epochs().state.invalidate();
+    this.#reloadReason = reason;
+  }
+
+  #stopMechanism(): void {
+    if (!this.#context.epochs().state.needsReload) this.#reloadReason = null;
+    if (this.#reloadReason !== null) currentMember(this.#context)?.driver.fail(this.#reloadReason);
+  }
+
+  #wake(): void {
+    if (this.#running !== null) return;
+    this.#retryMs = FIRST_RETRY_MS;
+    this.#running = this.#run();
+  }
+
+  get #hasWork(): boolean {
+    const { findings } = this.#context;
+    return this.#reloadReason !== null || this.#isRootDamaged || findings.has('segment') || findings.has('index');
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#context;
+    // The read that found the damage is still on the stack.
+    await Promise.resolve();
+    while (this.#hasWork && !signal.aborted) {
+      await this.#attempt().catch((thrown: unknown) => (signal.aborted ? undefined : this.#onFailed(thrown)));
+      if (this.#hasWork) await pause(this.#retryMs, signal);
+      this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS);
+    }
+    this.#running = null;
+  }
+
+  async #attempt(): Promise<void> {
+    const { findings, epochs } = this.#context;
+    this.#stopMechanism();
+    const { checkpointed } = epochs().state;
+    if (checkpointed === null || currentMember(this.#context) === null) return;
+    const { log } = checkpointed;
+    if (this.#isRootDamaged) await this.#repairRoot(checkpointed);
+    // A member that waits for a checkpoint fetches the damaged blobs with it.
+    if (!this.#isFetching) await this.#repairBlobs(checkpointed);
+    const isLoaded = isStateLoaded(this.#context);
+    const isRepaired = ({ kind, file }: Finding): boolean =>
+      kind === 'index' ? isLoaded : kind === 'segment' && !log.damaged.has(file?.slice('state/'.length) ?? '');
+    if (findings.resolve(isRepaired)) epochs().resetRestarts();
+  }
+
+  get #isFetching(): boolean {
+    return currentMember(this.#context)?.state.isLoading === true;
+  }
+
+  async #repairRoot({ log }: Checkpointed): Promise<void> {
+    await log.rewriteRoot();
+    this.#isRootDamaged = false;
+    this.#context.findings.resolve(({ file }) => file === ROOT_FILE);
+  }
+
+  async #repairBlobs({ log, transfer, machine }: Checkpointed): Promise<void> {
+    if (log.damaged.size === 0) return;
+    await log.idle();
+    for (const hash of log.damaged) {
+      const ref = log.inUse.get(hash);
+      if (ref !== undefined && !this.#isFetching) await transfer.repair(ref, this.#context.signal);
+    }
+    if (!isStateLoaded(this.#context)) return;
+    await log.removeUnusedDamage();
+    // An application's own state machine is in memory, and its next checkpoint writes the blob again.
+    const isAlone = currentMember(this.#context)?.genesis.epoch.members.length === 1;
+    const isStoreInUse = machine instanceof Store && currentCheckpoints(this.#context) !== null;
+    if (!isAlone || !isStoreInUse || log.damaged.size === 0) return;
+    this.#reload(unrepairableError([...log.damaged]));
+    this.#stopMechanism();
+  }
+}
+
+function findingFor(damage: Damage): Finding {
+  const problem = damage.error.message;
+  if (damage.kind === 'blob') return { kind: 'segment', file: `state/${damage.hash}`, problem };
+  return damage.kind === 'index'
+    ? { kind: 'index', file: INDEX_FILE, problem }
+    : { kind: 'file', file: ROOT_FILE, problem };
+}
+
+const FETCH_HINT =
+  'The node fetches the state of the majority by itself. If this happens again, check its memory and its disk.';
+const REPLACE_HINT =
+  'Restart the node, which rebuilds its state from its log, and run hypersync check again. If it still differs, replace the member, and check that the state machine is deterministic.';
+
+function divergedError(problem: string, hint: string): HyperSyncError {
+  return new HyperSyncError(codes.storageCorrupt, problem, { hint });
+}

@@ -1,0 +1,61 @@
+import type { LogPosition } from '@hypersync/network';
+import type { Checkpoint } from '../checkpoint/checkpoint.ts';
+
+/** The mechanism cannot compact its log behind a checkpoint that is held back, so their number is bounded. */
+const MAX_HELD = 16;
+/** How long a checkpoint may stay unconfirmed before it calls for a comparison of digests. */
+const CONFIRMATION_MS = 2000;
+
+interface Entry {
+  readonly checkpoint: Checkpoint;
+  readonly release: () => void;
+  /** Infinity once it has been reported as overdue. */
+  overdueAt: number;
+}
+
+/** The checkpoints of this node that no peer is known to share yet, oldest first. */
+export class UnconfirmedCheckpoints {
+  readonly #entries: Entry[] = [];
+  /** The newest checkpoint that was released. */
+  lastReleased: Checkpoint | null = null;
+
+  get size(): number {
+    return this.#entries.length;
+  }
+
+  hasHead(hash: string): boolean {
+    return this.#entries.some(({ checkpoint }) => checkpoint.head.hash === hash);
+  }
+
+  /** Resolves when the checkpoint is released. */
+  add(checkpoint: Checkpoint): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#entries.push({ checkpoint, release: resolve, overdueAt: performance.now() + CONFIRMATION_MS });
+    this.#release(this.size - MAX_HELD);
+    return promise;
+  }
+
+  /** Whether a checkpoint has become overdue since the last call. */
+  takeOverdue(): boolean {
+    const overdue = this.#entries.filter(({ overdueAt }) => overdueAt <= performance.now());
+    for (const entry of overdue) entry.overdueAt = Number.POSITIVE_INFINITY;
+    return overdue.length > 0;
+  }
+
+  releaseUpTo({ epoch, index }: LogPosition): void {
+    const isCovered = ({ checkpoint }: Entry): boolean =>
+      checkpoint.epoch < epoch || (checkpoint.epoch === epoch && checkpoint.index <= index);
+    this.#release(this.#entries.findLastIndex(isCovered) + 1);
+  }
+
+  releaseAll(): void {
+    this.#release(this.size);
+  }
+
+  #release(count: number): void {
+    for (const { checkpoint, release } of this.#entries.splice(0, Math.max(0, count))) {
+      this.lastReleased = checkpoint;
+      release();
+    }
+  }
+}

@@ -1,0 +1,67 @@
+import type { HyperSyncError } from '@hypersync/base';
+import type { Sealed } from '@hypersync/interface';
+import type { Transport } from '@hypersync/network';
+import type { Genesis } from '../epoch/epoch.ts';
+import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
+import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
+import type { EpochManagerEvents, NodeDeps } from './deps.ts';
+import type { EpochReports } from './epoch-reports.ts';
+import type { NodeState } from './node-state.ts';
+import { sendToMembers } from './peers.ts';
+import type { Preloader } from './preload.ts';
+import { exportState } from './state-export.ts';
+
+/** The parts of a node that each of its members works with. */
+export interface MemberSurroundings {
+  readonly deps: NodeDeps;
+  readonly events: Pick<EpochManagerEvents, 'emit' | 'notifier'>;
+  readonly state: NodeState;
+  readonly preloader: Preloader;
+  readonly reports: EpochReports;
+  readonly send: Transport['send'];
+  readonly seed: () => number;
+  /** Returns the node's member in the current epoch, if it has one. */
+  readonly current: () => EpochMember | null;
+  readonly onSealed: (member: EpochMember, end: Sealed) => void;
+  readonly onFailure: (member: EpochMember, error: HyperSyncError) => void;
+}
+
+/** Creates a member with the stored state of an epoch, and loads its mechanism without running it. */
+export async function loadMember(genesis: Genesis, node: MemberSurroundings): Promise<EpochMember> {
+  const { self, plugin, keys, time, record } = node.deps;
+  const { epoch } = genesis;
+  const sender = { self, send: node.send };
+  const { state, ...snapshots } = await node.state.enter(genesis, plugin(epoch.mechanism).descriptor);
+  const member: EpochMember = new EpochMember(self, genesis, state, {
+    ...snapshots,
+    exportState,
+    plugin: plugin(epoch.mechanism),
+    keys: keys(epoch.members),
+    time,
+    seed: node.seed,
+    dedupSince: node.current()?.dedupSince,
+    openRealm: (wanted) => node.preloader.openRealm(wanted),
+    ...(record === undefined ? {} : { record }),
+    openDisk: (number) => node.preloader.openDisk(number),
+    send: (to, bytes, lane) => sendToMembers(sender, epoch, to, bytes, lane),
+    events: eventsOf(() => member, node),
+  });
+  // On failure, close what was opened so far, which would block the next attempt.
+  await cleanUpOnError(member.load(), (error) => member.end(error));
+  return member;
+}
+
+function eventsOf(member: () => EpochMember, node: MemberSurroundings): MemberEvents {
+  const { deps, events, reports, current, onSealed, onFailure } = node;
+  return {
+    decided: (decision, applied) => reports.decision(decision, applied),
+    evidence: (report) => reports.evidence(report),
+    membership: (membership) => events.emit({ type: 'membership', node: deps.self, membership }),
+    sealed: (end) => onSealed(member(), end),
+    status: (status) => {
+      if (member() === current()) reports.status(status);
+    },
+    stepped: () => events.notifier.notify(),
+    failed: (error) => onFailure(member(), error),
+  };
+}

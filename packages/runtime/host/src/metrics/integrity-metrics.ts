@@ -1,0 +1,49 @@
+import { FINDING_KINDS } from '../epoch/finding.ts';
+import type { Node } from '../node/node.ts';
+import { each, single, type Family } from './family.ts';
+
+const secondsOf = (ms: number | null): number | null => (ms === null ? null : ms / 1000);
+
+/** Returns a node's metrics about its files, and about the damage that it has found and repaired. */
+export async function integrityMetrics({ integrity }: Node): Promise<readonly Family[]> {
+  const { found, repaired, agreedAt, scrubbedAt, scrubbedBytes } = integrity.report;
+  return [
+    single(
+      'gauge',
+      'hypersync_state_disk_bytes',
+      'Size of the files that hold the state, including history, garbage and the index.',
+      await integrity.diskBytes(),
+    ),
+    each(
+      ['counter', 'hypersync_state_damage_total', 'Number of damaged files and differences from other members found.'],
+      'kind',
+      FINDING_KINDS,
+      (kind) => [kind, found[kind]],
+    ),
+    each(
+      ['counter', 'hypersync_state_repairs_total', 'Number of findings repaired.'],
+      'kind',
+      FINDING_KINDS,
+      (kind) => [kind, repaired[kind]],
+    ),
+    each(
+      ['gauge', 'hypersync_state_unrepaired', 'Number of findings not repaired yet.'],
+      'kind',
+      FINDING_KINDS,
+      (kind) => [kind, found[kind] - repaired[kind]],
+    ),
+    single(
+      'gauge',
+      'hypersync_state_agreed_timestamp_seconds',
+      'When a majority of the members last had the same state as this node.',
+      secondsOf(agreedAt),
+    ),
+    single(
+      'gauge',
+      'hypersync_scrub_finished_timestamp_seconds',
+      'When this node last finished verifying all its files.',
+      secondsOf(scrubbedAt),
+    ),
+    single('counter', 'hypersync_scrub_read_bytes_total', 'Bytes read to verify the files.', scrubbedBytes),
+  ];
+}
