@@ -152,12 +152,12 @@ export class HostCluster {
 
   /** Returns the status that this host's node reports. */
   report(host: string): Promise<Report> {
-    return this.#ask(host, async (client) => (await client.status()) as unknown as Report);
+    return this.ask(host, async (client) => (await client.status()) as unknown as Report);
   }
 
   /** Sends a migration request to this host only. With failover, it could reach a node that already has the request. */
   async migrate(host: string, target: JsonValue): Promise<void> {
-    await this.#ask(host, (client) => client.admin('migrate', target));
+    await this.ask(host, (client) => client.admin('migrate', target));
   }
 
   /** Polls a host until it reports a leader, since an election may be in progress. */
@@ -182,13 +182,13 @@ export class HostCluster {
   /** Waits until this host answers a read that needs a quorum. Returns the elapsed milliseconds. */
   async back(host: string): Promise<number> {
     const start = performance.now();
-    await this.#ask(host, (client) => client.read('back', { timeoutMs: 60_000 }));
+    await this.ask(host, (client) => client.read('back', { timeoutMs: 60_000 }));
     return performance.now() - start;
   }
 
   /** Writes through this host only and waits for the acknowledgment. */
   async writeAt(host: string): Promise<void> {
-    await this.#ask(host, (client) => client.propose('asked', host, { timeoutMs: 60_000 }));
+    await this.ask(host, (client) => client.propose('asked', host, { timeoutMs: 60_000 }));
   }
 
   async remove(): Promise<void> {
@@ -229,7 +229,8 @@ export class HostCluster {
     throw new Error(`on ${host}, ${program.slice(1).join(' ')} ended with ${done.code}: ${done.stdout}${done.stderr}`);
   }
 
-  async #ask<T>(host: string, question: (client: Client) => Promise<T>): Promise<T> {
+  /** Runs a function with a client that is connected to this host only. */
+  async ask<T>(host: string, question: (client: Client) => Promise<T>): Promise<T> {
     const client = this.#connect(host, [host]);
     try {
       return await question(client);

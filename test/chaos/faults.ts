@@ -1,36 +1,17 @@
 import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Prng } from '@hypersync/consensus-kit';
 import { issueCertificates } from '@hypersync/network';
-import type { Vendor } from '../e2e/harness/vendor.ts';
 import { hasSmallDisk, type HostCluster } from './cluster.ts';
+import type { Blow, Fault } from './fault.ts';
 import { Attacker, type Target } from './hostile.ts';
 import type { Lan } from './lan.ts';
 import { damageLog, tearLog } from './log-end.ts';
 import { missingPrograms } from './programs.ts';
+import { DAMAGED_SEGMENT, STATE_DAMAGE } from './state-damage.ts';
 import { versionsOf } from '../e2e/harness/versions.ts';
 
 const RAFT = versionsOf('raft');
-/** The target of a fault. */
-export interface Blow {
-  readonly cluster: HostCluster;
-  readonly host: string;
-  readonly random: Prng;
-}
-
-export interface Fault {
-  /** The name shown in the report and accepted by `--only`. */
-  readonly name: string;
-  /** Returns why this network cannot inject the fault, or null if it can. */
-  readonly lacks?: (lan: Lan) => string | null;
-  /** Runs once, before any node starts. */
-  readonly prepare?: (cluster: HostCluster, vendor: Vendor) => Promise<void>;
-  /** Selects the hosts that the fault can target. Defaults to all. */
-  readonly hosts?: (all: readonly string[]) => readonly string[];
-  /** Injects the fault. Returns a function that ends it and throws if the host did not behave as expected. */
-  readonly strike: (blow: Blow) => Promise<() => Promise<unknown>>;
-}
 
 const others = ({ cluster, host }: Blow): readonly string[] => cluster.hosts.filter((other) => other !== host);
 
@@ -346,6 +327,7 @@ export const FAULTS: readonly Fault[] = [
   outrun,
   torn,
   damaged,
+  ...STATE_DAMAGE,
   expired,
   hostileMember,
   unauthenticatedFlood,
@@ -353,8 +335,18 @@ export const FAULTS: readonly Fault[] = [
   upgraded,
 ];
 
-/** Process and network faults that take only seconds, for the one-minute test. */
-export const QUICK_FAULTS: readonly Fault[] = [moved, torn, frozen, unplugged, mute, apart, degradedLink, clock];
+/** Process, network and disk faults that take only seconds, for the one-minute test. */
+export const QUICK_FAULTS: readonly Fault[] = [
+  moved,
+  torn,
+  frozen,
+  unplugged,
+  mute,
+  apart,
+  degradedLink,
+  clock,
+  DAMAGED_SEGMENT,
+];
 
 /** Splits faults into those that this network and machine support, and a reason for each of the others. */
 export function sortOut(

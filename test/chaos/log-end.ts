@@ -1,5 +1,6 @@
-import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { overwrite } from './state-files.ts';
 
 /** The last record of a node's log: its file, and where it ends. */
 function lastRecord(data: string): { readonly file: string; readonly end: number } {
@@ -15,12 +16,6 @@ function lastRecord(data: string): { readonly file: string; readonly end: number
     if (end > 512) return { file: join(folder, name), end };
   }
   throw new Error(`${folder} has no record`);
-}
-
-function overwrite(file: string, at: number, bytes: Uint8Array): void {
-  const handle = openSync(file, 'r+');
-  writeSync(handle, bytes, 0, bytes.length, at);
-  closeSync(handle);
 }
 
 /** Simulates a power loss while an unacknowledged record is being appended. */

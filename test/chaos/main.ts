@@ -3,7 +3,8 @@
 import { parseArgs } from 'node:util';
 import { setup } from '../e2e/harness/shared.ts';
 import { Vendor } from '../e2e/harness/vendor.ts';
-import { FAULTS, sortOut, type Fault } from './faults.ts';
+import type { Fault } from './fault.ts';
+import { FAULTS, sortOut } from './faults.ts';
 import { formatReport } from './report.ts';
 import { BUSY } from './load.ts';
 import { openLan } from './open-lan.ts';

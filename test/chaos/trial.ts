@@ -2,7 +2,7 @@ import type { Client } from '@hypersync/client';
 import { Prng } from '@hypersync/consensus-kit';
 import type { Vendor } from '../e2e/harness/vendor.ts';
 import { HostCluster } from './cluster.ts';
-import type { Fault } from './faults.ts';
+import type { Fault } from './fault.ts';
 import { checkHistory, assertStoreHistory } from './check-history.ts';
 import type { Lan } from './lan.ts';
 import { Load, type Pace } from './load.ts';
@@ -13,11 +13,15 @@ const HOSTS = ['a', 'b', 'c', 'd'];
 const FEW = 20;
 /** Timeout for those writes, long enough for every client to fail over. */
 const PATIENCE_MS = 60_000;
+/** How much of the target's log a failure message includes. */
+const LOG_CHARACTERS = 4000;
 
 /** The measured effect of one fault. */
 export interface Round {
   readonly fault: string;
   readonly host: string;
+  /** What exactly the fault did, in parentheses; empty if its name says it all. */
+  readonly detail: string;
   /** The longest time without an acknowledged write, milliseconds. */
   readonly gap: number;
   /** From the end of the fault until the host itself answered again, milliseconds. */
@@ -74,7 +78,7 @@ export class Trial {
         if (rounds.length >= faults.length && performance.now() >= until) break;
         const round = await this.#round(fault, rounds.length + 1);
         tell(
-          `${rounds.length + 1}. ${round.host} ${fault.name}: ${Math.round(round.gap)} ms, ${Math.round(round.back)} ms`,
+          `${rounds.length + 1}. ${round.host} ${fault.name}${round.detail}: ${Math.round(round.gap)} ms, ${Math.round(round.back)} ms`,
         );
         rounds.push(round);
       }
@@ -101,9 +105,11 @@ export class Trial {
     await load.progress(FEW, PATIENCE_MS);
     const storeLoad = await this.#startStoreLoad(`${number}`);
     const host = await this.#victim(fault, number <= this.#plan.faults.length);
+    let detail = '';
+    const note = (text: string): void => void (detail = ` (${text})`);
     try {
       const start = performance.now();
-      const heal = await fault.strike({ cluster, host, random });
+      const heal = await fault.strike({ cluster, host, random, note });
       await load.progress(random.between(FEW, this.#plan.mostWrites), PATIENCE_MS);
       const healed = performance.now();
       await heal();
@@ -119,9 +125,11 @@ export class Trial {
       const changes = watches.reduce((sum, watch) => sum + watch.changes.length, 0);
       const store = { transactions: transactions.length, changes, leases: leases.length, locks: holds.length };
       const unknown = load.lines.filter(({ info }) => info === true).length;
-      return { fault: fault.name, host, gap, back, operations: load.lines.length, unknown, store };
+      return { fault: fault.name, host, detail, gap, back, operations: load.lines.length, unknown, store };
     } catch (cause) {
-      throw new Error(`round ${number}, ${host} ${fault.name}: ${(cause as Error).message}`, { cause });
+      const log = cluster.outputOf(host).slice(-LOG_CHARACTERS);
+      const round = `round ${number} of seed ${this.#plan.seed}, ${host} ${fault.name}${detail}`;
+      throw new Error(`${round}: ${(cause as Error).message}\nThe log of ${host} ends with:\n${log}`, { cause });
     }
   }
 
