@@ -165,7 +165,7 @@ export class CheckpointLog {
     this.#damaged.add(hash);
   }
 
-  /** Returns a blob's content from the file that reads use. Reports it as damaged, and returns null, if that is wrong. */
+  /** Returns a blob's content as reads see it. If that is wrong, reports the damage and returns null. */
   verify(ref: BlobRef): Uint8Array | null {
     try {
       return readVerified(this.blobs, ref);
@@ -213,8 +213,8 @@ export class CheckpointLog {
   }
 
   /**
-   * Discards all checkpoints, durably. Every head goes, so that no descriptor leads back to them. The other blobs of the
-   * latest stay, because most of them also belong to the state that will be fetched.
+   * Discards all checkpoints, durably. Every head goes, so that no descriptor leads back to them. The other blobs of
+   * the latest stay, because most of them also belong to the state that will be fetched.
    */
   discard(): Promise<void> {
     return this.#enqueue(async () => {

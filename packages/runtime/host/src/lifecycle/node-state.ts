@@ -79,7 +79,7 @@ export class NodeState {
     return this.#isEntering;
   }
 
-  /** Takes the state out of use until the next `enter`. The caller must stop the member that applies decisions to it. */
+  /** Takes the state out of use until the next `enter`. The caller must stop the member that uses it. */
   invalidate(): void {
     this.#isInvalid = true;
     const machine = this.#checkpointed?.machine;

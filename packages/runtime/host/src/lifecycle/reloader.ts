@@ -13,7 +13,7 @@ export interface ReloaderDeps {
   readonly load: (genesis: Genesis) => Promise<EpochMember>;
 }
 
-/** Replaces a member whose state cannot be used with one that starts from the disk, as a restart of the process would. */
+/** Replaces a member whose state cannot be used with one that starts from the disk, as after a restart. */
 export class Reloader {
   readonly #deps: ReloaderDeps;
   /** The majority's genesis of the current epoch, until a member has started from it. */
