@@ -184,8 +184,8 @@ export const HOST_ERRORS = {
   'HS-2024': {
     title: 'Node storage is corrupt',
     cause:
-      'Data that the node had written to its write-ahead log and acknowledged was changed or removed, by a failing disk or by hand.',
-    hint: `Do not repair or empty the data directory: a node that has lost acknowledged state endangers the cluster. Check the disk, ${REPLACE_NODE}.`,
+      'A file of the node was changed or removed, by a failing disk or by hand, or its state differs from that of the other members. The node repairs its state by itself, but never its write-ahead log.',
+    hint: `Run hypersync status to see whether the node is repairing the damage. If not, do not repair or empty the data directory: a node that has lost acknowledged state endangers the cluster. Check the disk, ${REPLACE_NODE}.`,
     exit: 65,
     http: 500,
   },

@@ -13,7 +13,7 @@ export type FindingKind = (typeof FINDING_KINDS)[number];
 
 export interface Finding {
   readonly kind: FindingKind;
-  /** The path within the data directory; null for a difference between members. */
+  /** The path of the file; null for a difference between members. */
   readonly file: string | null;
   readonly problem: string;
 }

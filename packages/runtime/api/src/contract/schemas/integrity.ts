@@ -17,7 +17,7 @@ export const INTEGRITY_SCHEMAS: Readonly<Record<string, Schema>> = {
       FINDING_KINDS,
       'A `divergence` is a difference from a majority, and a `dispute` one without a majority.',
     ),
-    file: orNull(text('The path within the data directory; null for a difference between members.')),
+    file: orNull(text('The path of the file; null for a difference between members.')),
     problem: text('What is wrong, as a sentence.'),
   }),
   ClusterCheck: object('The result of checking all members.', {
