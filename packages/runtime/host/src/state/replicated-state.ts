@@ -76,6 +76,8 @@ export class ReplicatedState {
 
   /** Starts a new epoch, whose decisions are indexed from 1 again. The state is kept. */
   enter(epoch: number, isPacking = false, featureVersion = isPacking ? 2 : 1): void {
+    if (featureVersion >= 3 && this.#featureVersion < 3)
+      this.#dedup = DedupTable.read(new AbiReader(this.encodeDedupTable(), true), undefined, featureVersion);
     this.#featureVersion = featureVersion;
     this.#epoch = epoch;
     this.#isPacking = isPacking;
@@ -241,7 +243,7 @@ export class ReplicatedState {
    */
   restore(index: number, snapshot: Uint8Array): void {
     const reader = new AbiReader(snapshot, true);
-    const dedup = DedupTable.read(reader);
+    const dedup = DedupTable.read(reader, undefined, this.#featureVersion);
     const state = reader.bytes();
     const applied = readNumbering(reader, index, dedup);
     this.machine.restore(state);
