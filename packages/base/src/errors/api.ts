@@ -69,7 +69,8 @@ export const API_ERRORS = {
   },
   'HS-2310': {
     title: 'Idempotency-Key was reused',
-    cause: 'The key, or the session and sequence number, was already used for a different request. It identifies one request and its retries.',
+    cause:
+      'The key, or the session and sequence number, was already used for a different request. It identifies one request and its retries.',
     hint: 'Use a new key, such as a random UUID, for each new request.',
     exit: 64,
     http: 422,

@@ -53,8 +53,8 @@ export class Repair {
     findings.add({ kind: 'divergence', file: null, problem });
     findings.resolve(({ kind }) => kind === 'dispute');
     if (currentCheckpoints(this.#context) === null) return epochs().halt(divergedError(problem, REPLACE_HINT));
-    epochs().state.discard().catch(this.#onFailed);
     this.#reloadReason = divergedError(problem, FETCH_HINT);
+    epochs().state.discard(this.#reloadReason).catch(this.#onFailed);
     this.#stopMechanism();
     this.#wake();
   }

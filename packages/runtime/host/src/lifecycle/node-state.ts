@@ -80,15 +80,18 @@ export class NodeState {
   }
 
   /** Takes the state out of use until the next `enter`. The caller must stop the member that uses it. */
-  invalidate(): void {
+  invalidate(reason?: HyperSyncError): void {
     this.#isInvalid = true;
     const machine = this.#checkpointed?.machine;
-    if (machine instanceof Store) machine.suspend();
+    if (machine instanceof Store) machine.suspend(reason);
   }
 
-  /** Like `invalidate`, but the checkpoints are wrong too. No peer gets them any more. */
-  async discard(): Promise<void> {
-    this.invalidate();
+  /**
+   * Like `invalidate`, but the checkpoints are wrong too, and no peer gets them any more. Watches end with the
+   * `reason`, because the revisions that they have reached may be wrong.
+   */
+  async discard(reason?: HyperSyncError): Promise<void> {
+    this.invalidate(reason);
     this.#isDiverged = true;
     await this.#checkpointed?.log.discard();
     this.#isDiverged = false;
@@ -103,7 +106,10 @@ export class NodeState {
     const { loading, observer } = this.#events;
     const applied = (): void => observer?.onEntryApplied();
     if (this.#isDiverged) await this.discard();
-    if (this.needsReload) this.#final = null;
+    if (this.needsReload) {
+      this.invalidate();
+      this.#final = null;
+    }
     if (!this.#usesCheckpoints(epoch, descriptor)) {
       this.#isInvalid = false;
       const state = inlineStateAt(genesis, this.#deps.machine);

@@ -163,9 +163,9 @@ export class Store extends BuiltInMachine implements Persistence {
     };
   }
 
-  /** Refuses all use until the state has been replaced. Watches wait meanwhile. */
-  suspend(): void {
-    this.#unusable = new HyperSyncError(codes.nodeNotRunning, 'The node is loading its state.');
+  /** Refuses all use until the state has been replaced. Watches wait meanwhile, or end with a given `reason`. */
+  suspend(reason = new HyperSyncError(codes.nodeNotRunning, 'The node is loading its state.')): void {
+    this.#unusable = reason;
     this.#becomeIdle();
   }
 

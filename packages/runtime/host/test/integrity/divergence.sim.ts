@@ -121,6 +121,15 @@ it('a member that differs does not return to its state when it restarts during t
     expect(findings).toEqual(['d found divergence']);
   }));
 
+it('a member that differs ends its watches, so that their clients resume elsewhere', () =>
+  inWorld(checkedCluster('raft'), async (world) => {
+    await new Writer(world).write('a', 8);
+    const watch = world.node('d').store.watch({ key: bytes('other') });
+    await watch.next();
+    await diverge(world, 'd');
+    await expect(watch.next()).rejects.toMatchObject({ code: 'HS-2024' });
+  }));
+
 it('a Byzantine member cannot get an honest one stopped, even while another is down', () =>
   inWorld(checkedCluster('pbft'), async (world) => {
     const [writer, findings] = [new Writer(world), recordFindings(world)];
