@@ -9,7 +9,7 @@ export type { OperationResult } from './dedup/session.ts';
 
 /** Returned by `indexOf` for an operation that the table would take for a new one, although it was decided. */
 export const EVICTED_EARLY = -1;
-/** Returned by `indexOf` unless the latest decision had a session. A mechanism need not pass sessions on. */
+/** Returned by `indexOf` unless the decisions come with sessions. A mechanism need not pass sessions on. */
 export const UNTRACKED = -2;
 
 /**
@@ -21,6 +21,8 @@ export class DedupTable {
   readonly #sessions = new SessionList();
   readonly #retention: Retention;
   #isTracking = false;
+  /** Whether a decision has come without its session. The writes of packed entries have theirs regardless. */
+  #hasUntracked = false;
   /**
    * The latest time of use of any evicted session. Sessions restored from a snapshot have no known time and do not
    * advance it. It is always finite, so the table vouches for an infinitely old operation only if it holds it.
@@ -54,7 +56,7 @@ export class DedupTable {
     const at = known?.placeOf(sequence) ?? -1;
     if (at >= 0) return known!.indexes[at]!;
     if (this.#retention.wasEvictedEarly(session, sequence)) return EVICTED_EARLY;
-    return this.#isTracking ? 0 : UNTRACKED;
+    return this.#isTracking && !this.#hasUntracked ? 0 : UNTRACKED;
   }
 
   /** Sets the index of an operation's decision, if the table has the operation. */
@@ -66,7 +68,8 @@ export class DedupTable {
 
   /** Stores the result of a new operation. Session 0 means no session and is ignored. */
   record(session: number, sequence: number, answer: OperationResult, now = Number.NEGATIVE_INFINITY): void {
-    this.#isTracking = session !== 0;
+    this.#isTracking = true;
+    this.#hasUntracked ||= session === 0;
     if (session !== 0) this.#retention.record(session, sequence, answer, now);
   }
 

@@ -4,6 +4,7 @@ import { EventStream } from '../../src/primitives/event-stream.ts';
 import { SessionPool } from '@hypersync/network';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
 import { encodeWrite } from '@hypersync/network';
+import { DedupTable, UNTRACKED } from '../../src/state/dedup-table.ts';
 import { CHANGED, KeyValue, UNCHANGED } from '../../src/state/key-value.ts';
 import { ReplicatedState } from '../../src/state/replicated-state.ts';
 import { fixtureHost, SEQUENCER } from '../fixture-host.ts';
@@ -256,4 +257,11 @@ it('a command at which the state machine throws does not count as applied', () =
   expect(() => state.apply(1, decision)).toThrow('no');
   expect(state.applied).toBe(0);
   expect(() => state.apply(2, decision)).toThrow('expected decision 1 but got 2');
+});
+
+it('does not call a result lost if the mechanism delivers only the sessions of packed entries', () => {
+  const table = new DedupTable(undefined, 3);
+  table.record(0, 0, null);
+  table.record(7, 1, null);
+  expect(table.indexOf(8, 1)).toBe(UNTRACKED);
 });
