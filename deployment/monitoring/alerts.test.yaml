@@ -195,7 +195,7 @@ tests:
       # A node that finds damage while it starts never reports a zero.
       - { series: 'hypersync_state_damage_total{job="hypersync",instance="n1",kind="index"}', values: "1x70" }
       - { series: 'hypersync_state_damage_total{job="hypersync",instance="n2",kind="segment"}', values: "0x64 1x5" }
-      - { series: 'hypersync_state_damage_total{job="hypersync",instance="sound",kind="index"}', values: "0x70" }
+      - { series: 'hypersync_state_damage_total{job="hypersync",instance="near",kind="index"}', values: "0x70" }
     alert_rule_test:
       - eval_time: 1m
         alertname: HyperSyncDamageFound
@@ -204,6 +204,7 @@ tests:
             exp_annotations:
               summary: "n1 has found damaged or diverged data in the last hour"
               description: "The state.damaged and state.repaired events say what it found and whether it is repaired. Check the disk and the memory of the machine."
+      - { eval_time: 64m, alertname: HyperSyncDamageFound, exp_alerts: [] }
       - eval_time: 66m
         alertname: HyperSyncDamageFound
         exp_alerts:
@@ -216,7 +217,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'hypersync_state_unrepaired{job="hypersync",instance="n1",kind="segment"}', values: "1x5" }
-      - { series: 'hypersync_state_unrepaired{job="hypersync",instance="healed",kind="segment"}', values: "1 0x4" }
+      - { series: 'hypersync_state_unrepaired{job="hypersync",instance="near",kind="segment"}', values: "1 0x4" }
     alert_rule_test:
       - { eval_time: 4m, alertname: HyperSyncDamageNotRepaired, exp_alerts: [] }
       - eval_time: 5m

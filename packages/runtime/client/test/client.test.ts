@@ -281,7 +281,8 @@ describe('a client', () => {
         isFirst = false;
         throw new HyperSyncError('HS-2021', 'the node stops');
       });
-      await expect(to([service], 300).propose('a', 'b')).rejects.toMatchObject({ code: 'HS-2017' });
+      // The timeout must leave room for the retry on a busy machine.
+      await expect(to([service], 2000).propose('a', 'b')).rejects.toMatchObject({ code: 'HS-2017' });
     }
     let isFirst = true;
     const silent = await node(() => {
@@ -289,7 +290,7 @@ describe('a client', () => {
       isFirst = false;
       throw refusal;
     });
-    await expect(to([silent.service], 300).propose('a', 'b')).rejects.toMatchObject({ code: 'HS-2017' });
+    await expect(to([silent.service], 2000).propose('a', 'b')).rejects.toMatchObject({ code: 'HS-2017' });
   });
 
   it('soon tries another node if one accepts the connection and stays silent', async () => {

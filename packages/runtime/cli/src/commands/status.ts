@@ -298,6 +298,10 @@ function stateLines({ state, featureVersion, availableFeatureVersion }: Running,
 
 function damageLines({ damage, repairs }: Running, style: Style): readonly string[] {
   const lines = damage.map(({ problem }) => style.red(`Not repaired yet: ${plain(problem)}`));
+  if (damage.some(({ kind }) => kind === 'segment'))
+    lines.push(
+      'If no member has a good copy of the file, put one back from a copy of a data directory, or restore a backup.',
+    );
   if (repairs === 0) return lines;
   const times = repairs === 1 ? 'once' : `${repairs} times`;
   return [...lines, style.yellow(`The node has repaired its data ${times} since it started. Check its disk.`)];

@@ -39,6 +39,9 @@ async function start(context: Context, remote: Remote, partial: string): Promise
     if (reader.head?.revision === undefined || UNRESUMABLE.has(errorFrom(thrown).code))
       await rm(partial, { force: true }).catch(() => {});
     else context.report.note(`${partial} is kept. Run the same command within an hour to continue it.`);
+    // The status line has been sent by then, so a node can report its own error only by breaking off.
+    if (reader.head !== null && errorFrom(thrown).code === codes.connectionLost)
+      context.report.note('A node also breaks a backup off when it finds damaged data; hypersync status shows that.');
     throw thrown;
   }
 }

@@ -146,6 +146,12 @@ export class CheckpointLog {
     return decodeHead(this.#head.bytes);
   }
 
+  /** Returns the hashes of the blobs of a checkpoint that are known to be absent. */
+  lackingOf(checkpoint: Checkpoint): string[] {
+    const refs = this.has(checkpoint.head) ? this.headOf(checkpoint).blobs : [checkpoint.head];
+    return refs.filter((ref) => !this.has(ref)).map(({ hash }) => hash);
+  }
+
   has({ hash }: Pick<BlobRef, 'hash'>): boolean {
     return this.#lastUse.has(hash) && !this.#damaged.has(hash);
   }

@@ -1,5 +1,4 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { corruptionError } from '../storage/storage-error.ts';
 
 /** A part of the stored state that failed its check. */
 export type Damage =
@@ -12,25 +11,32 @@ export interface DamageListener {
 }
 
 const HINT =
-  'The node repairs the file by itself, and `hypersync status` shows the progress. Ask another member meanwhile.';
+  'Ask another member, or try again. The node repairs the file if a peer has it; hypersync status shows the progress or the steps to take.';
+
+/** @param offset Where the damage was noticed; 0 if that is not known. */
+function corruptFile(file: string, offset: number, what: string): HyperSyncError {
+  const where = offset === 0 ? '' : ` near byte ${offset}`;
+  const message = `The file ${file} in the data directory is corrupt${where}: ${what}.`;
+  return new HyperSyncError(codes.storageCorrupt, message, { details: { file, offset }, hint: HINT });
+}
 
 /** Reports a missing or corrupt blob, and returns the error to throw. */
 export function damagedBlob(listener: DamageListener, hash: string, offset: number, what: string): HyperSyncError {
-  const error = corruptionError(`The file state/${hash} in the data directory`, offset, what, HINT);
+  const error = corruptFile(`state/${hash}`, offset, what);
   listener.onDamage({ kind: 'blob', hash, error });
   return error;
 }
 
 /** Reports a key index that cannot be trusted, and returns the error to throw. */
 export function damagedIndex(listener: DamageListener, what: string): HyperSyncError {
-  const error = corruptionError('The file state/index.sqlite in the data directory', 0, what, HINT);
+  const error = corruptFile('state/index.sqlite', 0, what);
   listener.onDamage({ kind: 'index', error });
   return error;
 }
 
 /** Reports that the file which names the latest checkpoint is not as it was written. */
 export function damagedRoot(listener: DamageListener, what: string): void {
-  const error = corruptionError('The file state/checkpoint in the data directory', 0, what, HINT);
+  const error = corruptFile('state/checkpoint', 0, what);
   listener.onDamage({ kind: 'root', error });
 }
 
@@ -42,7 +48,7 @@ export function unrepairableError(hashes: readonly string[]): HyperSyncError {
   const message = `${what} in the data directory is missing or corrupt${more}. No other member can provide it.`;
   return new HyperSyncError(codes.storageCorrupt, message, {
     details: { files: hashes.map((hash) => `state/${hash}`) },
-    hint: 'If a copy of the data directory has a file of that name, put it back; the name is the SHA-256 of the right content. Otherwise stop the node, move its data directory aside, start it empty, and run hypersync snapshot restore with your latest backup.',
+    hint: 'If a copy of the data directory has a file of that name, put it back; the name is the SHA-256 of the right content. Otherwise stop the node, move its data directory aside, start it empty, and run hypersync snapshot restore with your latest backup. Revisions and fencing tokens then continue from those of the backup.',
   });
 }
 

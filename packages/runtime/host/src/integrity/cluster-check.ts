@@ -18,6 +18,7 @@ const COMPARE_TOPIC = 'compare-state';
 const POLL_MS = 3000;
 /** How long a verification waits for the repair of what it has found. */
 const REPAIR_MS = 10_000;
+const READY_POLL_MS = 50;
 const MAX_LISTED = 32;
 const MAX_TEXT_LENGTH = 1000;
 
@@ -144,8 +145,17 @@ export class ClusterChecker {
     await this.#scrubber.verify();
     const unrepaired = (): Finding[] => findings.open.filter(({ kind }) => kind !== 'dispute');
     await findings.changes.until(() => unrepaired().length === 0 || signal.aborted, REPAIR_MS);
+    // A rebuilt index is reported before the mechanism has restarted and applied the log again.
+    if (totalOf(findings.repaired) > before && unrepaired().length === 0) await this.#untilCaughtUp();
     const problem = epochs().ended?.message ?? null;
     return { damage: unrepaired().slice(0, MAX_LISTED), repaired: totalOf(findings.repaired) - before, problem };
+  }
+
+  async #untilCaughtUp(): Promise<void> {
+    const { epochs, signal } = this.#context;
+    const isWaiting = (): boolean => currentMember(this.#context) !== null && !epochs().health.judge().ready;
+    for (let waitedMs = 0; waitedMs < REPAIR_MS && isWaiting(); waitedMs += READY_POLL_MS)
+      if (!(await pause(READY_POLL_MS, signal))) return;
   }
 
   async #compareFor(asker: NodeId): Promise<void> {

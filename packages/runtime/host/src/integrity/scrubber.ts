@@ -134,7 +134,7 @@ export class Scrubber {
     const { findings } = this.#context;
     const unrepaired = new Set<string>();
     yield* this.#storage.scrub(({ file, problem, isRepaired }) => {
-      findings.add({ kind: 'file', file, problem: problem.endsWith('.') ? problem : `${problem}.` });
+      findings.add({ kind: 'file', file, problem: `The file ${file} is damaged: ${problem}.` });
       if (isRepaired) findings.resolve((finding) => finding.file === file);
       else unrepaired.add(file);
     });

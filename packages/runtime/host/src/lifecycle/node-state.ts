@@ -130,7 +130,8 @@ export class NodeState {
     const onUnavailable = (checkpoint: Checkpoint): void => {
       // The only member of an epoch may still be waiting for the state of the members that it has replaced.
       const isOwn = checkpoint.epoch === epoch.number || log.damaged.size > 0;
-      if (epoch.members.length === 1 && isOwn) throw unrepairableError([...log.damaged]);
+      if (epoch.members.length === 1 && isOwn)
+        throw unrepairableError(log.damaged.size > 0 ? [...log.damaged] : log.lackingOf(checkpoint));
     };
     const fetch = (wanted: Checkpoint, signal: AbortSignal): Promise<Checkpoint> =>
       transfer.fetch(wanted, { ...epoch, faults: descriptor.faults, onUnavailable }, signal);

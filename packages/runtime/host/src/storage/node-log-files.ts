@@ -59,7 +59,8 @@ export const nodeLogFiles: LogFiles = {
     const named = await fs.promises.stat(path).catch((thrown: NodeJS.ErrnoException) => {
       if (thrown.code !== 'ENOENT') throw thrown;
     });
-    return named?.size === size && file instanceof NodeLogFile && named.ino === file.inode;
+    // A caller may have wrapped the file, and then only its size can be compared.
+    return named?.size === size && (!(file instanceof NodeLogFile) || named.ino === file.inode);
   },
 
   rename: (from, to) => fs.promises.rename(from, to),

@@ -152,7 +152,7 @@ it('at feature version 2, a member refuses the retry of a write that large resul
   await node.propose({ key: 'owner', value: 'later' });
   // The decisions below stand in for transactions with long replies, and pass through the table like them.
   const { machine } = node.member.state;
-  const decide = vi.spyOn(machine as Store, 'decide').mockReturnValue(new Uint8Array(5 * 2 ** 20));
+  const decide = vi.spyOn(machine as Store, 'begin').mockReturnValue(new Uint8Array(5 * 2 ** 20));
   for (const id of [2, 3]) await node.propose('large', { session: { id, sequence: 1 } });
   decide.mockRestore();
   await expect(write()).rejects.toMatchObject({ code: 'HS-2058', message: expect.stringContaining('result is gone') });
