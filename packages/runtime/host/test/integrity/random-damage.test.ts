@@ -1,0 +1,125 @@
+import { Prng } from '@hypersync/consensus-kit';
+import { expect, it } from 'vitest';
+import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
+import { mechanismsAt, type Installed } from '../migration/harness/mechanisms.ts';
+import { SEED } from '../migration/simulation.ts';
+import { FILE_DAMAGES } from '../store/file-damage.ts';
+import { DamageTrial, type Outcome, type Plan, type Result } from './damage-trial.ts';
+import { FILE_KINDS } from './data-files.ts';
+import { DiskCluster } from './disk-cluster.ts';
+
+const DAMAGES = Object.keys(FILE_DAMAGES);
+const REPAIRS = ['segment', 'index', 'file'];
+/** A new cluster starts after this many damages, because the segments of a write-ahead log keep growing. */
+const DAMAGES_PER_CLUSTER = 50;
+const TIMEOUT_MS = IS_LONG ? 3_600_000 : 600_000;
+
+/** A run mostly waits for timers and the disk, so the long test has several at a time. */
+const SAMPLES = [
+  {
+    mechanism: 'raft',
+    size: 3,
+    runs: IS_LONG ? 6 : 1,
+    damages: IS_LONG ? 150 : (IS_STRICT ? 2 : 1) * FILE_KINDS.length,
+  },
+  { mechanism: 'pbft', size: 4, runs: IS_LONG ? 3 : 1, damages: IS_LONG ? 50 : FILE_KINDS.length },
+].slice(0, IS_STRICT ? 2 : 1);
+
+type Sample = (typeof SAMPLES)[number];
+type Applied = Plan & Result;
+
+/** Returns the items in random order, those that occur least often in `drawn` first. */
+function rarestFirst<T>(random: Prng, items: readonly T[], drawn: readonly T[]): T[] {
+  const occurrences = (item: T): number => drawn.filter((other) => other === item).length;
+  return random.shuffle([...items]).sort((a, b) => occurrences(a) - occurrences(b));
+}
+
+/** Applies a damage to the rarest kind of file that exists, so that even a short run covers every kind. */
+async function applyNext(trial: DamageTrial, random: Prng, applied: readonly Applied[]): Promise<Applied> {
+  const kinds = applied.map(({ kind }) => kind);
+  const damages = applied.map(({ damage }) => damage);
+  for (const kind of rarestFirst(random, FILE_KINDS, kinds)) {
+    const last = applied.findLast((earlier) => earlier.kind === kind);
+    // A log gets its first image when a running member repairs it.
+    const startsStopped = kind !== 'log segment' && random.chance(1, 2);
+    const isStopped = last === undefined ? startsStopped : !last.isStopped;
+    const isCovered = DAMAGES.every((damage) => damages.includes(damage));
+    const plan = { kind, isStopped, damages: rarestFirst(random, DAMAGES, isCovered ? [] : damages) };
+    const result = await trial.run(plan);
+    if (result !== null) return { ...plan, ...result };
+  }
+  throw new Error('no file can be damaged');
+}
+
+function tabulate(applied: readonly Applied[]): string {
+  const outcomes: readonly Outcome[] = ['repaired', 'harmless', 'refused'];
+  const rows = FILE_KINDS.map((kind) => {
+    const countsFor = (isStopped: boolean): string => {
+      const matching = applied.filter((one) => one.kind === kind && one.isStopped === isStopped);
+      return outcomes.map((outcome) => matching.filter((one) => one.outcome === outcome).length).join('/');
+    };
+    return `${kind.padEnd(18)}${countsFor(false).padEnd(10)}${countsFor(true)}`;
+  });
+  return [`${''.padEnd(18)}running   stopped (${outcomes.join('/')})`, ...rows].join('\n');
+}
+
+interface Totals {
+  readonly applied: Applied[];
+  /** The kinds of finding that were repaired. */
+  readonly repaired: Set<string>;
+  answers: number;
+  errors: number;
+}
+
+/**
+ * Applies the damages of one run. Timing decides which files exist and which damage needs a repair, so it goes on until
+ * it has seen every kind of file, damage and repair.
+ */
+async function run(installed: Installed, sample: Sample, stream: number, totals: Totals): Promise<void> {
+  const random = new Prng(SEED, 100 * sample.size + stream);
+  const applied: Applied[] = [];
+  const isComplete = (): boolean =>
+    FILE_KINDS.every((kind) => applied.some((one) => one.kind === kind)) &&
+    DAMAGES.every((damage) => applied.some((one) => one.damage === damage)) &&
+    REPAIRS.every((kind) => totals.repaired.has(kind));
+  const goesOn = (): boolean => applied.length < sample.damages + (isComplete() ? 0 : 4 * DAMAGES_PER_CLUSTER);
+  while (goesOn()) {
+    await using cluster = new DiskCluster(installed, sample.mechanism, sample.size);
+    const trial = new DamageTrial(cluster, random);
+    try {
+      await trial.start();
+      for (let i = 0; i < DAMAGES_PER_CLUSTER && goesOn(); i++) {
+        applied.push(await applyNext(trial, random, applied));
+        for (const { kind } of trial.repairs) totals.repaired.add(kind);
+      }
+      await trial.finish();
+    } catch (cause) {
+      const place = `Seed ${SEED}, run ${stream}, damage ${applied.length + 1}`;
+      throw new Error(`${place}: ${trial.history.slice(0, 20).join('\n')}`, { cause });
+    }
+    for (const { answers, errors } of trial.clients) {
+      totals.answers += answers;
+      totals.errors += errors;
+    }
+  }
+  totals.applied.push(...applied);
+}
+
+it.for(SAMPLES)(
+  'random damage to the files of $mechanism members causes no wrong answer and no lost write, and they heal',
+  { timeout: TIMEOUT_MS },
+  async (sample) => {
+    const installed = await mechanismsAt([sample.mechanism], true);
+    const totals: Totals = { applied: [], repaired: new Set(), answers: 0, errors: 0 };
+    const runs = Array.from({ length: sample.runs }, (_, stream) => run(installed, sample, stream, totals));
+    const failures = (await Promise.allSettled(runs)).filter((result) => result.status === 'rejected');
+    if (failures[0] !== undefined) throw failures[0].reason;
+
+    const { applied, repaired, answers, errors } = totals;
+    const summary = `${applied.length} damages, ${answers} checked answers, ${errors} errors`;
+    if (IS_LONG) console.log(`${sample.mechanism}, seed ${SEED}: ${summary}\n${tabulate(applied)}`);
+    expect(new Set(applied.map(({ kind }) => kind))).toEqual(new Set(FILE_KINDS));
+    expect(new Set(applied.map(({ damage }) => damage))).toEqual(new Set(DAMAGES));
+    expect(repaired).toEqual(new Set(REPAIRS));
+  },
+);
