@@ -1,24 +1,23 @@
-import { Command, CommanderError, Option } from 'commander';
+/** @file The command line. It is loaded before all other modules, so it imports little, to make --help fast. */
+import { Command, CommanderError } from 'commander';
 import about from '../package.json' with { type: 'json' };
+import { addMaintenanceCommands } from './command-line/maintenance.ts';
+import {
+  allowWeakerEvidence,
+  common,
+  consent,
+  selfTestTimeout,
+  text,
+  vendor,
+  wait,
+  waiting,
+} from './command-line/options.ts';
+import { addReportCommands } from './command-line/reports.ts';
+import type { Choose, Options, Request } from './command-line/request.ts';
 import type { Output } from './environment.ts';
 import type { RawSettings } from './settings.ts';
 
-/** A parsed command. This module is loaded before all others, so it keeps its imports minimal to make --help fast. */
-export type Request =
-  | { readonly command: 'install'; readonly yes: boolean }
-  | { readonly command: 'plan'; readonly out: string | null; readonly detailedExitcode: boolean }
-  | { readonly command: 'apply'; readonly file: string | null; readonly yes: boolean }
-  | { readonly command: 'upgrade'; readonly yes: boolean }
-  | { readonly command: 'validate' }
-  | { readonly command: 'rollback'; readonly to: string | null }
-  | { readonly command: 'generations' }
-  | { readonly command: 'verify'; readonly generation: string | null }
-  | { readonly command: 'gc'; readonly keep: string }
-  | { readonly command: 'doctor' }
-  | { readonly command: 'status' }
-  | { readonly command: 'uninstall'; readonly yes: boolean }
-  | { readonly command: 'completion'; readonly shell: string; readonly program: Command }
-  | { readonly command: 'bundle'; readonly out: string | null };
+export type { Request };
 
 export interface CommandLine {
   readonly request: Request;
@@ -52,9 +51,6 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
 /** Duplicated from `@hypersync/base`, which this module must not load. */
 const EXIT_USAGE = 64;
 
-type Options = Readonly<Record<string, string | boolean | undefined>>;
-type Choose = (request: Request, options: Options) => void;
-
 function build(choose: Choose): Command {
   const program = new Command('hyper-install')
     .description('Verifies and atomically installs the runtime and consensus plugins of a HyperSync tier.')
@@ -73,6 +69,8 @@ function build(choose: Choose): Command {
       (program as unknown as { unknownCommand(): never }).unknownCommand();
     });
   addChanging(program, choose);
+  addMaintenanceCommands(program, choose);
+  addReportCommands(program, choose);
   addReading(program, choose);
   return program;
 }
@@ -136,54 +134,6 @@ function addReading(program: Command, choose: Choose): void {
     .argument('<shell>', 'bash, zsh or fish')
     .option('--output <form>', 'output format: text, json or ndjson')
     .action((shell: string, options: Options) => choose({ command: 'completion', shell, program }, options));
-}
-
-function common(command: Command): Command {
-  return command
-    .option(
-      '--root <dir>',
-      'installation directory (default: /var/lib/hypersync for root, else ~/.local/share/hypersync)',
-    )
-    .option('--config <file>', 'YAML file with settings')
-    .option('--output <form>', 'output format: text, json or ndjson')
-    .option('--verbose', 'print stack traces with errors');
-}
-
-function vendor(command: Command, withTier = true): Command {
-  if (withTier) command.option('--tier <tier>', 'CORE, Basic, PRO, Advanced, QM Venture, QM Campaign or QM Imperium');
-  return waiting(command)
-    .option('--license <file>', 'license file from your vendor; it is saved for later commands')
-    .option('--offline <bundle>', 'use a file created by "bundle" instead of the registry')
-    .option('--registry <url>', 'registry or mirror URL (default: the vendor’s registry)')
-    .option('--registry-kind <kind>', 'registry type: auto, hypersync or npm (default: auto)')
-    .option('--token-file <file>', 'file with the access token for a standard npm registry')
-    .option('--ca <file>', 'PEM file with additional trusted CA certificates')
-    .option('--connect-timeout <seconds>', 'time allowed for connecting, including the proxy tunnel and TLS')
-    .option('--timeout <seconds>', 'time that a request may go without receiving data')
-    .option('--retries <count>', 'number of times to repeat a request that failed without progress');
-}
-
-function waiting(command: Command): Command {
-  return command.addOption(wait()).addOption(selfTestTimeout());
-}
-
-const wait = (): Option =>
-  new Option('--wait <seconds>', 'time to wait if another command has locked the installation (default: 0)');
-
-const selfTestTimeout = (): Option =>
-  new Option('--self-test-timeout <seconds>', 'timeout for the self-test (default: 120)');
-
-const allowWeakerEvidence = (): Option =>
-  new Option('--allow-weaker-evidence', 'accept a release that demands less evidence than an earlier one');
-
-function consent(command: Command): Command {
-  return command
-    .option('--yes', 'remove or downgrade plugins without asking for confirmation')
-    .addOption(allowWeakerEvidence());
-}
-
-function text(value: string | boolean | undefined): string | null {
-  return typeof value === 'string' ? value : null;
 }
 
 const EXAMPLES = `

@@ -134,6 +134,8 @@ async function dispatch(request: InstallationRequest, context: Context): Promise
       return (await import('./commands/status.ts')).status(context);
     case 'uninstall':
       return (await import('./commands/uninstall.ts')).uninstall(context, request);
+    case 'deferred':
+      return request.run(context);
     case 'doctor':
       return (await import('./commands/doctor.ts')).doctor(context);
   }

@@ -10,6 +10,10 @@ import { OBJECT_STORE_CODES } from './delivery/object-store.ts';
 import { PUBLISHER_CODES } from './delivery/publisher.ts';
 import { REGISTRY_CLIENT_CODES } from './delivery/registry-client.ts';
 import { REGISTRY_CODES } from './delivery/registry.ts';
+import { FLEET_CODES } from './delivery/fleet.ts';
+import { RELEASE_CODES } from './delivery/releases.ts';
+import { SDK_CODES } from './delivery/sdk.ts';
+import { SELF_UPDATE_CODES } from './delivery/self-update.ts';
 import { STORE_CODES } from './delivery/store.ts';
 import { TRUST_CODES } from './delivery/trust.ts';
 import { AGENT_CODES } from './federation/agent.ts';
@@ -49,6 +53,10 @@ export const codes = {
   ...OBSERVE_CODES,
   ...PUBLISHER_CODES,
   ...REGISTRY_CLIENT_CODES,
+  ...FLEET_CODES,
+  ...RELEASE_CODES,
+  ...SDK_CODES,
+  ...SELF_UPDATE_CODES,
   ...REGISTRY_CODES,
   ...STATE_CODES,
   ...STORE_CODES,

@@ -10,6 +10,10 @@ import { OBJECT_STORE_ERRORS } from './delivery/object-store.ts';
 import { PUBLISHER_ERRORS } from './delivery/publisher.ts';
 import { REGISTRY_CLIENT_ERRORS } from './delivery/registry-client.ts';
 import { REGISTRY_ERRORS } from './delivery/registry.ts';
+import { FLEET_ERRORS } from './delivery/fleet.ts';
+import { RELEASE_ERRORS } from './delivery/releases.ts';
+import { SDK_ERRORS } from './delivery/sdk.ts';
+import { SELF_UPDATE_ERRORS } from './delivery/self-update.ts';
 import { STORE_ERRORS } from './delivery/store.ts';
 import { TRUST_ERRORS } from './delivery/trust.ts';
 import type { ErrorEntry } from './entry.ts';
@@ -38,6 +42,10 @@ export const ERRORS = {
   ...STORE_ERRORS,
   ...INSTALLER_ERRORS,
   ...PUBLISHER_ERRORS,
+  ...FLEET_ERRORS,
+  ...RELEASE_ERRORS,
+  ...SDK_ERRORS,
+  ...SELF_UPDATE_ERRORS,
   ...REGISTRY_ERRORS,
   ...OBJECT_STORE_ERRORS,
   ...HOST_ERRORS,

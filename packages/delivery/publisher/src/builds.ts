@@ -19,6 +19,7 @@ import { findRuntimeSource } from './build/layout.ts';
 import { typesOfLibraries } from './build/libraries.ts';
 import { isFolderArgument, readMechanismFolder } from './build/mechanism-folder.ts';
 import { isVersion } from './build/version.ts';
+import { placementIn, type Placement } from './releases/placement.ts';
 import { readState } from './tree/catalog-state.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
 import { fileBase } from './tree/npm-metadata.ts';
@@ -30,7 +31,10 @@ import { catalogOf, storeCatalogEntry } from './workspace-catalog.ts';
 import type { Workspace } from './workspace.ts';
 
 /** A build stored in the workspace, ready for `publish`. */
-export type StoredBuild = BuiltArtifact;
+export interface StoredBuild extends BuiltArtifact {
+  /** What the catalog said about a plugin when it was built. Builds of releases 0.1.0 and 0.2.0 have none. */
+  readonly placement?: Placement;
+}
 
 export interface BuildOptions {
   /** The root of a HyperSync checkout or of the installed npm package. */
@@ -76,8 +80,12 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
     }
     return { made, ids };
   });
+  const placed = made.map((build) => {
+    const placement = build.mechanism === null ? null : placementIn(catalog, build.mechanism);
+    return placement === null ? build : { ...build, placement };
+  });
   const before = catalogOf(workspace);
-  const stored = await storeBuilds(workspace, made, options);
+  const stored = await storeBuilds(workspace, placed, options);
   for (const { entry } of folders) {
     if (stored.some(({ mechanism }) => mechanism === entry.id)) storeCatalogEntry(workspace, entry);
   }

@@ -62,6 +62,11 @@ export interface TrustedCatalog {
    */
   additionalRules?(tier: TierId, options?: { readonly weaker?: WeakerEvidence }): Promise<AdditionalRules | undefined>;
   /**
+   * Fetches and verifies a further file of the `targets` role. Returns null if the role does not list it. The file is
+   * neither stored nor part of `files()`.
+   */
+  target?(name: string, maxBytes: number): Promise<Uint8Array | null>;
+  /**
    * Returns all metadata and target files loaded so far, by local name. A generation stores them for later
    * verification.
    */
@@ -199,6 +204,8 @@ async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
     tiers: TIERS.filter((tier) => Object.hasOwn(roles, `tier-${tier}`)),
     tierManifest: (tier, options) => loadTierManifest(deps, tier, options?.floor ?? 0),
     additionalRules: (tier, options) => deps.additionalRules(top, tier, options?.weaker ?? 'refuse'),
+    target: async (name, maxBytes) =>
+      top.has(name) ? loadTarget(targets, name, name, maxBytes, { ...fetcher, keep: async () => {} }, new Map()) : null,
     files: () => new Map(files),
     expiries: () => expiriesOf(deps),
   };

@@ -1,6 +1,9 @@
 import { completionScript } from '@hypersync/base/completion';
 import type { Command } from 'commander';
 import { addTreeCommands } from '../bucket/commands.ts';
+import { addSdkCommands } from '../sdk/commands.ts';
+import { addFleetCommands } from '../fleet/commands.ts';
+import { addTierCommands } from '../tiers/commands.ts';
 import { addBuildCommands } from './build-commands.ts';
 import { addBundleCommand } from './bundle-command.ts';
 import { addCatalogCommands } from './catalog-commands.ts';
@@ -14,6 +17,9 @@ import { addStatusCommand } from './status-command.ts';
 export function addCommands(program: Command, add: AddCommand): void {
   addCatalogCommands(program, add);
   addBuildCommands(program, add);
+  addSdkCommands(program, add);
+  addFleetCommands(program, add);
+  addTierCommands(program, add);
   addBundleCommand(program, add);
   addLicenseCommands(program, add);
   addKeyCommands(program, add);

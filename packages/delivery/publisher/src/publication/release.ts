@@ -225,6 +225,7 @@ function topTargets(request: ReleaseRequest, state: CatalogState): ReadonlyMap<s
     ['policy.json', json(signerPolicy(workspace, keyring.records, Object.keys(state.packages)))],
     ['revocations.json', json(revocations)],
     [SIGSTORE_ROOT_TARGET, toUtf8(evidence?.trustedRoot ?? JSON.stringify(emptyRoot))],
+    ...Object.entries(state.targets ?? {}).map(([name, text]) => [name, toUtf8(text)] as const),
     // The state is stored as canonical JSON, so only that form has the same bytes before and after it is read back.
     ...(evidence === undefined
       ? []

@@ -38,6 +38,8 @@ export interface CatalogState {
   readonly keys: string | null;
   /** The published `evidence.json` and Sigstore trusted root. Absent in a tree that release 0.1.0 wrote. */
   readonly evidence?: { readonly signed: SignedEvidence; readonly trustedRoot: string | null };
+  /** Further files for the `targets` role to list, such as the list of installers. Each is JSON text, by file name. */
+  readonly targets?: Readonly<Record<string, string>>;
 }
 
 export const STATE_PATH = '.publish/catalog.json';

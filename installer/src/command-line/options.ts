@@ -1,0 +1,50 @@
+/** @file The flags that several commands share. */
+import { Option, type Command } from 'commander';
+
+export function common(command: Command): Command {
+  return command
+    .option(
+      '--root <dir>',
+      'installation directory (default: /var/lib/hypersync for root, else ~/.local/share/hypersync)',
+    )
+    .option('--config <file>', 'YAML file with settings')
+    .option('--output <form>', 'output format: text, json or ndjson')
+    .option('--verbose', 'print stack traces with errors');
+}
+
+export function vendor(command: Command, withTier = true): Command {
+  if (withTier) command.option('--tier <tier>', 'CORE, Basic, PRO, Advanced, QM Venture, QM Campaign or QM Imperium');
+  return waiting(command)
+    .option('--license <file>', 'license file from your vendor; it is saved for later commands')
+    .option('--offline <bundle>', 'use a file created by "bundle" instead of the registry')
+    .option('--registry <url>', 'registry or mirror URL (default: the vendor’s registry)')
+    .option('--registry-kind <kind>', 'registry type: auto, hypersync or npm (default: auto)')
+    .option('--token-file <file>', 'file with the access token for a standard npm registry')
+    .option('--ca <file>', 'PEM file with additional trusted CA certificates')
+    .option('--connect-timeout <seconds>', 'time allowed for connecting, including the proxy tunnel and TLS')
+    .option('--timeout <seconds>', 'time that a request may go without receiving data')
+    .option('--retries <count>', 'number of times to repeat a request that failed without progress');
+}
+
+export function waiting(command: Command): Command {
+  return command.addOption(wait()).addOption(selfTestTimeout());
+}
+
+export const wait = (): Option =>
+  new Option('--wait <seconds>', 'time to wait if another command has locked the installation (default: 0)');
+
+export const selfTestTimeout = (): Option =>
+  new Option('--self-test-timeout <seconds>', 'timeout for the self-test (default: 120)');
+
+export const allowWeakerEvidence = (): Option =>
+  new Option('--allow-weaker-evidence', 'accept a release that demands less evidence than an earlier one');
+
+export function consent(command: Command): Command {
+  return command
+    .option('--yes', 'remove or downgrade plugins without asking for confirmation')
+    .addOption(allowWeakerEvidence());
+}
+
+export function text(value: string | boolean | undefined): string | null {
+  return typeof value === 'string' ? value : null;
+}

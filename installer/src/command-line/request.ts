@@ -1,0 +1,24 @@
+import type { Command } from 'commander';
+import type { Context } from '../context.ts';
+
+/** A parsed command. */
+export type Request =
+  | { readonly command: 'install'; readonly yes: boolean }
+  | { readonly command: 'plan'; readonly out: string | null; readonly detailedExitcode: boolean }
+  | { readonly command: 'apply'; readonly file: string | null; readonly yes: boolean }
+  | { readonly command: 'upgrade'; readonly yes: boolean }
+  | { readonly command: 'validate' }
+  | { readonly command: 'rollback'; readonly to: string | null }
+  | { readonly command: 'generations' }
+  | { readonly command: 'verify'; readonly generation: string | null }
+  | { readonly command: 'gc'; readonly keep: string }
+  | { readonly command: 'doctor' }
+  | { readonly command: 'status' }
+  | { readonly command: 'uninstall'; readonly yes: boolean }
+  | { readonly command: 'completion'; readonly shell: string; readonly program: Command }
+  | { readonly command: 'bundle'; readonly out: string | null }
+  /** A command that loads its own code. `name` is the command as typed. */
+  | { readonly command: 'deferred'; readonly name: string; readonly run: (context: Context) => Promise<number> };
+
+export type Options = Readonly<Record<string, string | boolean | undefined>>;
+export type Choose = (request: Request, options: Options) => void;
