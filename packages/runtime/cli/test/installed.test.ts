@@ -53,6 +53,12 @@ describe('self-test', () => {
     expect(code).toBe(exit);
   });
 
+  it.each([{ byTier: 1 }, { byLicense: 1 }])('tests a mechanism that needs more nodes than %j', async (limit) => {
+    const host = await fixtureHost([{ ...SEQUENCER, minNodes: 3 }]);
+    const result = await selfTest({ host: { ...host, limits: { ...host.limits, ...limit } }, timeoutMs: 20_000 });
+    expect(result).toMatchObject({ ok: true, mechanisms: [{ nodes: 3, decided: 3 }] });
+  });
+
   it('a generation without mechanisms does not pass', async () => {
     expect(await selfTest({ host: await fixtureHost([]), timeoutMs: 100 })).toMatchObject({ ok: false });
   });

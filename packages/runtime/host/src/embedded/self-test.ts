@@ -49,7 +49,9 @@ export interface SelfTestOptions {
  * plugin's failure is reported in the result, not thrown.
  */
 export async function selfTest(options: SelfTestOptions): Promise<SelfTestResult> {
-  const { host, timeoutMs } = options;
+  const { timeoutMs } = options;
+  // A tier or license may allow fewer nodes than a mechanism needs. Its smallest cluster is tested all the same.
+  const host = { ...options.host, limits: { ...options.host.limits, byTier: 0, byLicense: null } };
   const started = performance.now();
   const deadline = started + timeoutMs;
   const slow = (id: string): number => (host.plugin(id).descriptor.timing === 'synchronous-slots' ? 0 : 1);
