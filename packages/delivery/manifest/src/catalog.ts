@@ -1,12 +1,9 @@
-import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
-import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import type { Documents, SchemaId } from './documents.ts';
-import { parseYaml, type YamlLimits } from '@hypersync/document-parser';
+import { checkFolder, checkNamed, contradiction, readSource } from './catalog-files.ts';
+import type { Documents } from './documents.ts';
 import { checkRules } from './rules.ts';
 import { TIERS, tierCovers, tierName, type TierId } from './tier.ts';
-import { validateDocument } from './validate.ts';
 import type { TierSource, MechanismCapabilities, MechanismSource, Catalog } from './catalog-types.ts';
 
 /**
@@ -45,33 +42,6 @@ type CapabilityMatrix = Documents['capability-matrix'];
 
 function defaultManifestsDirectory(): string {
   return dirname(createRequire(import.meta.url).resolve('@hypersync/manifests/tier-mapping.json'));
-}
-
-function readSource<S extends SchemaId>(directory: string, file: string, schema: S): Documents[S] {
-  const source = join(directory, file);
-  let bytes: Uint8Array;
-  try {
-    bytes = readFileSync(source);
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw unreadable(source, cause);
-    throw new HyperSyncError(codes.manifestMisplaced, `${source} is missing.`, { cause, details: { source } });
-  }
-  const limits = { maxBytes: LIMITS.manifestBytes, maxDepth: LIMITS.manifestDepth, source };
-  const value = file.endsWith('.json') ? parseJson(bytes, limits) : parseYamlCached(file, bytes, limits);
-  validateDocument(schema, value, source);
-  return value as unknown as Documents[S];
-}
-
-/** The latest content of each YAML file, by its path within the catalog. Parsing takes most of the time of a load. */
-const parsedFiles = new Map<string, { readonly bytes: Uint8Array; readonly value: JsonValue }>();
-
-/** Parses a file unless its bytes are the same as the last time. The caller gets its own copy. */
-function parseYamlCached(file: string, bytes: Uint8Array, limits: YamlLimits): JsonValue {
-  const last = parsedFiles.get(file);
-  const isUnchanged = last !== undefined && Buffer.compare(last.bytes, bytes) === 0;
-  const value = isUnchanged ? last.value : parseYaml(bytes, limits);
-  parsedFiles.set(file, { bytes, value });
-  return structuredClone(value);
 }
 
 function readTier(directory: string, { id, maxNodes }: TierMapping['tiers'][number], mapping: TierMapping): TierSource {
@@ -141,24 +111,6 @@ function checkMapping(mapping: TierMapping, directory: string): void {
   }
 }
 
-/** Requires exactly one file per ID, so that a misspelled file name is not silently ignored. */
-function checkFolder(folder: string, ids: readonly string[]): void {
-  let names: string[];
-  try {
-    names = readdirSync(folder).filter((name) => !name.startsWith('.'));
-  } catch (cause) {
-    throw unreadable(folder, cause);
-  }
-  for (const name of names.sort()) {
-    if (!ids.includes(name.replace(/\.yaml$/, '')) || !name.endsWith('.yaml')) {
-      throw new HyperSyncError(codes.manifestMisplaced, `${join(folder, name)}: the file name matches no known ID.`, {
-        hint: `Rename or remove the file. The expected files are ${ids.map((id) => `${id}.yaml`).join(', ')}.`,
-        details: { source: join(folder, name) },
-      });
-    }
-  }
-}
-
 function checkKeys(source: string, keys: readonly string[], ids: readonly string[], { all } = { all: true }): void {
   const missing = ids.find((id) => !keys.includes(id));
   if (all && missing !== undefined)
@@ -198,25 +150,4 @@ function checkOverrides(catalog: Catalog, source: string): void {
       }
     }
   }
-}
-
-function checkNamed(source: string, path: string, found: string, expected: string): void {
-  if (found !== expected) {
-    throw contradiction(
-      source,
-      `${path} is "${found}", but the file is named for "${expected}".`,
-      `Set ${path} to "${expected}", or rename the file.`,
-    );
-  }
-}
-
-function contradiction(source: string, message: string, hint: string): HyperSyncError {
-  return new HyperSyncError(codes.manifestsInconsistent, `${source}: ${message}`, { hint, details: { source } });
-}
-
-function unreadable(source: string, cause: unknown): HyperSyncError {
-  return new HyperSyncError(codes.fileUnreadable, `Cannot read ${source}: ${(cause as Error).message}`, {
-    cause,
-    details: { source },
-  });
 }

@@ -42,6 +42,14 @@ export interface Documents extends InstallationDocuments, NodeDocuments {
     readonly tiers: readonly { readonly id: TierId; readonly name: string; readonly maxNodes: number }[];
     readonly mechanisms: readonly (MechanismFacts & { readonly number: number })[];
   };
+  readonly 'vendor-tier-mapping': Head<'tier-mapping'> & {
+    readonly tiers: Documents['tier-mapping']['tiers'];
+    readonly features?: Readonly<Record<string, string>>;
+    readonly mechanisms: readonly (Partial<Omit<MechanismFacts, 'id' | 'firstTier'>> & {
+      readonly id: string;
+      readonly firstTier: TierId | null;
+    })[];
+  };
   readonly 'tier-source': Head<'tier-source'> & Omit<TierSource, 'title' | 'maxNodes' | 'mechanisms'>;
   readonly 'resource-profile': Head<'resource-profile'> & ResourceProfile & { readonly mechanism: string };
   readonly 'capability-matrix': Head<'capability-matrix'> & {

@@ -93,7 +93,12 @@ function tiersGrow(rule: CatalogRule, catalog: Catalog): Violation | null {
     if (below === undefined) continue;
     const file = `tiers/${tier.id}.yaml`;
     if (rule.field === 'maxNodes' && unlimited(tier.maxNodes) < unlimited(below.maxNodes)) {
-      return wrongLimit(tier, `, less than the ${below.maxNodes} of ${below.title}`);
+      return wrongLimit(
+        tier,
+        below.maxNodes === 0
+          ? `, but ${below.title} allows any number`
+          : `, less than the ${below.maxNodes} of ${below.title}`,
+      );
     }
     const lost = rule.field === 'evidence' ? lostEvidence(below, tier) : undefined;
     if (lost !== undefined) {

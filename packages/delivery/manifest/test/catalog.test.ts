@@ -289,7 +289,7 @@ describe('the validation of edited manifests', () => {
       'tier: basic, mechanisms: 7, maxNodes: 0',
     );
     expect(refusal().message).toBe(
-      'tier-mapping.json: PRO allows 24 nodes, less than the 0 of Basic (a higher tier must not allow fewer nodes).',
+      'tier-mapping.json: PRO allows 24 nodes, but Basic allows any number (a higher tier must not allow fewer nodes).',
     );
   });
 

@@ -1,7 +1,15 @@
-import { globSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
-import { loadCatalog, readCatalogEntry, withCatalogEntry, type Catalog, type CatalogEntry } from '@hypersync/manifest';
+import {
+  loadCatalog,
+  loadVendorCatalog,
+  readCatalogEntry,
+  withCatalogEntry,
+  type Catalog,
+  type CatalogEntry,
+  type VendorCatalog,
+} from '@hypersync/manifest';
 import { writeDurably } from './durable-files.ts';
 import { ownCheckout } from './own-checkout.ts';
 import type { Workspace } from './workspace.ts';
@@ -16,23 +24,36 @@ type Place = Pick<Workspace, 'directory'>;
 
 /**
  * Returns the tiers and mechanisms that a workspace publishes: those in this program's `manifests/`, followed by the
- * vendor's own from the workspace's `catalog/`. `pending` entries replace stored ones with the same ID.
+ * vendor's own from the workspace's `catalog/`. If the workspace has a `manifests/` too, that decides. `pending`
+ * entries replace stored ones with the same ID.
  */
 export function catalogOf(workspace: Place, pending: readonly SourcedEntry[] = []): Catalog {
+  return loadWorkspaceCatalog(workspace, pending).catalog;
+}
+
+/** Like {@link catalogOf}, with what the workspace's `manifests/` leaves open. */
+export function loadWorkspaceCatalog(workspace: Place, pending: readonly SourcedEntry[] = []): VendorCatalog {
   const stored = globSync('*.json', { cwd: folderOf(workspace) })
     .map((name) => join(folderOf(workspace), name))
     .map((source) => ({ entry: readCatalogEntry(source), source }));
-  return [...new Map([...stored, ...pending].map((own) => [own.entry.id, own])).values()]
+  const own = new Map([...stored, ...pending].map((sourced) => [sourced.entry.id, sourced]));
+  const known = [...own.values()]
     .sort((a, b) => (a.entry.id < b.entry.id ? -1 : 1))
-    .reduce(
-      (catalog, { entry, source }) => withCatalogEntry(catalog, entry, source),
-      loadCatalog(join(ownCheckout(), 'manifests')),
-    );
+    .reduce((catalog, { entry, source }) => withCatalogEntry(catalog, entry, source), loadCatalog(standardManifests()));
+  const directory = manifestsOf(workspace);
+  if (!existsSync(directory)) return { catalog: known, inheritedSettings: {}, notes: [] };
+  return loadVendorCatalog(directory, known, [...own.keys()]);
 }
 
 /** Adds or replaces an entry in the workspace, so that publishing does not need the mechanism's folder. */
 export function storeCatalogEntry(workspace: Place, entry: CatalogEntry): void {
   writeDurably(join(folderOf(workspace), `${entry.id}.json`), toUtf8(`${JSON.stringify(entry, null, 2)}\n`));
 }
+
+/** Returns the path of the directory with the vendor's own tiers, which may not exist. */
+export const manifestsOf = (workspace: Place): string => join(workspace.directory, 'manifests');
+
+/** Returns the path of this program's own `manifests/`. */
+export const standardManifests = (): string => join(ownCheckout(), 'manifests');
 
 const folderOf = (workspace: Place): string => join(workspace.directory, 'catalog');

@@ -4266,5 +4266,429 @@ return errors === 0;
 }
 validate108.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
-return { 'access-table': validate87, 'capability-matrix': validate88, 'catalog-entry': validate89, 'license-keys': validate90, 'measured-costs': validate91, 'mechanism-defaults': validate92, 'multisig-certificate': validate93, 'registry-info': validate94, 'resource-profile': validate95, 'tier-mapping': validate96, 'tier-overrides': validate97, 'tier-source': validate106, 'tier-view': validate107, 'validation-rules': validate108 };
+
+const schema50 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/vendor-tier-mapping.schema.json","title":"vendor-tier-mapping","description":"The tier-mapping.json in a vendor's workspace. A mechanism that hyper-publish knows needs only its ID and lowest tier.","type":"object","required":["schemaVersion","kind","tiers","mechanisms"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"tier-mapping"},"features":{"type":"object","maxProperties":16,"additionalProperties":{"type":"string","maxLength":32},"description":"the lowest tier of each feature of the runtime that not all tiers have"},"tiers":{"type":"array","minItems":7,"maxItems":7,"items":{"type":"object","required":["id","name","maxNodes"],"properties":{"id":{"enum":["core","basic","pro","advanced","qm-venture","qm-campaign","qm-imperium"],"description":"A tier slug."},"name":{"type":"string","minLength":1,"maxLength":40},"maxNodes":{"type":"integer","minimum":0,"description":"0 means unlimited."}},"additionalProperties":false}},"mechanisms":{"type":"array","minItems":1,"maxItems":64,"items":{"type":"object","required":["id","firstTier"],"properties":{"number":{"type":"integer","minimum":1,"maximum":64},"id":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"A mechanism ID."},"title":{"type":"string","minLength":1,"maxLength":100},"guarantee":{"enum":["total-order","register","causal","convergent","approximate"]},"weight":{"enum":["lightweight","light","moderate","heavy","very-heavy"]},"firstTier":{"enum":["core","basic","pro","advanced","qm-venture","qm-campaign","qm-imperium",null],"description":"A tier slug, or null for no tier."}},"additionalProperties":false}}},"additionalProperties":false};
+
+function validate109(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
+/*# sourceURL="https://hypersync.io/schemas/vendor-tier-mapping.schema.json" */;
+let vErrors = null;
+let errors = 0;
+const evaluated0 = validate109.evaluated;
+if(evaluated0.dynamicProps){
+evaluated0.props = undefined;
+}
+if(evaluated0.dynamicItems){
+evaluated0.items = undefined;
+}
+if(errors === 0){
+if(data && typeof data == "object" && !Array.isArray(data)){
+let missing0;
+if(((((data.schemaVersion === undefined) && (missing0 = "schemaVersion")) || ((data.kind === undefined) && (missing0 = "kind"))) || ((data.tiers === undefined) && (missing0 = "tiers"))) || ((data.mechanisms === undefined) && (missing0 = "mechanisms"))){
+validate109.errors = [{instancePath,schemaPath:"#/required",keyword:"required",params:{missingProperty: missing0},message:"must have required property '"+missing0+"'",schema:schema50.required,parentSchema:schema50,data}];
+return false;
+}
+else {
+const _errs1 = errors;
+for(const key0 in data){
+if(!(((((key0 === "schemaVersion") || (key0 === "kind")) || (key0 === "features")) || (key0 === "tiers")) || (key0 === "mechanisms"))){
+validate109.errors = [{instancePath,schemaPath:"#/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key0},message:"must NOT have additional properties",schema:false,parentSchema:schema50,data}];
+return false;
+break;
+}
+}
+if(_errs1 === errors){
+if(data.schemaVersion !== undefined){
+let data0 = data.schemaVersion;
+const _errs2 = errors;
+if(1 !== data0){
+validate109.errors = [{instancePath:instancePath+"/schemaVersion",schemaPath:"#/properties/schemaVersion/const",keyword:"const",params:{allowedValue: 1},message:"must be equal to constant",schema:1,parentSchema:schema50.properties.schemaVersion,data:data0}];
+return false;
+}
+var valid0 = _errs2 === errors;
+}
+else {
+var valid0 = true;
+}
+if(valid0){
+if(data.kind !== undefined){
+let data1 = data.kind;
+const _errs3 = errors;
+if("tier-mapping" !== data1){
+validate109.errors = [{instancePath:instancePath+"/kind",schemaPath:"#/properties/kind/const",keyword:"const",params:{allowedValue: "tier-mapping"},message:"must be equal to constant",schema:"tier-mapping",parentSchema:schema50.properties.kind,data:data1}];
+return false;
+}
+var valid0 = _errs3 === errors;
+}
+else {
+var valid0 = true;
+}
+if(valid0){
+if(data.features !== undefined){
+let data2 = data.features;
+const _errs4 = errors;
+if(errors === _errs4){
+if(data2 && typeof data2 == "object" && !Array.isArray(data2)){
+if(Object.keys(data2).length > 16){
+validate109.errors = [{instancePath:instancePath+"/features",schemaPath:"#/properties/features/maxProperties",keyword:"maxProperties",params:{limit: 16},message:"must NOT have more than 16 properties",schema:16,parentSchema:schema50.properties.features,data:data2}];
+return false;
+}
+else {
+for(const key1 in data2){
+let data3 = data2[key1];
+const _errs7 = errors;
+if(errors === _errs7){
+if(typeof data3 === "string"){
+if(data3.length > 32){
+validate109.errors = [{instancePath:instancePath+"/features/" + key1.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/features/additionalProperties/maxLength",keyword:"maxLength",params:{limit: 32},message:"must NOT have more than 32 characters",schema:32,parentSchema:schema50.properties.features.additionalProperties,data:data3}];
+return false;
+}
+}
+else {
+validate109.errors = [{instancePath:instancePath+"/features/" + key1.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/features/additionalProperties/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema50.properties.features.additionalProperties.type,parentSchema:schema50.properties.features.additionalProperties,data:data3}];
+return false;
+}
+}
+var valid1 = _errs7 === errors;
+if(!valid1){
+break;
+}
+}
+}
+}
+else {
+validate109.errors = [{instancePath:instancePath+"/features",schemaPath:"#/properties/features/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema50.properties.features.type,parentSchema:schema50.properties.features,data:data2}];
+return false;
+}
+}
+var valid0 = _errs4 === errors;
+}
+else {
+var valid0 = true;
+}
+if(valid0){
+if(data.tiers !== undefined){
+let data4 = data.tiers;
+const _errs9 = errors;
+if(errors === _errs9){
+if(Array.isArray(data4)){
+if(data4.length > 7){
+validate109.errors = [{instancePath:instancePath+"/tiers",schemaPath:"#/properties/tiers/maxItems",keyword:"maxItems",params:{limit: 7},message:"must NOT have more than 7 items",schema:7,parentSchema:schema50.properties.tiers,data:data4}];
+return false;
+}
+else {
+if(data4.length < 7){
+validate109.errors = [{instancePath:instancePath+"/tiers",schemaPath:"#/properties/tiers/minItems",keyword:"minItems",params:{limit: 7},message:"must NOT have fewer than 7 items",schema:7,parentSchema:schema50.properties.tiers,data:data4}];
+return false;
+}
+else {
+var valid2 = true;
+const len0 = data4.length;
+for(let i0=0; i0<len0; i0++){
+let data5 = data4[i0];
+const _errs11 = errors;
+if(errors === _errs11){
+if(data5 && typeof data5 == "object" && !Array.isArray(data5)){
+let missing1;
+if((((data5.id === undefined) && (missing1 = "id")) || ((data5.name === undefined) && (missing1 = "name"))) || ((data5.maxNodes === undefined) && (missing1 = "maxNodes"))){
+validate109.errors = [{instancePath:instancePath+"/tiers/" + i0,schemaPath:"#/properties/tiers/items/required",keyword:"required",params:{missingProperty: missing1},message:"must have required property '"+missing1+"'",schema:schema50.properties.tiers.items.required,parentSchema:schema50.properties.tiers.items,data:data5}];
+return false;
+}
+else {
+const _errs13 = errors;
+for(const key2 in data5){
+if(!(((key2 === "id") || (key2 === "name")) || (key2 === "maxNodes"))){
+validate109.errors = [{instancePath:instancePath+"/tiers/" + i0,schemaPath:"#/properties/tiers/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key2},message:"must NOT have additional properties",schema:false,parentSchema:schema50.properties.tiers.items,data:data5}];
+return false;
+break;
+}
+}
+if(_errs13 === errors){
+if(data5.id !== undefined){
+let data6 = data5.id;
+const _errs14 = errors;
+if(!(((((((data6 === "core") || (data6 === "basic")) || (data6 === "pro")) || (data6 === "advanced")) || (data6 === "qm-venture")) || (data6 === "qm-campaign")) || (data6 === "qm-imperium"))){
+validate109.errors = [{instancePath:instancePath+"/tiers/" + i0+"/id",schemaPath:"#/properties/tiers/items/properties/id/enum",keyword:"enum",params:{allowedValues: schema50.properties.tiers.items.properties.id.enum},message:"must be equal to one of the allowed values",schema:schema50.properties.tiers.items.properties.id.enum,parentSchema:schema50.properties.tiers.items.properties.id,data:data6}];
+return false;
+}
+var valid3 = _errs14 === errors;
+}
+else {
+var valid3 = true;
+}
+if(valid3){
+if(data5.name !== undefined){
+let data7 = data5.name;
+const _errs15 = errors;
+if(errors === _errs15){
+if(typeof data7 === "string"){
+if(data7.length > 40){
+validate109.errors = [{instancePath:instancePath+"/tiers/" + i0+"/name",schemaPath:"#/properties/tiers/items/properties/name/maxLength",keyword:"maxLength",params:{limit: 40},message:"must NOT have more than 40 characters",schema:40,parentSchema:schema50.properties.tiers.items.properties.name,data:data7}];
+return false;
+}
+else {
+if(data7.length < 1){
+validate109.errors = [{instancePath:instancePath+"/tiers/" + i0+"/name",schemaPath:"#/properties/tiers/items/properties/name/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema50.properties.tiers.items.properties.name,data:data7}];
+return false;
+}
+}
+}
+else {
+validate109.errors = [{instancePath:instancePath+"/tiers/" + i0+"/name",schemaPath:"#/properties/tiers/items/properties/name/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema50.properties.tiers.items.properties.name.type,parentSchema:schema50.properties.tiers.items.properties.name,data:data7}];
+return false;
+}
+}
+var valid3 = _errs15 === errors;
+}
+else {
+var valid3 = true;
+}
+if(valid3){
+if(data5.maxNodes !== undefined){
+let data8 = data5.maxNodes;
+const _errs17 = errors;
+if(!(((typeof data8 == "number") && (!(data8 % 1) && !isNaN(data8))) && (isFinite(data8)))){
+validate109.errors = [{instancePath:instancePath+"/tiers/" + i0+"/maxNodes",schemaPath:"#/properties/tiers/items/properties/maxNodes/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema50.properties.tiers.items.properties.maxNodes.type,parentSchema:schema50.properties.tiers.items.properties.maxNodes,data:data8}];
+return false;
+}
+if(errors === _errs17){
+if((typeof data8 == "number") && (isFinite(data8))){
+if(data8 < 0 || isNaN(data8)){
+validate109.errors = [{instancePath:instancePath+"/tiers/" + i0+"/maxNodes",schemaPath:"#/properties/tiers/items/properties/maxNodes/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema50.properties.tiers.items.properties.maxNodes,data:data8}];
+return false;
+}
+}
+}
+var valid3 = _errs17 === errors;
+}
+else {
+var valid3 = true;
+}
+}
+}
+}
+}
+}
+else {
+validate109.errors = [{instancePath:instancePath+"/tiers/" + i0,schemaPath:"#/properties/tiers/items/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema50.properties.tiers.items.type,parentSchema:schema50.properties.tiers.items,data:data5}];
+return false;
+}
+}
+var valid2 = _errs11 === errors;
+if(!valid2){
+break;
+}
+}
+}
+}
+}
+else {
+validate109.errors = [{instancePath:instancePath+"/tiers",schemaPath:"#/properties/tiers/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema50.properties.tiers.type,parentSchema:schema50.properties.tiers,data:data4}];
+return false;
+}
+}
+var valid0 = _errs9 === errors;
+}
+else {
+var valid0 = true;
+}
+if(valid0){
+if(data.mechanisms !== undefined){
+let data9 = data.mechanisms;
+const _errs19 = errors;
+if(errors === _errs19){
+if(Array.isArray(data9)){
+if(data9.length > 64){
+validate109.errors = [{instancePath:instancePath+"/mechanisms",schemaPath:"#/properties/mechanisms/maxItems",keyword:"maxItems",params:{limit: 64},message:"must NOT have more than 64 items",schema:64,parentSchema:schema50.properties.mechanisms,data:data9}];
+return false;
+}
+else {
+if(data9.length < 1){
+validate109.errors = [{instancePath:instancePath+"/mechanisms",schemaPath:"#/properties/mechanisms/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema50.properties.mechanisms,data:data9}];
+return false;
+}
+else {
+var valid4 = true;
+const len1 = data9.length;
+for(let i1=0; i1<len1; i1++){
+let data10 = data9[i1];
+const _errs21 = errors;
+if(errors === _errs21){
+if(data10 && typeof data10 == "object" && !Array.isArray(data10)){
+let missing2;
+if(((data10.id === undefined) && (missing2 = "id")) || ((data10.firstTier === undefined) && (missing2 = "firstTier"))){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1,schemaPath:"#/properties/mechanisms/items/required",keyword:"required",params:{missingProperty: missing2},message:"must have required property '"+missing2+"'",schema:schema50.properties.mechanisms.items.required,parentSchema:schema50.properties.mechanisms.items,data:data10}];
+return false;
+}
+else {
+const _errs23 = errors;
+for(const key3 in data10){
+if(!((((((key3 === "number") || (key3 === "id")) || (key3 === "title")) || (key3 === "guarantee")) || (key3 === "weight")) || (key3 === "firstTier"))){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1,schemaPath:"#/properties/mechanisms/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key3},message:"must NOT have additional properties",schema:false,parentSchema:schema50.properties.mechanisms.items,data:data10}];
+return false;
+break;
+}
+}
+if(_errs23 === errors){
+if(data10.number !== undefined){
+let data11 = data10.number;
+const _errs24 = errors;
+if(!(((typeof data11 == "number") && (!(data11 % 1) && !isNaN(data11))) && (isFinite(data11)))){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/number",schemaPath:"#/properties/mechanisms/items/properties/number/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema50.properties.mechanisms.items.properties.number.type,parentSchema:schema50.properties.mechanisms.items.properties.number,data:data11}];
+return false;
+}
+if(errors === _errs24){
+if((typeof data11 == "number") && (isFinite(data11))){
+if(data11 > 64 || isNaN(data11)){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/number",schemaPath:"#/properties/mechanisms/items/properties/number/maximum",keyword:"maximum",params:{comparison: "<=", limit: 64},message:"must be <= 64",schema:64,parentSchema:schema50.properties.mechanisms.items.properties.number,data:data11}];
+return false;
+}
+else {
+if(data11 < 1 || isNaN(data11)){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/number",schemaPath:"#/properties/mechanisms/items/properties/number/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema50.properties.mechanisms.items.properties.number,data:data11}];
+return false;
+}
+}
+}
+}
+var valid5 = _errs24 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data10.id !== undefined){
+let data12 = data10.id;
+const _errs26 = errors;
+if(errors === _errs26){
+if(typeof data12 === "string"){
+if(!pattern10.test(data12)){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/id",schemaPath:"#/properties/mechanisms/items/properties/id/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema50.properties.mechanisms.items.properties.id,data:data12}];
+return false;
+}
+}
+else {
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/id",schemaPath:"#/properties/mechanisms/items/properties/id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema50.properties.mechanisms.items.properties.id.type,parentSchema:schema50.properties.mechanisms.items.properties.id,data:data12}];
+return false;
+}
+}
+var valid5 = _errs26 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data10.title !== undefined){
+let data13 = data10.title;
+const _errs28 = errors;
+if(errors === _errs28){
+if(typeof data13 === "string"){
+if(data13.length > 100){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/title",schemaPath:"#/properties/mechanisms/items/properties/title/maxLength",keyword:"maxLength",params:{limit: 100},message:"must NOT have more than 100 characters",schema:100,parentSchema:schema50.properties.mechanisms.items.properties.title,data:data13}];
+return false;
+}
+else {
+if(data13.length < 1){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/title",schemaPath:"#/properties/mechanisms/items/properties/title/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema50.properties.mechanisms.items.properties.title,data:data13}];
+return false;
+}
+}
+}
+else {
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/title",schemaPath:"#/properties/mechanisms/items/properties/title/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema50.properties.mechanisms.items.properties.title.type,parentSchema:schema50.properties.mechanisms.items.properties.title,data:data13}];
+return false;
+}
+}
+var valid5 = _errs28 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data10.guarantee !== undefined){
+let data14 = data10.guarantee;
+const _errs30 = errors;
+if(!(((((data14 === "total-order") || (data14 === "register")) || (data14 === "causal")) || (data14 === "convergent")) || (data14 === "approximate"))){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/guarantee",schemaPath:"#/properties/mechanisms/items/properties/guarantee/enum",keyword:"enum",params:{allowedValues: schema50.properties.mechanisms.items.properties.guarantee.enum},message:"must be equal to one of the allowed values",schema:schema50.properties.mechanisms.items.properties.guarantee.enum,parentSchema:schema50.properties.mechanisms.items.properties.guarantee,data:data14}];
+return false;
+}
+var valid5 = _errs30 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data10.weight !== undefined){
+let data15 = data10.weight;
+const _errs31 = errors;
+if(!(((((data15 === "lightweight") || (data15 === "light")) || (data15 === "moderate")) || (data15 === "heavy")) || (data15 === "very-heavy"))){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/weight",schemaPath:"#/properties/mechanisms/items/properties/weight/enum",keyword:"enum",params:{allowedValues: schema50.properties.mechanisms.items.properties.weight.enum},message:"must be equal to one of the allowed values",schema:schema50.properties.mechanisms.items.properties.weight.enum,parentSchema:schema50.properties.mechanisms.items.properties.weight,data:data15}];
+return false;
+}
+var valid5 = _errs31 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data10.firstTier !== undefined){
+let data16 = data10.firstTier;
+const _errs32 = errors;
+if(!((((((((data16 === "core") || (data16 === "basic")) || (data16 === "pro")) || (data16 === "advanced")) || (data16 === "qm-venture")) || (data16 === "qm-campaign")) || (data16 === "qm-imperium")) || (data16 === null))){
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1+"/firstTier",schemaPath:"#/properties/mechanisms/items/properties/firstTier/enum",keyword:"enum",params:{allowedValues: schema50.properties.mechanisms.items.properties.firstTier.enum},message:"must be equal to one of the allowed values",schema:schema50.properties.mechanisms.items.properties.firstTier.enum,parentSchema:schema50.properties.mechanisms.items.properties.firstTier,data:data16}];
+return false;
+}
+var valid5 = _errs32 === errors;
+}
+else {
+var valid5 = true;
+}
+}
+}
+}
+}
+}
+}
+}
+}
+else {
+validate109.errors = [{instancePath:instancePath+"/mechanisms/" + i1,schemaPath:"#/properties/mechanisms/items/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema50.properties.mechanisms.items.type,parentSchema:schema50.properties.mechanisms.items,data:data10}];
+return false;
+}
+}
+var valid4 = _errs21 === errors;
+if(!valid4){
+break;
+}
+}
+}
+}
+}
+else {
+validate109.errors = [{instancePath:instancePath+"/mechanisms",schemaPath:"#/properties/mechanisms/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema50.properties.mechanisms.type,parentSchema:schema50.properties.mechanisms,data:data9}];
+return false;
+}
+}
+var valid0 = _errs19 === errors;
+}
+else {
+var valid0 = true;
+}
+}
+}
+}
+}
+}
+}
+}
+else {
+validate109.errors = [{instancePath,schemaPath:"#/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema50.type,parentSchema:schema50,data}];
+return false;
+}
+}
+validate109.errors = vErrors;
+return errors === 0;
+}
+validate109.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
+
+return { 'access-table': validate87, 'capability-matrix': validate88, 'catalog-entry': validate89, 'license-keys': validate90, 'measured-costs': validate91, 'mechanism-defaults': validate92, 'multisig-certificate': validate93, 'registry-info': validate94, 'resource-profile': validate95, 'tier-mapping': validate96, 'tier-overrides': validate97, 'tier-source': validate106, 'tier-view': validate107, 'validation-rules': validate108, 'vendor-tier-mapping': validate109 };
 })();
