@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
-import { constants, copyFile, mkdir, open, rename, rm, stat } from 'node:fs/promises';
+import { chmod, constants, copyFile, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -113,15 +113,26 @@ export async function filesOf(tree: string): Promise<(readonly [string, number])
   return kept.sort(([a], [b]) => last(a) - last(b));
 }
 
+/** Lists the directories that hold the files, each after its parent. */
+function foldersOf(files: readonly (readonly [string, number])[]): readonly string[] {
+  const folders = new Set<string>();
+  for (const [path] of files)
+    for (let folder = dirname(path); folder !== '.'; folder = dirname(folder)) folders.add(folder);
+  return [...folders].sort();
+}
+
 async function copyTree(tree: string, to: string): Promise<{ files: number; bytes: number }> {
   let bytes = 0;
   const files = await filesOf(tree);
-  const folders = new Set<string>();
+  const folders = ['', ...foldersOf(files)].map((folder) => join(to, folder));
+  // The modes ignore the umask, because a server that runs as another user may serve the copy.
+  for (const folder of folders) {
+    await mkdir(folder, { recursive: true });
+    await chmod(folder, 0o755);
+  }
   for (const [path, size] of files) {
-    const folder = dirname(join(to, path));
-    if (!folders.has(folder)) await mkdir(folder, { recursive: true, mode: 0o755 });
-    folders.add(folder);
     await copyFile(join(tree, path), join(to, path));
+    if (!path.startsWith('.')) await chmod(join(to, path), 0o644);
     await flush(join(to, path));
     bytes += size;
   }
@@ -141,10 +152,13 @@ async function writeTar(tree: string, to: string): Promise<{ files: number; byte
     maxReadSize: READ_BYTES,
     filter: (_path, stats) => {
       // A link count of 1 makes tar store hard-linked files in full instead of as link entries.
-      Object.assign(stats, { mode: (stats.mode! & constants.S_IFMT) | 0o644, nlink: 1 });
+      const type = stats.mode! & constants.S_IFMT;
+      Object.assign(stats, { mode: type | (type === constants.S_IFDIR ? 0o755 : 0o644), nlink: 1 });
       return true;
     },
   });
+  // Without entries of their own, the directories would get the umask of whoever unpacks them.
+  for (const folder of foldersOf(files)) pack.add(folder);
   for (const [path] of files) pack.add(path);
   try {
     await pipeline(pack.end(), archive.createWriteStream({ flush: true }));

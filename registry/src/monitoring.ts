@@ -8,7 +8,8 @@ import { uncachedReply, type Reply } from './respond.ts';
 export interface Monitoring {
   /** Records a request. `route` is the kind of resource. */
   observe(route: string, status: number, seconds: number): void;
-  health(): Reply;
+  /** @param strict Whether a server that is not healthy answers 503 instead of 200. */
+  health(strict: boolean): Reply;
   metrics(): Promise<Reply>;
 }
 
@@ -36,17 +37,20 @@ export function createMonitoring(live: LiveTree, clock: Clock): Monitoring {
       requests.inc({ route, status });
       durations.observe({ route }, seconds);
     },
-    // The status is always 200, because a restart repairs nothing, and a stopped server would hide the reason.
-    health() {
+    // Probes get 200, because a restart repairs nothing, and a stopped server would hide the reason.
+    health(strict) {
       const state = live.served();
       const expiries = expiriesOf(state.roles, clock.now());
+      const metadata = worstState(expiries);
+      const status = live.reloadFailed() && metadata !== 'expired' ? 'stale' : metadata;
       const body = {
-        status: worstState(expiries),
+        status,
         release: state.release,
         reloadFailed: live.reloadFailed(),
         expiries,
       };
-      return uncachedReply('application/json; charset=utf-8', toUtf8(JSON.stringify(body)));
+      const reply = uncachedReply('application/json; charset=utf-8', toUtf8(JSON.stringify(body)));
+      return strict && (status === 'stale' || status === 'expired') ? { ...reply, status: 503 } : reply;
     },
     async metrics() {
       const state = live.served();

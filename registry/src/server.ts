@@ -177,7 +177,7 @@ async function handle(request: FastifyRequest, reply: FastifyReply, deps: Handle
       response = replyTo(content, conditionsOf(request));
       if (address.resource.kind === 'tarball' && method === 'GET' && isDownload(response))
         usage.downloaded(customer, address.resource.name, sizeOf(content));
-    } else response = await monitoring[probe]();
+    } else response = await monitoring[probe](address.query.has('strict'));
   } catch (thrown) {
     response = problemReply(thrown);
     code = isHyperSyncError(thrown) ? thrown.code : codes.unexpected;

@@ -1,4 +1,4 @@
-/** @file The commands that only a tree in an object store has. */
+/** @file The flags that locate a tree, and the commands that restore and prune one. */
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import { isStoreLocation, openStore, type Environment, type StoreOptions } from '@hypersync/object-store';
 import { Option, type Command } from 'commander';
@@ -39,19 +39,23 @@ export function addBucketCommands(program: Command, { stdout, clock, env }: Comm
   const storeOf = (flags: TreeFlags) => {
     const options = storeOptionsOf(flags, env);
     if (options !== null) return openStore(options);
-    const hint = 'A backup of a folder is restored by copying or unpacking it, and a folder is not pruned.';
+    const hint = 'A folder is not pruned, and is restored only to a new directory, without --replace.';
     throw new HyperSyncError(codes.invalidUsage, '--tree must name a tree in an object store.', { hint });
   };
   const print = ({ output }: TreeFlags, report: object, text: string): void =>
     void stdout.write(`${output === 'json' ? JSON.stringify(report, null, 2) : text}\n`);
 
   withTree(program.command('restore'))
-    .description('check a backup and make it the tree in an object store, in one step')
+    .description('check a backup and make it the tree in an object store or a new folder, in one step')
     .requiredOption('--from <path>', 'directory or .tar file that backup wrote')
-    .option('--replace', 'replace a different or damaged tree')
+    .option('--replace', 'replace a different or damaged tree in an object store')
     .action(async (flags: TreeFlags & { from: string; replace?: boolean }) => {
-      const { restoreBucket } = await import('./maintenance.ts');
-      const report = await restoreBucket(await storeOf(flags), flags.from, { replace: flags.replace === true, clock });
+      const { restoreBucket, restoreFolder } = await import('./maintenance.ts');
+      const replace = flags.replace === true;
+      const report =
+        isStoreLocation(flags.tree) || replace
+          ? await restoreBucket(await storeOf(flags), flags.from, { replace, clock })
+          : await restoreFolder(flags.tree, flags.from, clock);
       print(flags, report, `Restored ${report.from} to ${report.tree} (${report.files} files, ${report.bytes} bytes).`);
     });
 

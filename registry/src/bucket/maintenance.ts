@@ -1,7 +1,8 @@
-/** @file Checks, backs up and restores a tree in an object store, by way of a temporary directory. */
+/** @file Checks, backs up and restores a tree in an object store, and restores a folder, by way of a temporary directory. */
+import { existsSync } from 'node:fs';
 import { mkdtempDisposable, readFile, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import { isDamage, readVersion, storeTree, type ObjectStore } from '@hypersync/object-store';
 import { extract } from 'tar';
@@ -9,7 +10,7 @@ import { backup, filesOf, refuseFaults, type BackupReport } from '../backup.ts';
 import { fsck, type Fault, type FsckReport } from '../fsck.ts';
 import { LocalCopy } from './local-copy.ts';
 
-/** The result of {@link restoreBucket}. */
+/** The result of {@link restoreBucket} and {@link restoreFolder}. */
 export interface RestoreReport {
   readonly schemaVersion: 1;
   readonly kind: 'tree-restore';
@@ -64,6 +65,24 @@ export async function restoreBucket(
   await storeTree(store, sources, { replace });
   const bytes = files.reduce((sum, [, size]) => sum + size, 0);
   return { schemaVersion: 1, kind: 'tree-restore', from, tree: store.location, files: files.length, bytes };
+}
+
+/**
+ * Copies a backup to a new directory that every user can read.
+ *
+ * @throws HS-1809 if the backup fails fsck, or HS-1002 if the directory exists.
+ */
+export async function restoreFolder(tree: string, from: string, clock: Clock): Promise<RestoreReport> {
+  if (existsSync(tree) || tree.endsWith('.tar')) {
+    throw new HyperSyncError(codes.invalidUsage, `--tree must name a new directory, which ${tree} is not.`, {
+      hint: 'Move the damaged tree away, or restore to another path. A folder is never overwritten.',
+    });
+  }
+  await using unpacked = await temporaryDirectory();
+  const directory = await directoryOf(from, unpacked.path);
+  refuseFaults(await fsck(directory, clock), 'restored');
+  const { files, bytes } = await backup(directory, resolve(tree), { clock });
+  return { schemaVersion: 1, kind: 'tree-restore', from, tree, files, bytes };
 }
 
 async function directoryOf(backupPath: string, scratch: string): Promise<string> {

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { canonicalJsonBytes, codes, HyperSyncError, isSha512Hex, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
 import { diskError, readBounded, writeDurably } from '../durable-files.ts';
 import { flushSync, createFileSync } from '@hypersync/base/durable-write';
+import { isServed, makeReadable, makeReadableParents, makeTreeReadable } from './tree-modes.ts';
 
 /** One file of a publication, with its path relative to the tree. */
 export interface TreeFile {
@@ -27,6 +28,8 @@ export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (s
   rmSync(staging, { recursive: true, force: true });
   try {
     mkdirSync(staging, { recursive: true });
+    // Until its first publication, a tree has the modes that the umask of `init` gave it.
+    if (!existsSync(join(tree, 'registry.json'))) makeTreeReadable(tree);
     for (const [number, file] of files.entries()) {
       onStep(`stage ${file.path}`);
       createFileSync(join(staging, String(number)), file.bytes);
@@ -79,7 +82,7 @@ function finishCommit(tree: string, onStep: (step: string) => void): void {
     const [staged, target] = [join(staging, String(number)), join(tree, path)];
     if (existsSync(staged)) {
       onStep(`place ${path}`);
-      place(staged, target);
+      place(staged, tree, path);
       folders.add(dirname(target));
     }
     const placed = readBounded(target, MAX_FILE);
@@ -97,9 +100,13 @@ function finishCommit(tree: string, onStep: (step: string) => void): void {
   rmSync(staging, { recursive: true, force: true });
 }
 
-function place(staged: string, target: string): void {
+function place(staged: string, tree: string, path: string): void {
+  const target = join(tree, path);
   try {
-    mkdirSync(dirname(target), { recursive: true });
+    if (isServed(path)) {
+      makeReadableParents(tree, path);
+      makeReadable(staged);
+    }
     renameSync(staged, target);
   } catch (cause) {
     throw diskError(target, cause);
