@@ -1,4 +1,4 @@
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { openStore, readError } from '@hypersync/store';
 import type { Context } from './context.ts';
 import type { InstallerEnvironment } from './environment.ts';
@@ -6,6 +6,8 @@ import { mendInstallation } from './launchers.ts';
 import { readCommandLine, type CommandLine, type Request } from './program.ts';
 import { withRepairHint } from './diagnosis/repair-hint.ts';
 import { createReporter } from './report.ts';
+import { hasConsentFile } from './reports/consent-file.ts';
+import type { FinishWatch } from './reports/watch.ts';
 import { resolveSettings, type OutputForm } from './settings.ts';
 
 /** Runs the installer and resolves to its exit code. It never rejects. */
@@ -16,6 +18,9 @@ export async function runInstaller(environment: InstallerEnvironment): Promise<n
 
 /** Like {@link runInstaller}, for a command line that is already parsed. */
 export async function runCommand(environment: InstallerEnvironment, line: CommandLine): Promise<number> {
+  const attempt: { release: number | null } = { release: null };
+  let finishWatch: FinishWatch | null = null;
+  let errorCode: ErrorCode | null = null;
   try {
     const { request, verbose } = line;
     if (request.command === 'completion') {
@@ -24,9 +29,16 @@ export async function runCommand(environment: InstallerEnvironment, line: Comman
       return (await import('./commands/completion.ts')).completion(report, request.program, request.shell);
     }
     refuseUnsupportedPlatform(environment, request);
-    return await runInInstallation(request, await contextOf(environment, line));
+    const context = { ...(await contextOf(environment, line)), attempt };
+    finishWatch = await watchForReport(request, context);
+    return await runInInstallation(request, context);
   } catch (thrown) {
-    return fail(environment, thrown, line);
+    const error = fail(environment, thrown, line);
+    errorCode = error.code;
+    return error.exitCode;
+  } finally {
+    // The result or the error has been printed, and the installation's lock is free.
+    await finishWatch?.(attempt.release, errorCode);
   }
 }
 
@@ -46,6 +58,12 @@ function refuseUnsupportedPlatform({ machine }: InstallerEnvironment, { command 
   );
 }
 
+/** Returns null unless the command can change the release and the operator has opted in to reports. */
+async function watchForReport({ command }: Request, context: Context): Promise<FinishWatch | null> {
+  if (!(INSTALLING.has(command) || command === 'rollback') || !hasConsentFile(context)) return null;
+  return (await import('./reports/watch.ts')).watchCommand(context, command === 'rollback');
+}
+
 async function runInInstallation(request: InstallationRequest, context: Context): Promise<number> {
   if (MENDING.has(request.command)) await mendInstallation(context);
   try {
@@ -57,10 +75,11 @@ async function runInInstallation(request: InstallationRequest, context: Context)
   }
 }
 
-function fail(environment: InstallerEnvironment, thrown: unknown, line: CommandLine): number {
+/** Prints a command's failure, and returns it as an error with a code. */
+function fail(environment: InstallerEnvironment, thrown: unknown, line: CommandLine): HyperSyncError {
   const error = environment.interrupted.aborted ? interruption(thrown) : readError(thrown, 'Reading from disk');
   createReporter(environment, formOf(environment, line), line.verbose).error(error);
-  return error.exitCode;
+  return error;
 }
 
 /** Reports any failure of an interrupted command as the interruption. */

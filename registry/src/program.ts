@@ -7,6 +7,7 @@ import about from '../package.json' with { type: 'json' };
 import { addBucketCommands, storeOptionsOf, wholeNumber, withTree, type TreeFlags } from './bucket/commands.ts';
 import { describeExpiry } from './tree/expiry.ts';
 import { parseRateLimits } from './http/rate-limits.ts';
+import type { ReportOptions } from './reports/intake.ts';
 
 /** The external dependencies of the program. `main.ts` supplies the real ones. */
 export interface ProgramEnvironment {
@@ -29,6 +30,7 @@ Examples:
   hyper-registry serve --tree ./tree
   hyper-registry serve --tree /srv/tree --host 0.0.0.0 --tls-cert cert.pem --tls-key key.pem
   hyper-registry serve --tree s3://acme-registry/tree --endpoint https://s3.example --rate-limit 20
+  hyper-registry serve --tree /srv/tree --reports /srv/reports
   hyper-registry fsck --tree /srv/tree --output json
   hyper-registry backup --tree /srv/tree --to /backup/tree-monday.tar
   source <(hyper-registry completion bash)`;
@@ -82,6 +84,16 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
     )
     .option('--signed-url-seconds <number>', 'with an object store: how long a download URL is valid', '120')
     .option('--usage-metrics <host:port>', 'serve the download metrics of each customer at this private address')
+    .option(
+      '--reports <location>',
+      'folder or object store for the reports of hosts (default: HYPERSYNC_REPORTS, or refuse them)',
+    )
+    .option('--report-rate <number>', 'reports per second for each customer, and for unlicensed hosts', '10')
+    .option(
+      '--report-hosts <number>',
+      'hosts whose reports are stored for each customer, and for unlicensed hosts',
+      '10000',
+    )
     .addOption(
       new Option('--log-level <level>', 'minimum level of the log on stderr')
         .choices(['silent', 'error', 'warn', 'info'])
@@ -124,6 +136,9 @@ interface ServeOptions extends TreeFlags {
   readonly behindProxy?: boolean;
   readonly rateLimit?: readonly string[];
   readonly usageMetrics?: string;
+  readonly reports?: string;
+  readonly reportRate: string;
+  readonly reportHosts: string;
   readonly logLevel: 'silent' | 'error' | 'warn' | 'info';
 }
 
@@ -140,6 +155,7 @@ async function serve({ clock, stdout, stderr, stop, env }: ProgramEnvironment, o
   }
   const signedUrlSeconds = wholeNumber('--signed-url-seconds', options.signedUrlSeconds, 1, 3600);
   const store = storeOptionsOf(options, env);
+  const reports = reportOptionsOf(options, env);
   if (store === null) await mustBeFolder(options.tree);
   const { pino } = await import('pino');
   const logger = pino(
@@ -154,6 +170,7 @@ async function serve({ clock, stdout, stderr, stop, env }: ProgramEnvironment, o
     clock,
     logger,
     rateLimits,
+    ...(reports !== null && { reports }),
     ...(store !== null && { store, signedUrlSeconds }),
     ...(options.origin === undefined ? {} : { origin: originOf(options.origin) }),
     ...(tls === null ? {} : { tls }),
@@ -169,6 +186,14 @@ async function serve({ clock, stdout, stderr, stop, env }: ProgramEnvironment, o
       : `Serving ${options.tree} (release ${release}) at ${address}\n`,
   );
   await stop();
+}
+
+function reportOptionsOf(options: ServeOptions, env: Environment = {}): ReportOptions | null {
+  const rate = wholeNumber('--report-rate', options.reportRate, 1, 100_000);
+  const maxHosts = wholeNumber('--report-hosts', options.reportHosts, 1, 1_000_000);
+  const location = options.reports ?? env['HYPERSYNC_REPORTS'] ?? '';
+  if (location === '') return null;
+  return { location: storeOptionsOf({ ...options, tree: location }, env) ?? location, rate, maxHosts };
 }
 
 function usageAddressOf(text: string): { readonly host: string; readonly port: number } {

@@ -73,6 +73,13 @@ export function uncachedReply(type: string, body: Uint8Array): Reply {
   return { status: 200, headers: { ...SECURITY_HEADERS, ...headers }, body };
 }
 
+/** The response to a request that was carried out and has no result. */
+export const NO_CONTENT: Reply = {
+  status: 204,
+  headers: { ...SECURITY_HEADERS, 'cache-control': 'no-store' },
+  body: null,
+};
+
 function rangeReply(content: Content, conditions: Conditions, headers: Record<string, string>): Reply {
   const { body } = content;
   const size = sizeOf(content);

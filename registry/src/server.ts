@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError, systemClock, type Clock } from '@hypersync/base';
+import { REPORTS_PATH } from '@hypersync/base/host-report';
 import type { StoreOptions } from '@hypersync/object-store';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -8,8 +9,9 @@ import { RateLimits, type RateLimitOptions } from './http/rate-limits.ts';
 import { UsageMetrics } from './http/usage-metrics.ts';
 import { createLiveTree, folderSource, type LiveTree } from './live-tree.ts';
 import { createMonitoring, type Monitoring } from './monitoring.ts';
+import { openReportIntake, type ReportIntake, type ReportOptions } from './reports/intake.ts';
 import { parseAddress } from './resource.ts';
-import { problemReply, replyTo, type Conditions, type Reply } from './respond.ts';
+import { NO_CONTENT, problemReply, replyTo, type Conditions, type Reply } from './respond.ts';
 import type { RegistryLogger } from './logger.ts';
 
 export interface RegistryServerOptions {
@@ -36,6 +38,8 @@ export interface RegistryServerOptions {
   readonly recheckMs?: number;
   /** The default is no limit. */
   readonly rateLimits?: RateLimitOptions;
+  /** Where to store the reports of hosts. Without it, the server refuses them. */
+  readonly reports?: ReportOptions;
 }
 
 export interface RegistryServer {
@@ -81,6 +85,8 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
   opening.defer(() => source.close());
   const { origin = null, recheckMs = 1000 } = options;
   const live = await createLiveTree({ source, clock, logger, origin, recheckMs });
+  const folder = options.store === undefined ? options.tree : null;
+  const intake = options.reports === undefined ? null : await openReportIntake(options.reports, folder, clock);
   const app = createHttpServer({
     tls: tls && { cert: tls.cert, key: tls.key, minVersion: 'TLSv1.2' },
     maxHeaderSize: MAX_HEADER_BYTES,
@@ -98,9 +104,9 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
   const opened = opening.move();
   // Without requests, nothing else would notice a renewal or an approaching expiry.
   const idleCheck = setInterval(() => void live.current(), IDLE_CHECK_MS).unref();
-  // Respond in the first hook, so that no request body is ever parsed.
+  // Respond in the first hook, so that the framework never parses a request body.
   app.addHook('onRequest', async (request, reply) => {
-    await handle(request, reply, { live, monitoring, limits, usage, logger });
+    await handle(request, reply, { live, monitoring, limits, usage, intake, logger });
     return reply;
   });
   return {
@@ -150,6 +156,7 @@ interface HandlerDeps {
   readonly monitoring: Monitoring;
   readonly limits: RateLimits;
   readonly usage: UsageMetrics;
+  readonly intake: ReportIntake | null;
   readonly logger: RegistryLogger;
 }
 
@@ -161,14 +168,22 @@ async function handle(request: FastifyRequest, reply: FastifyReply, deps: Handle
   const [path = ''] = request.originalUrl.split('?', 1);
   const probe = MONITORING_ROUTES.get(path);
   const address = parseAddress(request.originalUrl);
+  const intake = method === 'POST' && path === `/${REPORTS_PATH}` ? deps.intake : null;
   let customer: string | null = null;
   let code: string | null = null;
   let response: Reply;
   try {
-    if (method !== 'GET' && method !== 'HEAD')
+    if (method !== 'GET' && method !== 'HEAD' && intake === null)
       throw new HyperSyncError(codes.registryReadOnly, `This registry does not support the ${method} method.`);
     const state = await live.current();
-    if (probe === undefined) {
+    if (intake !== null) {
+      const identity = await state.authenticator.authenticate(headers.authorization);
+      if (identity.kind === 'licensed') customer = identity.customer;
+      // A refused body is not read, so the connection cannot be used again.
+      void reply.header('connection', 'close');
+      await intake(request.raw, identity);
+      response = NO_CONTENT;
+    } else if (probe === undefined) {
       const identity = await state.authenticator.authenticate(headers.authorization);
       if (identity.kind === 'licensed') customer = identity.customer;
       if (customer !== null) limits.take(customer);
@@ -181,11 +196,11 @@ async function handle(request: FastifyRequest, reply: FastifyReply, deps: Handle
   } catch (thrown) {
     response = problemReply(thrown);
     code = isHyperSyncError(thrown) ? thrown.code : codes.unexpected;
-    if (code === codes.customerRateLimited) usage.limited(customer!);
+    if (code === codes.customerRateLimited) usage.limited(customer ?? '');
     if (response.status >= 500) logger.error({ code, error: (thrown as Error).message }, 'request failed');
   }
   const [{ status }, ms] = [response, performance.now() - began];
-  monitoring.observe(probe ?? address.resource.kind, status, ms / 1000);
+  monitoring.observe(intake === null ? (probe ?? address.resource.kind) : 'report', status, ms / 1000);
   // Probes and scrapes arrive every few seconds and would drown the log.
   if (probe === undefined || code !== null)
     logger.info({ method, path: loggedPath(path), status, code, customer, ms: Math.round(ms) }, 'request');

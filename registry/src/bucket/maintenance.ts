@@ -1,4 +1,4 @@
-/** @file Checks, backs up and restores a tree in an object store, and restores a folder, by way of a temporary directory. */
+/** @file Checks and backs up a tree in an object store, and restores any tree, by way of a temporary directory. */
 import { existsSync } from 'node:fs';
 import { mkdtempDisposable, readFile, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

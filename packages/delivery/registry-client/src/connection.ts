@@ -1,11 +1,12 @@
-import { LIMITS, systemRandom, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { parseAddress } from './http/address.ts';
 import { createAgents } from './http/agents.ts';
 import { LONGEST_TIMER_MS, type RequestPolicy } from './http/exchange.ts';
+import { displayUrl } from './http/failures.ts';
 import type { Environment } from './http/proxy.ts';
 import { realWait, withRetries, type RetryListener, type RetryPolicy, type Wait } from './retry.ts';
 import type { Secret } from './http/secret.ts';
-import { memorySink } from './http/sink.ts';
+import { memorySink, type Sink } from './http/sink.ts';
 import type { TransferTimeouts } from './http/transfer-watch.ts';
 import { createTransport, type Transport } from './http/transport.ts';
 
@@ -94,4 +95,18 @@ export function fetchBytes({ transport, retry }: Connection, url: URL, maxBytes:
     await transport.send(url, { accept: 'application/json', sink });
     return sink.bytes();
   });
+}
+
+/** Posts a document, with retries. The request must be safe to repeat, and the server must answer 204. */
+export function postJson({ transport, retry }: Connection, url: URL, body: Uint8Array): Promise<void> {
+  const sink: Sink = {
+    begin({ statusCode: status }) {
+      if (status === 204) return;
+      // A server that answers every path with 200 has stored nothing.
+      const message = `${url.host} returned an unexpected status (${status} for ${displayUrl(url)}).`;
+      throw new HyperSyncError(codes.unexpectedResponse, message, { details: { status } });
+    },
+    write: () => {},
+  };
+  return withRetries(retry, () => transport.send(url, { accept: 'application/json', body, sink }));
 }

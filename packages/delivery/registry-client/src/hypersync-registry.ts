@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { REPORTS_PATH } from '@hypersync/base/host-report';
 import { appendPath, checkMetadataPath, checkVersion, splitName } from './http/address.ts';
-import { fetchBytes, type Connection } from './connection.ts';
+import { fetchBytes, postJson, type Connection } from './connection.ts';
 import { downloadExactly } from './download.ts';
 import type { Registry } from './registry-interface.ts';
 
@@ -31,6 +32,7 @@ export function hypersyncRegistry(connection: Connection, partials: string | nul
       return checkSize(bytes, wanted.size, file);
     },
     additionalBundle: async (wanted) => fetchIfPresent(`bundles/${bundleFile(wanted)}`, LIMITS.bundleBytes),
+    sendReport: (report) => postJson(connection, appendPath(base, REPORTS_PATH), report),
     close: async () => connection.transport.close(),
   };
 }

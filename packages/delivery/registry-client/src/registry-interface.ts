@@ -21,5 +21,7 @@ export interface Registry {
     version: string;
     kind: 'ml-dsa' | 'witnessed';
   }): Promise<Uint8Array | null>;
+  /** Posts a host's report. Only a HyperSync registry has this method. */
+  sendReport?(report: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }

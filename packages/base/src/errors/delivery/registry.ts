@@ -39,7 +39,8 @@ export const REGISTRY_ERRORS = {
   },
   'HS-1806': {
     title: 'Registry is read-only',
-    cause: 'This server accepts only GET and HEAD. It has no signing keys, so nothing can be published through it.',
+    cause:
+      'This server accepts only GET and HEAD, and the reports of hosts if the vendor collects them. It has no signing keys, so nothing can be published through it.',
     hint: 'Publish to the registry tree with hyper-publish publish. The server picks up the change automatically.',
     exit: 64,
     http: 405,
@@ -95,6 +96,28 @@ export const REGISTRY_ERRORS = {
     exit: 69,
     http: 416,
   },
+  'HS-1814': {
+    title: 'Cannot store reports',
+    cause: 'The folder or object store for the reports of hosts is full, unreachable or not writable for the registry.',
+    hint: 'Let the server read, write, list and delete in the location of --reports. Hosts send their reports again later.',
+    exit: 73,
+    http: 503,
+  },
+  'HS-1815': {
+    title: 'Report rejected',
+    cause: 'The request is too large, or its body is not a report as host-report.schema.json describes it.',
+    hint: 'Send reports with hyper-install reports send, and check that no proxy changes the request.',
+    exit: 65,
+    http: 400,
+  },
+  'HS-1816': {
+    title: 'Too many reporting hosts',
+    cause:
+      'The registry stores the reports of a limited number of hosts for each customer, and for hosts without a license.',
+    hint: 'Ask the vendor to raise --report-hosts. A host that has been silent for 30 days gives up its place.',
+    exit: 75,
+    http: 429,
+  },
   'HS-1830': {
     title: 'Customer rate limit exceeded',
     cause: 'The hosts and mirrors of one customer together made more requests than the vendor allows.',
@@ -119,5 +142,8 @@ export const REGISTRY_CODES = {
   registryListenFailed: 'HS-1811',
   plainHttpRejected: 'HS-1812',
   rangeNotSatisfiable: 'HS-1813',
+  reportStorageFailed: 'HS-1814',
+  reportRejected: 'HS-1815',
+  reportQuotaExceeded: 'HS-1816',
   customerRateLimited: 'HS-1830',
 } as const satisfies Record<string, keyof typeof REGISTRY_ERRORS>;

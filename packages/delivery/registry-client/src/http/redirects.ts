@@ -22,7 +22,7 @@ export function redirectOf({ statusCode: status = 0, headers: { location } }: Re
  * @param followed The number of redirects that this request has already followed.
  * @throws HS-1406 if the redirect must not be followed.
  */
-export function checkRedirect(from: URL, redirect: Redirect, followed: number, method: 'GET' | 'PUT'): URL {
+export function checkRedirect(from: URL, redirect: Redirect, followed: number, method: 'GET' | 'POST' | 'PUT'): URL {
   if (followed === MAX_REDIRECTS) throw refuse(from, `${MAX_REDIRECTS + 1} times in a row`);
   const to = URL.parse(redirect.location, from.href);
   if (to === null || (to.protocol !== 'https:' && to.protocol !== 'http:'))
@@ -30,7 +30,7 @@ export function checkRedirect(from: URL, redirect: Redirect, followed: number, m
   if (to.protocol === 'http:' && (from.protocol === 'https:' || !isLoopback(to.hostname)))
     throw refuse(from, `to plain HTTP at ${to.host}`);
   if (to.username !== '' || to.password !== '') throw refuse(from, 'to a URL that contains credentials');
-  if (method === 'PUT' && (to.origin !== from.origin || redirect.status === 303))
+  if (method !== 'GET' && (to.origin !== from.origin || redirect.status === 303))
     throw refuse(from, `an upload to ${displayUrl(to)}`);
   return to;
 }

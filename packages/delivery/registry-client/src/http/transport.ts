@@ -7,13 +7,15 @@ import type { Sink } from './sink.ts';
 interface HttpRequest {
   readonly accept: string;
   readonly rangeFrom?: number;
+  /** A JSON document to post. */
+  readonly body?: Uint8Array;
   readonly sink: Sink;
 }
 
 /** Downloads files: tarballs, and everything from a HyperSync registry. */
 export interface Transport {
   /**
-   * Sends one GET request, following redirects but not retrying. Resolves when the sink has the whole body.
+   * Sends one GET or POST request, following redirects but not retrying. Resolves when the sink has the whole body.
    * @throws HS-14xx on failure.
    */
   send(url: URL, request: HttpRequest): Promise<void>;
@@ -23,17 +25,23 @@ export interface Transport {
 export function createTransport(policy: RequestPolicy): Transport {
   const { agents, signal } = policy;
   return {
-    async send(first, { accept, rangeFrom, sink }) {
+    async send(first, { accept, rangeFrom, body, sink }) {
       const range = rangeFrom === undefined ? {} : { range: `bytes=${rangeFrom}-` };
-      const headers = { accept, ...COMMON_HEADERS, ...range };
+      const method = body === undefined ? 'GET' : 'POST';
+      const content = body === undefined ? {} : { 'content-type': 'application/json', 'content-length': body.length };
+      const headers = { accept, ...COMMON_HEADERS, ...range, ...content };
       for (let url = first, followed = 0; ; followed++) {
         if (signal?.aborted === true) throw interrupted(url, signal.reason);
-        const request = (url.protocol === 'https:' ? https() : http).request(url, { headers, agent: agents.for(url) });
+        const request = (url.protocol === 'https:' ? https() : http).request(url, {
+          method,
+          headers,
+          agent: agents.for(url),
+        });
         const { done } = startExchange(request, url, sink, policy);
-        request.end();
+        request.end(body);
         const redirect = await done;
         if (redirect === null) return;
-        url = checkRedirect(url, redirect, followed, 'GET');
+        url = checkRedirect(url, redirect, followed, method);
       }
     },
     close: () => agents.close(),

@@ -1,0 +1,74 @@
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, sha256Hex, toUtf8 } from '@hypersync/base';
+import type { HostReport } from '@hypersync/base/host-report';
+import { parseCertificates, parseSecret, readSecretFile, secretOf, type Secret } from '@hypersync/registry-client';
+import { anchorOf, type Context } from '../context.ts';
+import { readInput } from '../input-file.ts';
+import { reportText } from './host-report.ts';
+import { ReportState, type Consent } from './report-state.ts';
+
+/** The time that another command waits for a delivery. */
+const DEADLINE_MS = 1500;
+
+export function destinationOf(context: Context, consent: Consent | null): string {
+  return consent?.to ?? anchorOf(context).registry;
+}
+
+export function digestOf(report: HostReport): string {
+  return sha256Hex(toUtf8(reportText(report)));
+}
+
+/**
+ * Sends a report, and records that the registry has accepted it.
+ * @param patience `brief` makes one attempt with a short deadline. `normal` applies the settings for the network.
+ * @throws HS-14xx, or HS-1640 if the registry does not accept reports.
+ */
+export async function deliver(
+  context: Context,
+  consent: Consent,
+  report: HostReport,
+  patience: 'brief' | 'normal',
+): Promise<void> {
+  const { environment, settings } = context;
+  const { ca } = settings;
+  const address = destinationOf(context, consent);
+  const options = {
+    address,
+    token: await licenseOf(context),
+    ...(ca !== null && { ca: parseCertificates(readInput(environment, ca, LIMITS.certificateBundleBytes), ca) }),
+    environment: environment.env,
+    network: patience === 'brief' ? { retries: 0 } : settings.network,
+    signal: AbortSignal.any([
+      environment.interrupted,
+      ...(patience === 'brief' ? [AbortSignal.timeout(DEADLINE_MS)] : []),
+    ]),
+  };
+  const registry = await environment.openRegistry(
+    { ...options, kind: 'hypersync', partials: null },
+    async () => new Map(),
+  );
+  try {
+    if (registry.sendReport === undefined) throw notAccepted(address);
+    await registry.sendReport(toUtf8(reportText(report)));
+  } catch (thrown) {
+    const status = isHyperSyncError(thrown) ? thrown.details['status'] : null;
+    throw status === 404 || status === 405 ? notAccepted(address) : thrown;
+  } finally {
+    await registry.close();
+  }
+  await new ReportState(context).keepDelivery({
+    sha256: digestOf(report),
+    at: new Date(environment.clock.now()).toISOString(),
+  });
+}
+
+function notAccepted(address: string): HyperSyncError {
+  return new HyperSyncError(codes.reportsNotAccepted, `${address} does not accept reports.`);
+}
+
+/** Prefers the saved license, which has been verified. A first installation that failed has saved none. */
+async function licenseOf({ store, settings: { license } }: Context): Promise<Secret | null> {
+  const saved = store.readLicense();
+  if (saved !== null) return secretOf(saved);
+  if (license === null) return null;
+  return 'file' in license ? readSecretFile(license.file) : parseSecret(license.text, license.source);
+}

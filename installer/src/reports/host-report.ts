@@ -1,0 +1,32 @@
+import type { HostReport, Outcome } from '@hypersync/base/host-report';
+import type { LockFile } from '@hypersync/manifest';
+import about from '../../package.json' with { type: 'json' };
+import type { Context } from '../context.ts';
+
+/** Returns the lock file of the active generation, or null if there is none or it is damaged. */
+export function activeLock({ store }: Context): LockFile | null {
+  return store.state().generations.find(({ current }) => current)?.lock ?? null;
+}
+
+/** Describes this host. The result has no time of its own, so what the operator is shown is exactly what is sent. */
+export function composeReport(context: Context, installation: string, outcomes: readonly Outcome[]): HostReport {
+  const lock = activeLock(context);
+  const artifacts = lock === null ? [] : [lock.runtime, ...Object.values(lock.plugins)];
+  return {
+    schemaVersion: 1,
+    kind: 'host-report',
+    installation,
+    installer: about.version,
+    tier: lock?.tier ?? null,
+    channel: 'stable',
+    pinned: false,
+    release: lock?.manifest.release ?? null,
+    packages: Object.fromEntries(artifacts.map(({ name, version }) => [name, version])),
+    outcomes,
+  };
+}
+
+/** Returns the body of the request that carries a report. */
+export function reportText(report: HostReport): string {
+  return `${JSON.stringify(report, null, 2)}\n`;
+}

@@ -1,0 +1,109 @@
+/**
+ * @file What an installation remembers about reports. It belongs to the installation, so it survives upgrades and
+ * rollbacks. The consent has a file of its own, so that a running upgrade cannot undo its withdrawal.
+ */
+import { parseJson, toUtf8 } from '@hypersync/base';
+import { FAILURES, MAX_OUTCOMES, MAX_REPORT_BYTES, type Outcome } from '@hypersync/base/host-report';
+import { fileMetadataStore, type FileMetadataStore } from '@hypersync/store';
+import type { Context } from '../context.ts';
+import { CONSENT_FILE } from './consent-file.ts';
+
+export interface Consent {
+  readonly installation: string;
+  readonly since: string;
+  /** The registry that receives the reports, or null for the vendor's. */
+  readonly to: string | null;
+}
+
+/** The last report that the registry accepted. */
+export interface Delivery {
+  readonly sha256: string;
+  readonly at: string;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const OUTCOMES_FILE = 'report-outcomes.json';
+const DELIVERY_FILE = 'report-delivery.json';
+const INSTANT = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{3})?Z$/;
+
+/** Reads and writes the files. A damaged file counts as absent, so damage never turns reports on. */
+export class ReportState {
+  readonly #files: FileMetadataStore;
+
+  constructor({ store, environment }: Context) {
+    this.#files = fileMetadataStore(`${store.root}/trust`, environment.fs);
+  }
+
+  async consent(): Promise<Consent | null> {
+    const { installation, since, to } = await this.#read(CONSENT_FILE);
+    if (!matches(installation, /^[0-9a-f]{32}$/) || !matches(since, INSTANT)) return null;
+    return to === null || typeof to === 'string' ? { installation, since, to } : null;
+  }
+
+  async giveConsent(consent: Consent): Promise<void> {
+    await this.#files.remove(DELIVERY_FILE);
+    await this.#write(CONSENT_FILE, consent);
+  }
+
+  /** Withdraws the consent and forgets what was not sent. It only removes files, so it works on a full disk. */
+  async clear(): Promise<void> {
+    for (const name of [CONSENT_FILE, OUTCOMES_FILE, DELIVERY_FILE]) await this.#files.remove(name);
+  }
+
+  async outcomes(): Promise<readonly Outcome[]> {
+    const { outcomes } = await this.#read(OUTCOMES_FILE);
+    return Array.isArray(outcomes) ? outcomes.flatMap(parseOutcome).slice(-MAX_OUTCOMES) : [];
+  }
+
+  keepOutcomes(outcomes: readonly Outcome[]): Promise<void> {
+    return this.#write(OUTCOMES_FILE, { outcomes });
+  }
+
+  async delivery(): Promise<Delivery | null> {
+    const { sha256, at } = await this.#read(DELIVERY_FILE);
+    return typeof sha256 === 'string' && matches(at, INSTANT) ? { sha256, at } : null;
+  }
+
+  keepDelivery(delivery: Delivery): Promise<void> {
+    return this.#write(DELIVERY_FILE, delivery);
+  }
+
+  async #read(name: string): Promise<Fields> {
+    const bytes = await this.#files.read(name);
+    if (bytes === null) return {};
+    try {
+      return (parseJson(bytes, { maxBytes: MAX_REPORT_BYTES, maxDepth: 4, source: name }) ?? {}) as Fields;
+    } catch {
+      return {};
+    }
+  }
+
+  #write(name: string, fields: object): Promise<void> {
+    return this.#files.write(name, toUtf8(`${JSON.stringify({ schemaVersion: 1, ...fields })}\n`));
+  }
+}
+
+/** Copies only well-formed fields, so that nothing else in the file can reach a report. */
+function parseOutcome(value: unknown): readonly Outcome[] {
+  const { release, from, result, code, at } = (value ?? {}) as Fields;
+  const known = (['installed', ...FAILURES] as const).find((one) => one === result);
+  if (known === undefined || !isRelease(release) || !matches(at, INSTANT)) return [];
+  return [
+    {
+      release,
+      from: isRelease(from) ? from : null,
+      result: known,
+      code: matches(code, /^HS-\d{4}$/) ? code : null,
+      at,
+    },
+  ];
+}
+
+function isRelease(value: unknown): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+}
+
+function matches(value: unknown, pattern: RegExp): value is string {
+  return typeof value === 'string' && pattern.test(value);
+}

@@ -1,0 +1,58 @@
+import { codes, errorFrom, type ErrorCode } from '@hypersync/base';
+import { MAX_OUTCOMES } from '@hypersync/base/host-report';
+import type { Context } from '../context.ts';
+import { deliver, digestOf } from './deliver.ts';
+import { activeLock, composeReport } from './host-report.ts';
+import { outcomeOf, type Attempt } from './outcome.ts';
+import { ReportState } from './report-state.ts';
+
+/** An unchanged report is repeated after this time, so that the vendor can tell a quiet host from one that is gone. */
+const REPEAT_MS = 20 * 3_600_000;
+
+const UNREACHABLE: readonly (ErrorCode | null)[] = [
+  codes.registryUnreachable,
+  codes.registryTimeout,
+  codes.proxyRejected,
+];
+
+/** Takes the release that the command selected and the code of its error. It never rejects. */
+export type FinishWatch = (release: number | null, code: ErrorCode | null) => Promise<void>;
+
+/** Notes what is active before a command, and returns the function that records and reports its outcome. */
+export function watchCommand(context: Context, isRollback: boolean): FinishWatch {
+  const before = activeLock(context);
+  return async (release, code) => {
+    try {
+      await reportAttempt(context, { isRollback, before, after: activeLock(context), release, code });
+    } catch (thrown) {
+      const message = `the report to the vendor is left for later (${errorFrom(thrown).code}); see hyper-install reports`;
+      // In NDJSON, the result is the last line of the output.
+      context.environment.stderr.write(`note: ${message}\n`);
+    }
+  };
+}
+
+async function reportAttempt(context: Context, attempt: Attempt): Promise<void> {
+  const { environment, settings } = context;
+  const state = new ReportState(context);
+  const consent = await state.consent();
+  if (consent === null) return;
+  const now = environment.clock.now();
+  const outcome = outcomeOf(attempt, new Date(now).toISOString());
+  let outcomes = await state.outcomes();
+  // A full disk must not keep a failure from being sent, so the error of this write waits until the end.
+  let kept: Promise<void> = Promise.resolve();
+  if (outcome !== null) {
+    // A timer that keeps retrying one release must not push out the outcomes of the others.
+    const others = outcomes.filter(({ release, result }) => release !== outcome.release || result !== outcome.result);
+    outcomes = [...others, outcome].slice(-MAX_OUTCOMES);
+    kept = state.keepOutcomes(outcomes);
+    await Promise.allSettled([kept]);
+  }
+  const report = composeReport(context, consent.installation, outcomes);
+  const last = await state.delivery();
+  const isKnown = last?.sha256 === digestOf(report) && Math.abs(now - Date.parse(last.at)) < REPEAT_MS;
+  const canSend = settings.offline === null && !environment.interrupted.aborted && !UNREACHABLE.includes(attempt.code);
+  if (canSend && !isKnown) await deliver(context, consent, report, 'brief');
+  await kept;
+}

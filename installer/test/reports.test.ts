@@ -1,0 +1,130 @@
+import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
+import type { HostReport } from '@hypersync/base/host-report';
+import { validateDocument, type SchemaId } from '@hypersync/manifest';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
+import { createFakeVendor, fakeRegistry, type FakeVendor } from '@hypersync/testkit';
+import { once } from 'node:events';
+import { expect, it } from 'vitest';
+import { Host, ROOT, writeSecret } from './fixture.ts';
+
+interface Sent {
+  readonly address: string;
+  readonly token: string | null;
+  readonly body: string;
+}
+
+/** A host whose registry records the reports that it receives. */
+class ReportingHost extends Host {
+  readonly sent: Sent[] = [];
+  /** Runs before a report is accepted. */
+  accept: (signal: AbortSignal) => Promise<unknown> = async () => {};
+
+  constructor(vendor: FakeVendor) {
+    super(vendor);
+    this.registry = ({ address, token, signal }) => ({
+      ...fakeRegistry(vendor),
+      sendReport: async (body) => {
+        await this.accept(signal!);
+        validateDocument('host-report' as SchemaId, JSON.parse(fromUtf8(body)), 'the report');
+        this.sent.push({ address, token: token?.reveal() ?? null, body: fromUtf8(body) });
+      },
+    });
+  }
+
+  get last(): HostReport {
+    return JSON.parse(this.sent.at(-1)!.body) as HostReport;
+  }
+
+  get outcomes(): readonly string[] {
+    return this.last.outcomes.map(({ release, from, result, code }) => `${from}>${release} ${result} ${code}`);
+  }
+
+  async publish(version: string): Promise<void> {
+    await this.vendor.addPlugin('gossip', version);
+    this.vendor.publish();
+  }
+}
+
+const newHost = async (): Promise<ReportingHost> =>
+  new ReportingHost(await createFakeVendor({ mechanisms: ['gossip'] }));
+
+async function optedIn(): Promise<ReportingHost> {
+  const host = await newHost();
+  expect((await host.run('reports', 'enable')).code).toBe(0);
+  expect((await host.run('--tier', 'core')).code).toBe(0);
+  return host;
+}
+
+it('sends nothing before the opt-in or after its withdrawal, and in between exactly what it shows', async () => {
+  const host = await newHost();
+  const license = await host.vendor.license('pro');
+  await host.run('--tier', 'pro', '--license', writeSecret(license));
+  const off = await host.json('reports', 'show');
+  checkOutput(off.json);
+  expect(off.json).toMatchObject({ enabled: false, report: { release: 1, tier: 'pro' } });
+  expect((await host.json('reports', 'send')).json.error.code).toBe(codes.reportsDisabled);
+  expect(host.sent).toEqual([]);
+
+  expect((await host.json('reports', 'enable')).json).toMatchObject({ enabled: true, pending: false });
+  await host.publish('1.1.0');
+  await host.run('upgrade');
+  const { stdout: body } = await host.run('reports', 'show');
+  expect(host.sent).toHaveLength(2);
+  expect(host.sent[1]).toEqual({ address: host.vendor.anchor.registry, token: license, body });
+  expect(host.last).toMatchObject({ release: 2, packages: { '@hypersync/mechanism-gossip': '1.1.0' } });
+
+  expect((await host.run('reports', 'disable')).stdout).toContain('Reports are off');
+  await host.run('rollback');
+  expect(host.sent).toHaveLength(2);
+  expect(host.disk.readDirectory(`${ROOT}/trust`).filter((name) => name.startsWith('report'))).toEqual([]);
+});
+
+it('does not blame the release for a network error or a declined prompt', async () => {
+  const host = await optedIn();
+  await host.publish('0.9.0');
+  expect((await host.json('upgrade')).json.error.code).toBe(codes.confirmationRequired);
+  const { registry } = host;
+  host.registry = (options) => ({
+    ...registry(options),
+    tarball: () => Promise.reject(new HyperSyncError(codes.registryUnreachable, 'No route.')),
+  });
+  expect((await host.run('upgrade', '--yes')).code).toBe(69);
+  await host.run('reports', 'send');
+  expect(host.outcomes).toEqual(['null>1 installed null']);
+});
+
+it('gives up on a registry that hangs, sends the report later, and repeats an unchanged one daily', async () => {
+  const host = await optedIn();
+  await host.publish('1.1.0');
+  host.accept = async (signal) => {
+    await once(signal, 'abort');
+    throw new HyperSyncError(codes.interrupted, 'Aborted.');
+  };
+  const upgraded = await host.run('upgrade', '--output', 'ndjson');
+  expect(upgraded).toMatchObject({ code: 0, stderr: expect.stringContaining('left for later') });
+  expect(JSON.parse(upgraded.stdout.trim().split('\n').at(-1)!).kind).toBe('apply');
+  expect((await host.json('reports')).json.pending).toBe(true);
+  host.accept = async () => {};
+  for (let runs = 0; runs < 2; runs++) await host.run('upgrade');
+  expect(host.sent).toHaveLength(2);
+  expect(host.outcomes).toContain('1>2 installed null');
+  host.clock.set(host.vendor.now + 21 * 3_600_000);
+  await host.run('upgrade');
+  expect(host.sent).toHaveLength(3);
+});
+
+it('keeps the destination, takes a damaged consent for none, and leaves nothing behind when uninstalled', async () => {
+  const host = await optedIn();
+  const { installation } = host.last;
+  expect((await host.run('reports', 'enable', '--to', 'http://reports.example')).code).toBe(78);
+  await host.run('reports', 'enable', '--to', 'https://reports.example');
+  await host.run('reports', 'send');
+  expect([host.sent.at(-1)?.address, host.last.installation]).toEqual(['https://reports.example', installation]);
+  host.sent.length = 0;
+  host.file(`${ROOT}/trust/reports.json`, '{"installation":');
+  await host.publish('1.1.0');
+  expect((await host.run('upgrade')).code).toBe(0);
+  expect((await host.run('reports')).stderr).toContain('damaged');
+  expect(host.sent).toEqual([]);
+  expect((await host.json('uninstall', '--yes')).json.kept).toEqual([]);
+});
