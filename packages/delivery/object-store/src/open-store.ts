@@ -30,7 +30,7 @@ export async function openStore(options: StoreOptions): Promise<ObjectStore> {
       } catch (thrown) {
         if (isHyperSyncError(thrown)) throw thrown;
         if (thrown instanceof ServiceError && !thrown.isTransient)
-          throw failure(codes.storeRefused, settings, what, thrown.message);
+          throw failure(codes.storeRefused, settings, what, thrown.message, thrown.hint);
         if (attempt >= attempts)
           throw failure(codes.storeUnreachable, settings, what, signal.aborted ? 'timed out' : reasonOf(thrown));
       }
@@ -86,9 +86,11 @@ function failure(
   { location, endpoint }: StoreSettings,
   what: string,
   reason: string,
+  hint?: string,
 ): HyperSyncError {
   return new HyperSyncError(code, `Cannot ${what} in ${location} at ${endpoint}: ${reason}.`, {
     details: { location, endpoint },
+    ...(hint === undefined ? {} : { hint }),
   });
 }
 

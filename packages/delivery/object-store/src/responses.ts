@@ -3,9 +3,12 @@ import { codes, concatBytes, HyperSyncError } from '@hypersync/base';
 /** An error response. It keeps only the service's error code, because the message may repeat signed headers. */
 export class ServiceError extends Error {
   readonly isTransient: boolean;
+  /** A remedy that is more specific than the general one for a refused request. */
+  readonly hint: string | undefined;
 
-  constructor(status: number, code: string | undefined) {
+  constructor(status: number, code: string | undefined, hint?: string) {
     super(code !== undefined && /^\w{1,64}$/.test(code) ? `HTTP ${status} ${code}` : `HTTP ${status}`);
+    this.hint = hint;
     const isTransientCode = code === 'ConditionalRequestConflict' || code === 'RequestTimeout';
     this.isTransient = isTransientCode || status === 408 || status === 429 || (status >= 500 && status !== 501);
   }

@@ -2,6 +2,7 @@ import { LIMITS, sha256Hex } from '@hypersync/base';
 import { AwsV4Signer } from 'aws4fetch';
 import { optionalCredential, refreshed, requiredCredential } from './credentials.ts';
 import { readBody, ServiceError } from './responses.ts';
+import { bucketUrl } from './s3-address.ts';
 import type { Environment, StoreSettings } from './settings.ts';
 import { OBJECT_HEADERS, type Driver, type ObjectPage, type WriteCondition } from './store.ts';
 
@@ -13,8 +14,13 @@ interface S3Request {
   readonly body?: Uint8Array;
 }
 
-/** Creates the driver for the S3 API, with path-style URLs and Signature Version 4. */
+const READ_DENIED =
+  'Allow s3:GetObject on the objects and s3:ListBucket on the bucket. ' +
+  'Without s3:ListBucket, S3 also answers 403 for an object that does not exist.';
+
+/** Creates the driver for the S3 API, with Signature Version 4. */
 export function createS3Driver({ bucket, endpoint, publicEndpoint, region }: StoreSettings, env: Environment): Driver {
+  const [base, publicBase] = [bucketUrl(endpoint, bucket), bucketUrl(publicEndpoint, bucket)];
   const signing = refreshed(() => {
     const sessionToken = optionalCredential(env, 'AWS_SESSION_TOKEN');
     return {
@@ -29,7 +35,7 @@ export function createS3Driver({ bucket, endpoint, publicEndpoint, region }: Sto
   const send = async ({ method, path, signal, headers, body }: S3Request): Promise<Response> => {
     // Signing the digest makes the store reject a body that was damaged on its way.
     const all = { ...headers, 'x-amz-content-sha256': sha256Hex(body ?? new Uint8Array()) };
-    const url = `${endpoint}/${bucket}${path}`;
+    const url = `${base}${path}`;
     const signed = await new AwsV4Signer({ ...signing(), method, url, headers: all }).sign();
     // A compressed response would have a weak ETag, which cannot be the condition of a write.
     signed.headers.set('accept-encoding', 'identity');
@@ -41,7 +47,7 @@ export function createS3Driver({ bucket, endpoint, publicEndpoint, region }: Sto
       const response = await send({ method: 'GET', path: `/${key}`, signal });
       if (response.ok)
         return { bytes: await readBody(response.body, maxBytes, key), etag: response.headers.get('etag') ?? '' };
-      await expectFailure(response, ['NoSuchKey']);
+      await expectFailure(response, ['NoSuchKey'], READ_DENIED);
       return null;
     },
     async put(key, body, condition, signal) {
@@ -64,7 +70,7 @@ export function createS3Driver({ bucket, endpoint, publicEndpoint, region }: Sto
       return parsePage(await textOf(response));
     },
     async signedUrl(key, seconds) {
-      const url = `${publicEndpoint}/${bucket}/${key}?X-Amz-Expires=${seconds}`;
+      const url = `${publicBase}/${key}?X-Amz-Expires=${seconds}`;
       return (await new AwsV4Signer({ ...signing(), url, signQuery: true }).sign()).url.href;
     },
   };
@@ -75,10 +81,11 @@ function conditionHeaders(condition: WriteCondition | undefined): Record<string,
   return 'etag' in condition ? { 'if-match': condition.etag } : { 'if-none-match': '*' };
 }
 
-/** Throws the error in a response, unless its code is one of `expected`. */
-async function expectFailure(response: Response, expected: readonly string[]): Promise<void> {
+/** Throws the error in a response, unless its code is one of `expected`. `deniedHint` explains `AccessDenied`. */
+async function expectFailure(response: Response, expected: readonly string[], deniedHint?: string): Promise<void> {
   const [code] = elements(await textOf(response), 'Code');
-  if (code === undefined || !expected.includes(code)) throw new ServiceError(response.status, code);
+  if (code === undefined || !expected.includes(code))
+    throw new ServiceError(response.status, code, code === 'AccessDenied' ? deniedHint : undefined);
 }
 
 async function textOf({ body }: Response): Promise<string> {

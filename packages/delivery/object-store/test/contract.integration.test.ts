@@ -1,9 +1,12 @@
+import { once } from 'node:events';
+import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { buffer } from 'node:stream/consumers';
 import { toUtf8 } from '@hypersync/base';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { commitChange, findGarbage, openStore, readObject, readVersion, storeTree } from '../src/index.ts';
 import type { ObjectStore, StoreOptions } from '../src/index.ts';
 import { isHeadSwap, relay, startProxy, type Exchange } from './proxy.ts';
-import { startAzurite, startSeaweed, type StoreServer } from './servers.ts';
+import { S3_DOMAIN, startAzurite, startSeaweed, type StoreServer } from './servers.ts';
 
 const file = (path: string, text: string) => ({ path, read: () => toUtf8(text) });
 
@@ -28,6 +31,19 @@ const STALLS: typeof FAULTS = {
   'a stalled body': ({ response }) => response.writeHead(200, { 'content-length': 4, etag: '"1"' }).write('te'),
 };
 
+/** Returns a `fetch` that sends every request to a test's store, under the host name in its URL. */
+function fetchFrom(endpoint: string) {
+  return async (url: URL | string, { method, headers, body }: RequestInit = {}): Promise<Response> => {
+    const { host, pathname, search } = new URL(url);
+    const all = { ...Object.fromEntries(new Headers(headers)), host };
+    const sent = httpRequest(`${endpoint}${pathname}${search}`, { method, headers: all }).end(body ?? undefined);
+    const [answer] = (await once(sent, 'response')) as [IncomingMessage];
+    const content = await buffer(answer);
+    const reply = { status: answer.statusCode ?? 0, headers: { etag: answer.headers.etag ?? '' } };
+    return new Response(content.length === 0 ? null : content, reply);
+  };
+}
+
 describe.each([
   ['SeaweedFS', startSeaweed],
   ['Azurite', startAzurite],
@@ -38,6 +54,18 @@ describe.each([
   const open = (env = {}) => openStore({ location: server.newLocation(), env: { ...server.env, ...env } });
   const openAt = ({ endpoint }: { endpoint: string }, options: Partial<StoreOptions> = {}) =>
     openStore({ location: server.newLocation(), env: server.env, endpoint, ...options });
+
+  if (start === startSeaweed) {
+    it('stores, lists and signs virtual-hosted URLs', async () => {
+      vi.stubGlobal('fetch', fetchFrom(server.endpoint));
+      onTestFinished(() => void vi.unstubAllGlobals());
+      const store = await openAt({ endpoint: `https://{bucket}.${S3_DOMAIN}` });
+      await storeTree(store, [file('a', 'one')], { replace: false });
+      expect(await contentOf(store)).toEqual({ a: 'one' });
+      expect(await store.list('head')).toMatchObject([{ key: 'head.json' }]);
+      expect(await (await fetch(await store.signedUrl('head.json', 60))).text()).toContain('tree-head');
+    });
+  }
 
   it('stores, lists, signs and deletes an object', async () => {
     const store = await open();

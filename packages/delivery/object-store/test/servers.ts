@@ -19,6 +19,8 @@ export interface StoreServer extends AsyncDisposable {
 }
 
 const BUCKET = 'registry';
+/** The domain below which SeaweedFS takes a bucket from the Host header. It is never resolved. */
+export const S3_DOMAIN = 's3.invalid';
 const HOST = '127.0.0.1';
 const START_MS = 90_000;
 
@@ -37,6 +39,7 @@ export async function startSeaweed(): Promise<StoreServer> {
   args.push('-master.volumeSizeLimitMB=64', '-volume.max=32', '-volume.preStopSeconds=0');
   args.push('-s3', `-s3.port=${port}`, '-s3.port.iceberg=0', `-s3.config=${join(directory, 's3.json')}`);
   args.push(`-s3.localSocket=${join(directory, 's3.sock')}`, `-filer.localSocket=${join(directory, 'filer.sock')}`);
+  args.push(`-s3.domainName=${S3_DOMAIN}`);
   for (const name of ['master', 'volume', 'filer']) args.push(`-${name}.port=${await freePort()}`);
   for (const name of ['master', 'volume', 'filer', 's3']) args.push(`-${name}.port.grpc=${await freePort()}`);
   const endpoint = `http://${HOST}:${port}`;
