@@ -34,8 +34,11 @@ export function addSigstoreCommands(program: Command, add: AddCommand): void {
     .option('--timestamp-url <url>', 'full URL of an RFC 3161 timestamp authority')
     .option('--rekor-url <url>', 'base URL of a Rekor v1 transparency log')
     .option('--fulcio-url <url>', 'base URL of Fulcio, for keyless signing')
-    .option('--issuer <url>', 'exact OIDC issuer of the keyless signer')
-    .option('--identity <name>', 'exact certificate identity of the keyless signer')
+    .option('--issuer <url>', 'exact OIDC issuer in the keyless signer’s certificate')
+    .option(
+      '--identity <name>',
+      'certificate identity of the keyless signer; it may end in a pattern such as @refs/tags/*',
+    )
     .option('--token-file <file>', 'file with the OIDC token, read for each signature')
     .option('--ca-file <file>', 'additional CA certificates for TLS connections to the services');
   add(sigstore, 'show', 'show the Sigstore settings', ['hyper-publish sigstore show'], async (context) => {
@@ -75,19 +78,24 @@ function addVerifyCommand(program: Command, add: AddCommand): void {
     .requiredOption('--bundle <file>', 'Sigstore bundle with an in-toto statement or a message signature')
     .requiredOption('--trusted-root <file>', 'Sigstore trusted root')
     .option('--key <file>', 'public key of the signer, as PEM')
-    .option('--certificate-identity <name>', 'exact identity of a keyless signer')
+    .option(
+      '--certificate-identity <name>',
+      'identity of a keyless signer; it may end in a pattern such as @refs/tags/*',
+    )
     .option('--certificate-oidc-issuer <url>', 'exact OIDC issuer of a keyless signer')
     .option('--require-timestamp', 'require an RFC 3161 timestamp')
     .option('--no-require-log', 'accept a bundle without a transparency-log entry');
 }
 
 async function configure(context: CommandContext, flags: ConfigureFlags): Promise<void> {
-  const { writeSigstore } = await import('./settings.ts');
+  const { compatibilityWarnings, writeSigstore } = await import('./settings.ts');
   const { directory } = await context.workspace();
   const settings = settingsFrom(flags);
   const limits = { maxBytes: LIMITS.trustedRootBytes, maxDepth: LIMITS.manifestDepth - 1, source: flags.trustedRoot };
-  writeSigstore(directory, settings, parseJson(toUtf8(readUserText(flags.trustedRoot, limits.maxBytes)), limits));
+  const trustedRoot = parseJson(toUtf8(readUserText(flags.trustedRoot, limits.maxBytes)), limits);
+  const configuration = writeSigstore(directory, settings, trustedRoot);
   printSettings(context, settings);
+  for (const warning of compatibilityWarnings(configuration)) context.console.warning(warning);
   context.console.note('Run hyper-publish publish to add this evidence to the tiers from Advanced up.');
 }
 

@@ -12,13 +12,25 @@ const unusable = (message: string): HyperSyncError => new HyperSyncError(codes.i
  */
 export async function identityToken({ tokenFile, issuer }: KeylessSettings): Promise<Secret> {
   const token = await findToken(tokenFile);
-  const actual = issuerOf(token);
+  const claims = claimsOf(token);
   // The library would quote a malformed token in its error message.
-  if (actual === null) throw unusable('The identity token is not a JSON Web Token with an issuer.');
-  if (actual !== issuer) {
-    throw unusable(`The identity token is from ${JSON.stringify(actual.slice(0, 200))}, not from ${issuer}.`);
-  }
-  return token;
+  if (claims === null) throw unusable('The identity token is not a JSON Web Token with an issuer.');
+  // Fulcio's `issuer-claim` setting can take the certificate's issuer from any claim. The certificate is checked later.
+  if (hasValue(claims, issuer)) return token;
+  const upstream = claims.federated_claims?.connector_id;
+  const actual = typeof upstream === 'string' ? upstream : claims.iss;
+  throw unusable(`The identity token is from ${JSON.stringify(actual.slice(0, 200))}, not from ${issuer}.`);
+}
+
+interface Claims {
+  readonly iss: string;
+  /** Sigstore's Dex names the upstream provider here, and Fulcio puts that into the certificate. */
+  readonly federated_claims?: { readonly connector_id?: unknown } | null;
+}
+
+function hasValue(claim: unknown, value: string): boolean {
+  if (typeof claim !== 'object' || claim === null) return claim === value;
+  return Object.values(claim).some((inner) => hasValue(inner, value));
 }
 
 async function findToken(file: string | null): Promise<Secret> {
@@ -37,11 +49,11 @@ async function findToken(file: string | null): Promise<Secret> {
     });
 }
 
-function issuerOf(token: Secret): string | null {
+function claimsOf(token: Secret): Claims | null {
   try {
-    const claims = Buffer.from(token.reveal().split('.')[1] ?? '', 'base64url').toString();
-    const { iss } = JSON.parse(claims) as { iss?: unknown };
-    return typeof iss === 'string' ? iss : null;
+    const text = Buffer.from(token.reveal().split('.')[1] ?? '', 'base64url').toString();
+    const claims = JSON.parse(text) as Claims;
+    return typeof claims.iss === 'string' ? claims : null;
   } catch {
     return null;
   }

@@ -1,3 +1,4 @@
+import { createPublicKey } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, errorFrom, HyperSyncError, LIMITS, parseJson, readUserFile, toUtf8 } from '@hypersync/base';
@@ -5,10 +6,11 @@ import { parseAddress, parseCertificates } from '@hypersync/registry-client';
 import { parseSigstoreRoot, type SigstoreRoot } from '@hypersync/trust';
 import { readBounded, writeDurably } from '../durable-files.ts';
 
-/** The settings of keyless signing. Hosts accept only certificates with exactly this issuer and identity. */
+/** The settings of keyless signing. Hosts accept only certificates with this issuer and identity. */
 export interface KeylessSettings {
   readonly fulcioUrl: string;
   readonly issuer: string;
+  /** A final `*` after `@refs/` stands for the rest of a Git ref. */
   readonly identity: string;
   readonly tokenFile: string | null;
 }
@@ -56,11 +58,33 @@ export function readSigstore(directory: string): SigstoreConfiguration | null {
  * Replaces a workspace's Sigstore configuration. It takes effect with the next publication.
  * @throws HS-1760 if the settings are invalid or the trusted root does not cover them.
  */
-export function writeSigstore(directory: string, settings: SigstoreSettings, trustedRoot: unknown): void {
-  checkConfiguration(settings, toUtf8(JSON.stringify(trustedRoot)));
+export function writeSigstore(
+  directory: string,
+  settings: SigstoreSettings,
+  trustedRoot: unknown,
+): SigstoreConfiguration {
+  const configuration = checkConfiguration(settings, toUtf8(JSON.stringify(trustedRoot)));
+  const identity = settings.keyless?.identity ?? '';
+  if (identity.includes('*') && !/^[^*]+@refs\/[^*]*\*$/.test(identity))
+    throw invalid('--identity can have a * only at the end of a Git ref, as in WORKFLOW@refs/tags/*.');
   readCertificates(settings);
   const stored = { schemaVersion: 1, kind: 'sigstore', settings, trustedRoot };
   writeDurably(join(directory, FILE), toUtf8(`${JSON.stringify(stored, null, 2)}\n`));
+  return configuration;
+}
+
+/** Describes the settings whose evidence the installers and runtimes of release 0.2.0 cannot verify. */
+export function compatibilityWarnings({ settings, root }: SigstoreConfiguration): readonly string[] {
+  const effect = 'Installers and runtimes of release 0.2.0 refuse the tiers from Advanced up';
+  const hasRsaKey = root.timestampAuthorities.some(({ certChain: [leaf] }) => {
+    const key = leaf && createPublicKey({ key: leaf.publicKey, format: 'der', type: 'spki' });
+    return key?.asymmetricKeyType === 'rsa';
+  });
+  const warnings: string[] = [];
+  if (settings.keyless?.identity.endsWith('*') === true) warnings.push(`${effect} if the identity has a *.`);
+  if (settings.timestampUrl !== null && hasRsaKey)
+    warnings.push(`${effect} if the timestamp authority signs with RSA and SHA-384 or SHA-512.`);
+  return warnings;
 }
 
 export function removeSigstore(directory: string): void {

@@ -43,6 +43,8 @@ export async function signWitnessed(
   try {
     verifySigstoreBundle({ bundle: bytes, root, policy, what: 'The new bundle' });
   } catch (thrown) {
+    if (isHyperSyncError(thrown) && thrown.code === codes.invalidSignatureBundle)
+      throw failure('The evidence from the services cannot be used', thrown);
     throw failure('The evidence from the services does not match the configured trusted root or identity', thrown);
   }
   return bytes;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fromUtf8, toUtf8, type HyperSyncError } from '@hypersync/base';
 import { parseSigstoreRoot, PREDICATE_TYPE } from '@hypersync/trust';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { IDENTITY, ISSUER, startSigstoreServices, type SigstoreServices } from './sigstore-services.ts';
 import {
   artifact,
@@ -74,6 +74,21 @@ it('refuses a version 0.1 bundle that has an inclusion promise but no proof', ()
 it('refuses a trusted root whose keys have no start of validity', () => {
   const text = readFileSync(services.trustedRootFile, 'utf8').replace('"start"', '"end"');
   expect(() => parseSigstoreRoot(toUtf8(text))).toThrow('validFor.start');
+});
+
+it.each(['sha256', 'sha384', 'sha512'])('verifies a timestamp that is signed with RSA and %s', async (digest) => {
+  const rsa = await startSigstoreServices({ key: 'rsa:2048', digest });
+  onTestFinished(() => rsa.close());
+  const { bundles, verify, edited } = await witnessedSamples(rsa);
+  expect(verify('public-key', bundles['public-key']).timestamps).toHaveLength(1);
+  const corrupted = edited('public-key', ({ timestampVerificationData }) => {
+    for (const timestamp of timestampVerificationData.rfc3161Timestamps) {
+      // The reply ends with the signature.
+      const reply = Buffer.from(timestamp.signedTimestamp, 'base64');
+      timestamp.signedTimestamp = reply.fill(0, reply.length - 8).toString('base64');
+    }
+  });
+  expect(() => verify('public-key', corrupted)).toThrow('timestamp could not be verified');
 });
 
 const CLOSED = 'http://127.0.0.1:1';

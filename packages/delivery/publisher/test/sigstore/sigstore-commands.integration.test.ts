@@ -97,3 +97,39 @@ it('verify-bundle prints what a bundle proves, and refuses another identity', as
   expect((await verify('other')).json()).toMatchObject({ error: { code: 'HS-1214' } });
   expect((await runCli(vendor, command)).code).toBe(64);
 });
+
+describe('the keyless signer', () => {
+  it('has the upstream provider as its issuer if the token is from Dex', async () => {
+    const dex = (provider: string): string =>
+      identityToken(IDENTITY, 'https://dex.example', { federated_claims: { connector_id: provider } });
+    vi.stubEnv('SIGSTORE_ID_TOKEN', dex(ISSUER));
+    await expect(signKeyless()).resolves.toBeInstanceOf(Uint8Array);
+    vi.stubEnv('SIGSTORE_ID_TOKEN', dex('https://other.example'));
+    await expect(signKeyless()).rejects.toThrow('is from "https://other.example"');
+  });
+
+  const WORKFLOW = 'https://ci.acme.example/release.yml';
+  const configure = (identity: string): string[] => [
+    ...services.configure,
+    ...services.keyless,
+    '--identity',
+    identity,
+  ];
+
+  it.each([
+    [`${WORKFLOW}@refs/tags/v1.0.0`, true],
+    [`${WORKFLOW}@refs/tags/v2/rc.1`, true],
+    [`${WORKFLOW}@refs/heads/v1`, false],
+    [`${WORKFLOW}@refs/tags/v/other.yml@refs/heads/main`, false],
+    [`https://fork.example/${WORKFLOW}@refs/tags/v1`, false],
+  ])('%s matches @refs/tags/v*: %s', async (identity, matches) => {
+    vi.stubEnv('SIGSTORE_ID_TOKEN', identityToken(identity));
+    const outcome = await signKeyless(...configure(`${WORKFLOW}@refs/tags/v*`)).then(() => 'signed', String);
+    expect(outcome).toContain(matches ? 'signed' : 'does not match');
+  });
+
+  it('can have a pattern only in its Git ref, and the vendor is warned about older hosts', async () => {
+    expect(await runCli(vendor, configure('https://ci.acme.example/*'))).toMatchObject({ code: 78 });
+    expect((await runCli(vendor, configure(`${WORKFLOW}@refs/tags/*`))).stderr).toContain('release 0.2.0 refuse');
+  });
+});

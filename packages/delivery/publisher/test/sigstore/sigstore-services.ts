@@ -33,10 +33,17 @@ export interface SigstoreServices {
 }
 
 /** Creates an unsigned OIDC token. The stand-in for Fulcio does not check signatures. */
-export function identityToken(sub = IDENTITY, iss = ISSUER): string {
-  const parts = [{ alg: 'none' }, { iss, sub, aud: 'sigstore' }, 'unsigned'];
+export function identityToken(sub = IDENTITY, iss = ISSUER, claims: object = {}): string {
+  const parts = [{ alg: 'none' }, { iss, sub, aud: 'sigstore', ...claims }, 'unsigned'];
   return parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
 }
+
+/** The timestamp authority's key, as arguments of `openssl req -newkey`, and its digest. */
+interface AuthoritySigning {
+  readonly key: string;
+  readonly digest: string;
+}
+const P256: AuthoritySigning = { key: 'ec -pkeyopt ec_paramgen_curve:P-256', digest: 'sha256' };
 
 type Route = (body: Buffer) => Promise<{ statusCode: number; response: string | ArrayBufferView }>;
 
@@ -85,7 +92,7 @@ function loadWithOwnContainer(requireFromMock: NodeJS.Require): void {
 }
 
 /** Starts the services. It needs `openssl` on the PATH. */
-export async function startSigstoreServices(): Promise<SigstoreServices> {
+export async function startSigstoreServices(signing: AuthoritySigning = P256): Promise<SigstoreServices> {
   const { fulcioHandler, initializeCA, initializeCTLog, initializeTLog, rekorHandler } = await loadMock();
   const directory = mkdtempSync(join(tmpdir(), 'sigstore-'));
   const routes = new Map<string, Route>();
@@ -104,7 +111,7 @@ export async function startSigstoreServices(): Promise<SigstoreServices> {
   await once(server, 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
-  const authority = openSslAuthority(directory);
+  const authority = openSslAuthority(directory, signing);
   const ctLog = await initializeCTLog(newKeys());
   const ca = await initializeCA(newKeys(), ctLog);
   const log = await initializeTLog(url, newKeys());
@@ -114,7 +121,7 @@ export async function startSigstoreServices(): Promise<SigstoreServices> {
     statusCode: 200,
     response: JSON.stringify({ value: identityToken() }),
   }));
-  routes.set(fulcio.path, (body) => fulcio.fn(body.toString()));
+  routes.set(fulcio.path, (body) => fulcio.fn(withIssuerClaim(body.toString())));
   routes.set(rekor.path, (body) => rekor.fn(storedEntry(body.toString())));
 
   const [trustedRootFile, tokenFile] = [join(directory, 'trusted_root.json'), join(directory, 'token')];
@@ -163,18 +170,17 @@ default_tsa = authority
 serial = serial
 signer_cert = leaf.pem
 signer_key = leaf.key
-signer_digest = sha256
 ess_cert_id_alg = sha256
 default_policy = 1.2.3.4
 digests = sha256
 `;
 
-function openSslAuthority(cwd: string) {
-  writeFileSync(join(cwd, 'openssl.cnf'), OPENSSL_CONFIGURATION);
+function openSslAuthority(cwd: string, signing: AuthoritySigning) {
+  writeFileSync(join(cwd, 'openssl.cnf'), `${OPENSSL_CONFIGURATION}signer_digest = ${signing.digest}\n`);
   const openssl = (command: string): Buffer =>
     execFileSync('openssl', `${command} -config openssl.cnf`.split(' '), { cwd, stdio: 'pipe' });
   const certificate = (name: string, issuer = ''): Buffer => {
-    const key = `-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ${name}.key`;
+    const key = `-newkey ${signing.key} -${signing.digest} -nodes -keyout ${name}.key`;
     openssl(`req -x509 ${key} -subj /CN=${name} -extensions ${name} -days 30 -out ${name}.pem${issuer}`);
     return new X509Certificate(readFileSync(join(cwd, `${name}.pem`))).raw;
   };
@@ -186,6 +192,17 @@ function openSslAuthority(cwd: string) {
       return openssl('ts -reply -queryfile query');
     },
   };
+}
+
+/** Applies the public Fulcio's `issuer-claim` for Dex to a request. The stand-in always reads `iss`. */
+function withIssuerClaim(request: string): string {
+  return request.replace(/eyJ[\w-]+\.([\w-]+)\.[\w-]+/, (token, payload: string) => {
+    const claims = JSON.parse(Buffer.from(payload, 'base64url').toString()) as {
+      sub: string;
+      federated_claims?: { connector_id: string };
+    };
+    return claims.federated_claims ? identityToken(claims.sub, claims.federated_claims.connector_id) : token;
+  });
 }
 
 /** Converts a proposed DSSE entry to the form that Rekor stores. The stand-in would log it as it was sent. */

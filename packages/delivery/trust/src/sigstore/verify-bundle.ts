@@ -5,11 +5,15 @@ import { HashAlgorithm } from '@sigstore/protobuf-specs';
 import { PolicyError, toSignedEntity, Verifier, type SignedEntity } from '@sigstore/verify';
 import { trustError, withTrustError } from '../trust-error.ts';
 import { memoizeCertificate } from './memoize-certificate.ts';
+import { selectTimestampDigests } from './timestamp-digest.ts';
 import type { SigstoreRoot } from './trusted-root.ts';
 
 export const IN_TOTO_PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 
-/** The signer that a policy expects. The issuer and identity are compared exactly, never as patterns. */
+/**
+ * The signer that a policy expects. The issuer and identity are compared exactly, except that a final `*` after `@refs/`
+ * stands for the rest of a Git ref. No ref contains that character.
+ */
 export type ExpectedSigner =
   | { readonly mode: 'public-key'; readonly key: KeyObject }
   | { readonly mode: 'keyless'; readonly issuer: string; readonly identity: string };
@@ -65,6 +69,7 @@ export function verifySigstoreBundle(request: BundleRequest): VerifiedBundle {
   const entity = withTrustError(codes.invalidSignatureBundle, what, () =>
     toSignedEntity(bundle, artifact === undefined ? undefined : Buffer.from(artifact)),
   );
+  withTrustError(codes.invalidSignatureBundle, what, () => selectTimestampDigests(entity, what));
   try {
     verifyEntity(entity, root, policy);
   } catch (thrown) {
@@ -117,15 +122,18 @@ function verifyEntity(entity: SignedEntity, root: SigstoreRoot, { signer, timest
   };
   const identity =
     signer.mode === 'keyless'
-      ? { subjectAlternativeName: exactPattern(signer.identity), extensions: { issuer: signer.issuer } }
+      ? { subjectAlternativeName: identityPattern(signer.identity), extensions: { issuer: signer.issuer } }
       : undefined;
   if (entity.key.$case === 'certificate') memoizeCertificate(entity.key.certificate);
   new Verifier({ ...root, publicKey }, thresholds).verify(entity, identity);
 }
 
 /** The library treats an identity as an unanchored regular expression. */
-function exactPattern(text: string): string {
-  return `^${text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&')}$`;
+function identityPattern(identity: string): string {
+  const literal = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+  const [, prefix] = /^([^*]+@refs\/[^*]*)\*$/.exec(identity) ?? [];
+  // With a second `@refs/`, the prefix could be part of another workflow's path.
+  return prefix === undefined ? `^${literal(identity)}$` : `^${literal(prefix)}(?!.*@refs/).+$`;
 }
 
 const MESSAGE_DIGESTS: Partial<Record<HashAlgorithm, string>> = {
