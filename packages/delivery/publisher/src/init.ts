@@ -79,7 +79,10 @@ function rolesInToken({ token, tokenRoles }: InitOptions): readonly KeyRole[] {
     return [];
   }
   const roles = tokenRoles ?? KEY_ROLES.filter((role) => algorithmOf(role) !== 'ml-dsa-87');
-  checkTokenSupport(token, roles.map(algorithmOf));
+  checkTokenSupport(
+    token,
+    roles.map((role) => ({ role, algorithm: algorithmOf(role) })),
+  );
   return roles;
 }
 

@@ -17,6 +17,7 @@ import { deferralOf, isOfflineRole } from './ceremony/deferral.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
 import { flushSync } from '@hypersync/base/durable-write';
 import { generateInToken, tokenSigner, type TokenKey } from './keys/token-keys.ts';
+import { isTokenAvailable } from './keys/token-session.ts';
 import {
   makePrivateKey,
   encryptPrivateKey,
@@ -194,7 +195,7 @@ export function makeKey(
   const record = { id, role, algorithm: algorithmOf(role), created, state: 'active', retired: null } as const;
   // The holder of such a key has handed over only its public half.
   if (options.spki !== undefined) return { ...record, spki: options.spki };
-  if (options.token !== undefined) return { ...record, ...generateInToken(options.token, id, record.algorithm) };
+  if (options.token !== undefined) return { ...record, ...generateInToken(options.token, id, record) };
   const privateKey = makePrivateKey(algorithmOf(role));
   const spki = Buffer.from(signerOf(id, algorithmOf(role), privateKey).publicKey).toString('base64');
   writeDurably(keyPath(workspace, id), toUtf8(encryptPrivateKey(privateKey, options.passphrase)), 0o600);
@@ -212,7 +213,7 @@ export interface Keyring {
   signer(id: string): Signer;
   /** Returns the signers of a role's active keys, oldest first. Throws HS-1705 if there are none. */
   signersOf(role: KeyRole): readonly Signer[];
-  /** Lists a role's active keys whose files are absent, as when offline keys are not mounted. */
+  /** Lists a role's active keys whose files or tokens are absent, as when offline keys are not mounted. */
   missingOf(role: KeyRole): readonly string[];
 }
 
@@ -227,9 +228,8 @@ export function openKeyring(
   const isDeferred = (role: KeyRole): boolean => isOfflineRole(role) && deferralOf(workspace) !== undefined;
   const missingOf = (role: KeyRole): readonly string[] =>
     activeOf(role)
-      .filter((key) => !isInToken(key) && !isDeferred(role))
-      .map((key) => key.id)
-      .filter((id) => !existsSync(keyPath(workspace, id)));
+      .filter((key) => !isDeferred(role) && !isPresent(workspace, key))
+      .map((key) => key.id);
   const signer = (id: string): Signer => {
     let known = opened.get(id);
     if (known === undefined) {
@@ -253,6 +253,10 @@ export function openKeyring(
     return active.map((key) => signer(key.id));
   };
   return { records, signer, signersOf, missingOf };
+}
+
+function isPresent(workspace: Pick<Workspace, 'paths'>, { id, token }: KeyRecord): boolean {
+  return token === undefined ? existsSync(keyPath(workspace, id)) : isTokenAvailable(token.uri);
 }
 
 /** Returns a signer that leaves an empty signature, which a key holder replaces in a ceremony. */

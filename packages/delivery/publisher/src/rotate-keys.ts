@@ -17,8 +17,8 @@ export interface RotateRequest {
   readonly role: KeyRole;
   /** The IDs of keys to revoke and replace. By default, the oldest active key is retired. */
   readonly revoke?: readonly string[];
-  /** The URI of the PKCS#11 token for the new keys. Defaults to the place of the key that is replaced. */
-  readonly token?: string | undefined;
+  /** The URI of the PKCS#11 token for the new keys, or false for files. Defaults to the place of the old key. */
+  readonly token?: string | false | undefined;
   /** Files with the public halves of new root or targets keys that their holders have created. */
   readonly publicKeys?: readonly string[] | undefined;
   /** The IDs of the active keys to retire, instead of the oldest. */
@@ -108,7 +108,7 @@ function planRotation(
       makeKey(workspace, role, [...records, ...made], {
         passphrase,
         now,
-        token: request.token ?? leaving[made.length]?.token?.uri,
+        token: request.token === false ? undefined : (request.token ?? leaving[made.length]?.token?.uri),
         spki: handedOver[made.length],
       }),
     );

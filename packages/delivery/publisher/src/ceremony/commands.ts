@@ -5,6 +5,7 @@ import { readLine } from '../cli/passphrase.ts';
 import type { AddCommand, CommandContext } from '../cli/command.ts';
 import type { Signer } from '../signer.ts';
 import type { Ceremony } from './ceremony-file.ts';
+import { OFFLINE_ROLES, type OfflineRole } from './deferral.ts';
 
 /** Adds the `keys ceremony` commands. */
 export function addCeremonyCommands(keys: Command, add: AddCommand): void {
@@ -22,21 +23,27 @@ export function addCeremonyCommands(keys: Command, add: AddCommand): void {
       report(context, await finishCeremony(await context.workspace(), await context.passphrase(), file), {});
     },
   );
-  add<{ token?: string }>(
+  add<{ token?: string; role: OfflineRole }>(
     ceremony,
     'new-key <name>',
     'create a root or targets key on a holder’s machine, as <name>.pem and <name>.pub',
     ['hyper-publish keys ceremony new-key holder-a --passphrase-file ~/passphrase'],
-    async (context, { token }, [name = '']) => {
+    async (context, { token, role }, [name = '']) => {
       const { makeHolderKey } = await import('./holder-key.ts');
       const key = makeHolderKey(
         name,
-        token === undefined ? { passphrase: await context.neededPassphrase() } : { token },
+        token === undefined ? { passphrase: await context.neededPassphrase() } : { token, role },
       );
       const text = `Created the key ${key.keyId}. Hand over only ${key.publicKeyFile}.`;
       context.console.result({ kind: 'holder-key', ...key }, text);
     },
-  ).option('--token <uri>', 'generate the private key in this PKCS#11 token instead of a file');
+  )
+    .option('--token <uri>', 'generate the private key in this PKCS#11 token instead of a file')
+    .addOption(
+      new Option('--role <role>', 'role whose metadata the token must be able to sign')
+        .choices(OFFLINE_ROLES)
+        .default('targets'),
+    );
 }
 
 function addStart(ceremony: Command, add: AddCommand): void {

@@ -8,6 +8,7 @@ import { checkPassphrase } from '../keyring.ts';
 import { generateInToken } from '../keys/token-keys.ts';
 import { encryptPrivateKey, makePrivateKey } from '../signer.ts';
 import { tufKey } from '../tree/tuf-author.ts';
+import type { OfflineRole } from './deferral.ts';
 
 export interface HolderKey {
   /** The TUF key ID, by which `keys ceremony sign` shows the key. */
@@ -17,12 +18,15 @@ export interface HolderKey {
 }
 
 /** Creates a root or targets key in `<name>.pem` or in a token, and writes its public half to `<name>.pub`. */
-export function makeHolderKey(name: string, place: { token: string } | { passphrase: Secret }): HolderKey {
+export function makeHolderKey(
+  name: string,
+  place: { token: string; role: OfflineRole } | { passphrase: Secret },
+): HolderKey {
   const [publicKeyFile, privateKeyFile] = [`${name}.pub`, `${name}.pem`];
   for (const path of [publicKeyFile, privateKeyFile]) refuseOverwrite(path);
   let key;
   if ('token' in place) {
-    const { spki } = generateInToken(place.token, 'hypersync-ceremony', 'ed25519');
+    const { spki } = generateInToken(place.token, 'hypersync-ceremony', { role: place.role, algorithm: 'ed25519' });
     key = createPublicKey({ key: Buffer.from(spki, 'base64'), format: 'der', type: 'spki' });
   } else {
     checkPassphrase(place.passphrase);

@@ -5,6 +5,14 @@ import { exportPublicKey, KEY_ROLES, readKeys, type KeyRole } from '../keyring.t
 import { report } from './catalog-commands.ts';
 import type { AddCommand } from './command.ts';
 
+interface RotateFlags {
+  readonly role: KeyRole;
+  readonly revoke?: string[];
+  readonly retire?: string[];
+  readonly token?: string | false;
+  readonly publicKey?: string[];
+}
+
 /** Adds the `keys list`, `keys export` and `keys rotate` commands. */
 export function addKeyCommands(program: Command, add: AddCommand): void {
   const keys = program.command('keys').description('list, export and rotate keys, and hold signing ceremonies');
@@ -34,7 +42,11 @@ export function addKeyCommands(program: Command, add: AddCommand): void {
       context.console.result({ kind: 'public-key', id: key.id, role: key.role, state: key.state, pem }, pem.trimEnd());
     },
   );
-  add<{ role: KeyRole; revoke?: string[]; retire?: string[]; token?: string; publicKey?: string[]; dryRun?: boolean }>(
+  addRotate(keys, add);
+}
+
+function addRotate(keys: Command, add: AddCommand): void {
+  add<RotateFlags>(
     keys,
     'rotate',
     'replace a role’s key; existing signatures are renewed or remain accepted',
@@ -74,5 +86,6 @@ export function addKeyCommands(program: Command, add: AddCommand): void {
       ),
     )
     .option('--token <uri>', 'generate the new key in this token: pkcs11:token=LABEL?module-path=PATH')
+    .option('--no-token', 'generate the new key in a file, although the old one is in a token')
     .option('--dry-run', 'show what each tier would contain, without writing anything');
 }

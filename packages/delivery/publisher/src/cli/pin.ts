@@ -20,5 +20,9 @@ export async function readPin(
     return readPinFile(flags.pinFile);
   }
   const pin = env['HYPERSYNC_PKCS11_PIN'];
-  return pin ? secretOf(pin) : null;
+  if (pin) return secretOf(pin);
+  const file = env['HYPERSYNC_PKCS11_PIN_FILE'];
+  if (!file) return null;
+  checkSecretPath('HYPERSYNC_PKCS11_PIN_FILE', file, codes.tokenUnusable);
+  return readPinFile(file);
 }

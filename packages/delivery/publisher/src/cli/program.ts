@@ -86,7 +86,7 @@ const EXIT_CODES = `
 Exit codes: 0 success, 64 invalid usage, 65 invalid data, 69 registry unreachable, 70 internal error, 73 disk full,
 75 tree is locked, 78 invalid configuration or keys.
 Secrets are read from files or standard input. Only the credentials of a bucket and the PIN of a token
-(HYPERSYNC_PKCS11_PIN) may be in the environment.
+(HYPERSYNC_PKCS11_PIN) may be in the environment. Append _FILE to the variable's name to give a path instead.
 `;
 
 function contextFor(environment: PublisherEnvironment, console: Console, flags: CommonFlags): CommandContext {

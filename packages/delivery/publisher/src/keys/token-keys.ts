@@ -1,7 +1,9 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash, randomBytes, verify } from 'node:crypto';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { SignatureAlgorithm, Signer } from '../signer.ts';
-import { withToken, type TokenSession } from './token-session.ts';
-import { tokenError } from './token-uri.ts';
+import { longestMessageOf } from './message-sizes.ts';
+import { release, withToken, type TokenSession } from './token-session.ts';
+import { parseTokenUri, tokenError } from './token-uri.ts';
 
 /** The location of a private key: the token's URI and the key's `CKA_ID` in hexadecimal. */
 export interface TokenKey {
@@ -28,55 +30,100 @@ function curveOf(algorithm: SignatureAlgorithm) {
   return CURVES[algorithm];
 }
 
-/** Checks that a token can be opened and offers the algorithms, before any key is generated. */
-export function checkTokenSupport(uri: string, algorithms: readonly SignatureAlgorithm[]): void {
-  const curves = new Map(algorithms.map((algorithm) => [algorithm, curveOf(algorithm)]));
-  const offered = withToken(uri, ({ api, slot }) => api.C_GetMechanismList(slot));
-  for (const [algorithm, { generate, sign }] of curves) {
-    if (!offered.includes(generate) || !offered.includes(sign))
-      throw tokenError(`The token does not support ${algorithm}. Keep the roles that use it in files.`);
-  }
+/** What a key is needed for. */
+export interface KeyPurpose {
+  /** The key's role, which determines how long its messages are. */
+  readonly role: string;
+  readonly algorithm: SignatureAlgorithm;
 }
 
-/** Generates a non-extractable key inside a token. */
-export function generateInToken(uri: string, label: string, algorithm: SignatureAlgorithm) {
-  const curve = curveOf(algorithm);
-  checkTokenSupport(uri, [algorithm]);
-  const id = randomBytes(16);
-  return withToken(uri, (session) => {
-    const { ck, api, handle } = session;
-    const common = [
-      { type: ck.CKA_TOKEN, value: true },
-      { type: ck.CKA_ID, value: id },
-      { type: ck.CKA_LABEL, value: label },
-    ];
-    const { publicKey, privateKey } = api.C_GenerateKeyPair(
-      handle,
-      { mechanism: curve.generate },
-      [...common, { type: ck.CKA_EC_PARAMS, value: Buffer.from(curve.oid, 'hex') }],
-      [
-        ...common,
-        ...[ck.CKA_PRIVATE, ck.CKA_SENSITIVE, ck.CKA_SIGN].map((type) => ({ type, value: true })),
-        { type: ck.CKA_EXTRACTABLE, value: false },
-      ],
-    );
-    if (
-      ![ck.CKA_NEVER_EXTRACTABLE, ck.CKA_ALWAYS_SENSITIVE].every(
-        (type) => attribute(session, privateKey, type)[0] === 1,
-      )
-    )
-      throw tokenError(`The token does not protect ${label} from extraction.`);
-    return { spki: spkiOf(session, publicKey, algorithm), token: { uri, objectId: id.toString('hex') } };
+/** Checks that a token can serve all purposes, with a trial key for each algorithm that is then destroyed. */
+export function checkTokenSupport(uri: string, purposes: readonly KeyPurpose[]): void {
+  const ascending = purposes.toSorted((a, b) => longestMessageOf(a.role) - longestMessageOf(b.role));
+  const hardest = new Map(ascending.map((purpose) => [curveOf(purpose.algorithm), purpose]));
+  withTokenForNewKey(uri, (session) => {
+    for (const purpose of hardest.values()) destroy(session, generate(session, 'hypersync-trial', purpose));
   });
 }
 
-/** Returns a signer for each Ed25519 key in a token. */
+/** Generates a non-extractable key inside a token, and keeps it only if it can sign for its purpose. */
+export function generateInToken(uri: string, label: string, purpose: KeyPurpose): { spki: string; token: TokenKey } {
+  curveOf(purpose.algorithm);
+  const { spki, id } = withTokenForNewKey(uri, (session) => generate(session, label, purpose));
+  return { spki, token: { uri, objectId: id.toString('hex') } };
+}
+
+function withTokenForNewKey<T>(uri: string, use: (session: TokenSession) => T): T {
+  if (parseTokenUri(uri).key !== null)
+    throw tokenError('The URI names an existing key, but a new one is generated. Remove its object and id.');
+  return withToken(uri, use);
+}
+
+interface KeyPair {
+  readonly publicKey: Buffer;
+  readonly privateKey: Buffer;
+}
+
+function generate(session: TokenSession, label: string, purpose: KeyPurpose): KeyPair & { spki: string; id: Buffer } {
+  const { ck, api, slot, handle } = session;
+  const curve = curveOf(purpose.algorithm);
+  const offered = api.C_GetMechanismList(slot);
+  if (!offered.includes(curve.generate) || !offered.includes(curve.sign))
+    throw tokenError(`The token does not support ${purpose.algorithm}. Keep the roles that use it in files.`);
+  const id = randomBytes(16);
+  const common = [
+    { type: ck.CKA_TOKEN, value: true },
+    { type: ck.CKA_ID, value: id },
+    { type: ck.CKA_LABEL, value: label },
+  ];
+  const pair = api.C_GenerateKeyPair(
+    handle,
+    { mechanism: curve.generate },
+    [...common, { type: ck.CKA_EC_PARAMS, value: Buffer.from(curve.oid, 'hex') }],
+    [
+      ...common,
+      ...[ck.CKA_PRIVATE, ck.CKA_SENSITIVE, ck.CKA_SIGN].map((type) => ({ type, value: true })),
+      { type: ck.CKA_EXTRACTABLE, value: false },
+    ],
+  );
+  try {
+    const isSet = (type: number): boolean => attribute(session, pair.privateKey, type)[0] === 1;
+    if (!isSet(ck.CKA_NEVER_EXTRACTABLE) || !isSet(ck.CKA_ALWAYS_SENSITIVE))
+      throw tokenError(`The token does not protect ${label} from extraction.`);
+    const spki = spkiOf(session, pair.publicKey, purpose.algorithm);
+    checkSigning(session, pair.privateKey, spki, purpose);
+    return { ...pair, spki, id };
+  } catch (thrown) {
+    destroy(session, pair);
+    throw thrown;
+  }
+}
+
+/** Signs and verifies a message that is as long as the role's longest. It is not valid JSON, so it grants nothing. */
+function checkSigning(session: TokenSession, key: Buffer, spki: string, { role, algorithm }: KeyPurpose): void {
+  const message = Buffer.alloc(longestMessageOf(role), 'test ');
+  const hint = `Keep the role ${role} in a file or in another token. For init, list the other roles in --token-roles.`;
+  const signature = signWith(session, key, message, { algorithm, name: `a test for the role ${role}`, hint });
+  const publicKey = { key: Buffer.from(spki, 'base64'), format: 'der', type: 'spki' } as const;
+  if (!verify(algorithm === 'ed25519' ? null : 'sha256', message, publicKey, signature))
+    throw tokenError(`The token’s ${algorithm} signature does not match the public key that it reports.`);
+}
+
+/** The PIN may not allow deletion, and a token may delete both halves at once. */
+function destroy({ api, handle }: TokenSession, { publicKey, privateKey }: KeyPair): void {
+  for (const key of [privateKey, publicKey]) release(() => api.C_DestroyObject(handle, key));
+}
+
+/** Returns a signer for each Ed25519 key in a token, or for the one that the URI names. */
 export function tufSignersIn(uri: string): readonly Signer[] {
+  const { label, id } = parseTokenUri(uri).key ?? {};
   return withToken(uri, (session) => {
     const { ck, api, handle } = session;
     api.C_FindObjectsInit(handle, [
       { type: ck.CKA_CLASS, value: ck.CKO_PUBLIC_KEY },
       { type: ck.CKA_KEY_TYPE, value: CKK_EC_EDWARDS },
+      ...(label === undefined ? [] : [{ type: ck.CKA_LABEL, value: label }]),
+      ...(id === undefined ? [] : [{ type: ck.CKA_ID, value: id }]),
     ]);
     const keys: Buffer[] = [];
     for (let key = api.C_FindObjects(handle); key !== null; key = api.C_FindObjects(handle)) keys.push(key);
@@ -107,7 +154,8 @@ export function tokenSigner(
   { uri, objectId }: TokenKey,
 ): Signer {
   const sign = async (message: Uint8Array): Promise<Uint8Array> =>
-    withToken(uri, ({ ck, api, handle }) => {
+    withToken(uri, (session) => {
+      const { ck, api, handle } = session;
       api.C_FindObjectsInit(handle, [
         { type: ck.CKA_CLASS, value: ck.CKO_PRIVATE_KEY },
         { type: ck.CKA_ID, value: Buffer.from(objectId, 'hex') },
@@ -115,11 +163,33 @@ export function tokenSigner(
       const [key] = api.C_FindObjects(handle, 1);
       api.C_FindObjectsFinal(handle);
       if (key === undefined) throw tokenError(`The token does not hold the key ${id}.`);
-      api.C_SignInit(handle, { mechanism: curveOf(algorithm).sign }, key);
-      if (algorithm === 'ed25519') return api.C_Sign(handle, Buffer.from(message), Buffer.alloc(64));
-      return derSignature(api.C_Sign(handle, createHash('sha256').update(message).digest(), Buffer.alloc(64)));
+      const hint = `If the token limits the length, move the key to a file: hyper-publish keys rotate --role ROLE --revoke ${id} --no-token`;
+      return signWith(session, key, message, { algorithm, name: `a message with ${id}`, hint });
     });
   return { id, algorithm, publicKey: new Uint8Array(Buffer.from(spki, 'base64')), sign };
+}
+
+/** Signs a message. `hint` is the remedy for a token that refuses its length. */
+function signWith(
+  { api, handle }: TokenSession,
+  key: Buffer,
+  message: Uint8Array,
+  { algorithm, name, hint }: { algorithm: SignatureAlgorithm; name: string; hint: string },
+): Uint8Array {
+  api.C_SignInit(handle, { mechanism: curveOf(algorithm).sign }, key);
+  if (algorithm !== 'ed25519')
+    return derSignature(api.C_Sign(handle, createHash('sha256').update(message).digest(), Buffer.alloc(64)));
+  try {
+    return api.C_Sign(handle, Buffer.from(message), Buffer.alloc(64));
+  } catch (cause) {
+    // Modules report an overlong message with various codes.
+    throw new HyperSyncError(
+      codes.tokenUnusable,
+      `The token failed to sign ${name} (${message.length} bytes): ${(cause as Error).message}. ` +
+        'Ed25519 signs the whole message, and a YubiHSM 2 takes about 3,100 bytes, or 2,000 before firmware 2.4.',
+      { cause, hint },
+    );
+  }
 }
 
 /** Converts a P-256 signature from the concatenation of r and s to DER. */
