@@ -14,6 +14,7 @@ import {
 import { TIERS, type TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { deferralOf, isOfflineRole } from './ceremony/deferral.ts';
+import { isReserved } from './ceremony/reservations.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
 import { flushSync } from '@hypersync/base/durable-write';
 import { generateInToken, tokenSigner, type TokenKey } from './keys/token-keys.ts';
@@ -213,12 +214,15 @@ export interface Keyring {
   signer(id: string): Signer;
   /** Returns the signers of a role's active keys, oldest first. Throws HS-1705 if there are none. */
   signersOf(role: KeyRole): readonly Signer[];
-  /** Lists a role's active keys whose files or tokens are absent, as when offline keys are not mounted. */
+  /**
+   * Lists a role's active keys that a renewal cannot use. Their files or tokens are absent, as when offline keys are
+   * not mounted, or an open ceremony has reserved the role's next version.
+   */
   missingOf(role: KeyRole): readonly string[];
 }
 
 export function openKeyring(
-  workspace: Pick<Workspace, 'paths'>,
+  workspace: Pick<Workspace, 'paths'> & Partial<Pick<Workspace, 'directory' | 'clock'>>,
   passphrase: Secret | null,
   records = readKeys(workspace),
 ): Keyring {
@@ -226,10 +230,16 @@ export function openKeyring(
   const activeOf = (role: KeyRole): readonly KeyRecord[] =>
     records.filter((key) => key.role === role && key.state === 'active');
   const isDeferred = (role: KeyRole): boolean => isOfflineRole(role) && deferralOf(workspace) !== undefined;
-  const missingOf = (role: KeyRole): readonly string[] =>
+  const absentOf = (role: KeyRole): readonly string[] =>
     activeOf(role)
-      .filter((key) => !isDeferred(role) && !isPresent(workspace, key))
+      .filter((key) => !isPresent(workspace, key))
       .map((key) => key.id);
+  const missingOf = (role: KeyRole): readonly string[] => {
+    if (isDeferred(role)) return [];
+    const { directory, clock } = workspace;
+    const isInCeremony = isOfflineRole(role) && directory && clock && isReserved(directory, role, clock.now());
+    return isInCeremony ? activeOf(role).map((key) => key.id) : absentOf(role);
+  };
   const signer = (id: string): Signer => {
     let known = opened.get(id);
     if (known === undefined) {
@@ -240,7 +250,7 @@ export function openKeyring(
       if (passphrase === null)
         throw new HyperSyncError(codes.passphraseRequired, `Signing with ${id} needs its passphrase.`);
       if (!existsSync(keyPath(workspace, id)))
-        throw missingKey(keyPath(workspace, id), record.role, missingOf(record.role));
+        throw missingKey(keyPath(workspace, id), record.role, absentOf(record.role));
       known = openKey(workspace, record, passphrase);
       opened.set(id, known);
     }
@@ -255,7 +265,8 @@ export function openKeyring(
   return { records, signer, signersOf, missingOf };
 }
 
-function isPresent(workspace: Pick<Workspace, 'paths'>, { id, token }: KeyRecord): boolean {
+/** Checks whether a key's file or token is there. */
+export function isPresent(workspace: Pick<Workspace, 'paths'>, { id, token }: KeyRecord): boolean {
   return token === undefined ? existsSync(keyPath(workspace, id)) : isTokenAvailable(token.uri);
 }
 

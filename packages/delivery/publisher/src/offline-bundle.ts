@@ -11,6 +11,7 @@ import {
   type OfflinePermit,
 } from '@hypersync/trust';
 import { packTarball } from './build/tarball.ts';
+import { deferralOf, type PlannedBundle } from './ceremony/deferral.ts';
 import { writeDurably } from './durable-files.ts';
 import { openKeyring } from './keyring.ts';
 import { readRelease } from './publication/read-release.ts';
@@ -26,26 +27,20 @@ export interface BundleRequest {
 }
 
 /** An offline bundle that was written. */
-export interface SignedBundle {
-  readonly tier: TierId;
-  readonly release: number;
-  readonly file: string;
+export interface SignedBundle extends PlannedBundle {
   readonly bytes: number;
   readonly sha512: string;
-  /** The number of packages: the plugins and the runtime. */
-  readonly artifacts: number;
-  readonly expires: string;
 }
 
 /**
  * Writes an offline bundle of a tier's published release, with a permit that keeps it installable for `request.days`.
- * It needs the targets keys, and does not change the tree.
+ * It needs the targets keys or a ceremony, and does not change the tree.
  * @throws HS-1002 for an invalid period, HS-1711 before the first publication, or HS-12xx if an installer would reject
  * the release.
  */
 export async function makeOfflineBundle(
   workspace: Workspace,
-  passphrase: Secret,
+  passphrase: Secret | null,
   { tier, days, out }: BundleRequest,
 ): Promise<SignedBundle> {
   if (!Number.isInteger(days) || days < 1 || days > MAX_PERMIT_DAYS)
@@ -64,10 +59,29 @@ export async function makeOfflineBundle(
   const signed = await signDocument(signablePermit(permit), openKeyring(workspace, passphrase).signersOf('targets'));
   const { release } = manifest.manifest;
   const contents = { tier, release, artifacts, metadata: new Map([...metadata, [OFFLINE_PERMIT, signed]]) };
-  const { bytes } = await packTarball(offlineFiles(contents));
-  checkOfflineSize(bytes);
   const file = resolve(out ?? `hypersync-${tier}-${release}.tgz`);
-  writeDurably(file, bytes);
   const expires = new Date(permit.expires).toISOString();
-  return { tier, release, file, bytes: bytes.length, sha512: sha512Hex(bytes), artifacts: artifacts.length, expires };
+  const planned = { tier, release, file, artifacts: artifacts.length, expires };
+  const files = offlineFiles(contents);
+  const deferral = deferralOf(workspace);
+  if (deferral === undefined) return writeBundle(planned, files);
+  const { bytes, sha512 } = await packBundle(files);
+  deferral.stageBundle?.(planned, files);
+  return { ...planned, bytes: bytes.length, sha512 };
+}
+
+/** Packs the files of a bundle and writes them to its output file. */
+export async function writeBundle(
+  planned: PlannedBundle,
+  files: ReadonlyMap<string, Uint8Array>,
+): Promise<SignedBundle> {
+  const { bytes, sha512 } = await packBundle(files);
+  writeDurably(planned.file, bytes);
+  return { ...planned, bytes: bytes.length, sha512 };
+}
+
+async function packBundle(files: ReadonlyMap<string, Uint8Array>): Promise<{ bytes: Uint8Array; sha512: string }> {
+  const { bytes } = await packTarball(files);
+  checkOfflineSize(bytes);
+  return { bytes, sha512: sha512Hex(bytes) };
 }

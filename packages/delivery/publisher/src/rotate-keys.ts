@@ -7,7 +7,17 @@ import {
   type ChangeOptions,
   type ChangeResult,
 } from './publication/change-catalog.ts';
-import { isTufRole, KEY_ROLES, makeKey, openKeyring, shapeOf, type KeyRecord, type KeyRole } from './keyring.ts';
+import {
+  isPresent,
+  isTufRole,
+  KEY_ROLES,
+  makeKey,
+  openKeyring,
+  shapeOf,
+  type KeyRecord,
+  type KeyRole,
+} from './keyring.ts';
+import { deferralOf } from './ceremony/deferral.ts';
 import { readHolderKeys } from './keys/holder-keys.ts';
 import { reSign } from './publication/re-sign.ts';
 import type { Signer } from './signer.ts';
@@ -52,7 +62,7 @@ export async function rotateKeys(
       return { state, artifacts: [], renewal: true, keyring: context.keyring };
     const keyring = openKeyring(workspace, passphrase, planned.records);
     const change: CatalogChange = { state, artifacts: [], keyring };
-    if (isTufRole(request.role)) return { ...change, ...tufChange(request, planned.changed, context) };
+    if (isTufRole(request.role)) return { ...change, ...tufChange(workspace, request, planned.changed, context) };
     if (request.role === 'licenses') return change;
     return { ...change, ...(await reSign(workspace, state, keyring)) };
   });
@@ -123,6 +133,7 @@ function retiring({ role, retire = [] }: RotateRequest, active: readonly KeyReco
 
 /** Determines the TUF metadata to re-sign after a rotation, and the outgoing keys that must also sign it. */
 function tufChange(
+  workspace: Workspace,
   { role, revoke = [] }: RotateRequest,
   changed: readonly KeyRecord[],
   { heads, keyring }: ChangeContext,
@@ -133,8 +144,8 @@ function tufChange(
     // If too few root keys remain to meet the previous root's threshold, revoked ones sign their own replacement.
     const { keys, threshold } = shapeOf(role);
     const lacking = Math.max(0, threshold - (keys - changed.length));
-    const lost = keyring.missingOf(role);
-    const outgoing = changed.toSorted((a, b) => Number(lost.includes(a.id)) - Number(lost.includes(b.id)));
+    const lost = deferralOf(workspace) === undefined ? changed.filter((key) => !isPresent(workspace, key)) : [];
+    const outgoing = [...changed.filter((key) => !lost.includes(key)), ...lost];
     return { rootVersion, resign: new Map([[role, outgoing.slice(0, lacking).map(({ id }) => keyring.signer(id))]]) };
   }
   // Clients know only the old keys until the new root is published. A revoked key does not sign: it is lost or stolen.

@@ -12,6 +12,7 @@ import {
 import { Metadata, MetadataKind, type Root, type Targets } from '@tufjs/models';
 import { writeDurably } from '../durable-files.ts';
 import type { OfflineRole } from './deferral.ts';
+import { openPermit, parsePermit, type PermitProposal } from './permit.ts';
 
 /** Documents are kept as text, so that their digests can be checked. */
 export interface CeremonyFile {
@@ -22,9 +23,9 @@ export interface CeremonyFile {
   readonly roots: readonly string[];
   /** The published targets metadata, or null before the first publication. */
   readonly targets: string | null;
-  /** The contents of the published and the proposed top-level targets. */
+  /** The contents of the published and the proposed top-level targets, and the documents that a permit lists. */
   readonly contents: readonly string[];
-  /** The metadata to sign, with the signatures that have been collected. */
+  /** The document that each role signs, with the signatures so far. That of `targets` can be an offline permit. */
   readonly proposed: Readonly<Partial<Record<OfflineRole, string>>>;
 }
 
@@ -37,6 +38,8 @@ export interface Ceremony {
   readonly proposed: { readonly root: Metadata<Root> | undefined; readonly targets: Metadata<Targets> | undefined };
   /** The parsed contents of the targets, by SHA-512. */
   readonly contents: ReadonlyMap<string, unknown>;
+  /** What the proposed offline permit allows, or null if the ceremony changes the tree. */
+  readonly bundle: PermitProposal | null;
 }
 
 export function invalidCeremony(message: string, cause?: unknown): HyperSyncError {
@@ -68,24 +71,33 @@ export function openCeremony(file: CeremonyFile): Ceremony {
   });
   const targets = file.targets === null ? undefined : parseTargets(file.targets);
   if (targets !== undefined) root.verifyDelegate('targets', targets);
+  const permit = file.proposed.targets === undefined ? null : parsePermit(file.proposed.targets);
   const proposed = {
     root: file.proposed.root === undefined ? undefined : parseRoot(file.proposed.root),
-    targets: file.proposed.targets === undefined ? undefined : parseTargets(file.proposed.targets),
+    targets: file.proposed.targets === undefined || permit !== null ? undefined : parseTargets(file.proposed.targets),
   };
   if (proposed.root !== undefined) checkSuccessor(root, proposed.root);
-  if (proposed.targets !== undefined) checkSuccessor(targets, proposed.targets);
+  // A recovery skips versions. The holder sees the number.
+  if (proposed.targets !== undefined && proposed.targets.signed.version <= (targets?.signed.version ?? 0))
+    throw invalidCeremony('The targets version must be higher than the published one.');
   const contents = new Map(file.contents.map((text) => [sha512Hex(toUtf8(text)), JSON.parse(text) as unknown]));
-  for (const document of [targets, proposed.targets]) {
+  // A bundle has only the targets that a host reads.
+  for (const document of permit === null ? [targets, proposed.targets] : []) {
     for (const { path, hashes } of Object.values(document?.signed.targets ?? {})) {
       if (!contents.has(hashes['sha512'] ?? ''))
         throw invalidCeremony(`The content of ${path} does not match its digest.`);
     }
   }
-  return { file, firstRoot: sha256Hex(toUtf8(file.roots[0] ?? '')), current: { root, targets }, proposed, contents };
+  const common = { file, firstRoot: sha256Hex(toUtf8(file.roots[0] ?? '')), current: { root, targets }, contents };
+  if (permit === null) return { ...common, proposed, bundle: null };
+  if (file.targets === null || proposed.root !== undefined)
+    throw invalidCeremony('A permit needs published targets metadata, and cannot be signed together with a root.');
+  const bundle = openPermit(permit, file.targets, file.contents);
+  return { ...common, proposed: { root: undefined, targets: permit }, bundle };
 }
 
-function checkSuccessor(previous: Metadata<Root | Targets> | undefined, { signed }: Metadata<Root | Targets>): void {
-  const expected = (previous?.signed.version ?? 0) + 1;
+function checkSuccessor(previous: Metadata<Root>, { signed }: Metadata<Root>): void {
+  const expected = previous.signed.version + 1;
   if (signed.version !== expected) throw invalidCeremony(`The ${signed.type} version must be ${expected}.`);
 }
 

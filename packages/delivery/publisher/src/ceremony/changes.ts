@@ -1,9 +1,19 @@
 /** @file Describes what a key holder signs. Every line is derived from the documents themselves. */
 import type { Ceremony } from './ceremony-file.ts';
 import type { OfflineRole } from './deferral.ts';
+import { describePermit } from './permit.ts';
+
+/** Lists what a signature of a role would bring about. */
+export function changesOf(ceremony: Ceremony, role: OfflineRole): readonly string[] {
+  const lines = ceremony.bundle === null ? metadataChanges(ceremony, role) : describePermit(ceremony.bundle);
+  // Control and bidirectional characters could hide a line on a terminal.
+  return lines.map((line) =>
+    line.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`),
+  );
+}
 
 /** Lists the differences between a role's published and proposed metadata, including the contents of its targets. */
-export function changesOf({ current, proposed, contents }: Ceremony, role: OfflineRole): readonly string[] {
+function metadataChanges({ current, proposed, contents }: Ceremony, role: OfflineRole): readonly string[] {
   const lines = differences(role, current[role]?.signed.toJSON(), proposed[role]?.signed.toJSON());
   if (role === 'targets') {
     const [before = {}, after = {}] = [current, proposed].map(({ targets }) => targets?.signed.targets);
@@ -12,10 +22,7 @@ export function changesOf({ current, proposed, contents }: Ceremony, role: Offli
       lines.push(...differences(path, old, next));
     }
   }
-  // Control and bidirectional characters could hide a line on a terminal.
-  return lines.map((line) =>
-    line.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`),
-  );
+  return lines;
 }
 
 function differences(path: string, before: unknown, after: unknown): string[] {

@@ -1,11 +1,15 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { Option, type Command } from 'commander';
+import { reportBundle } from '../cli/bundle-command.ts';
 import { report } from '../cli/catalog-commands.ts';
 import { readLine } from '../cli/passphrase.ts';
 import type { AddCommand, CommandContext } from '../cli/command.ts';
 import type { Signer } from '../signer.ts';
 import type { Ceremony } from './ceremony-file.ts';
 import { OFFLINE_ROLES, type OfflineRole } from './deferral.ts';
+
+/** The commands that can need the root or targets keys, and that leave their signatures to a ceremony. */
+const COMMANDS = ['publish', 'promote', 'yank', 'license revoke', 'keys rotate', 'installer publish', 'bundle'];
 
 /** Adds the `keys ceremony` commands. */
 export function addCeremonyCommands(keys: Command, add: AddCommand): void {
@@ -15,12 +19,15 @@ export function addCeremonyCommands(keys: Command, add: AddCommand): void {
   add(
     ceremony,
     'finish <file>',
-    'check the signatures of a ceremony and publish its change',
+    'check the signatures of a ceremony and publish its change, or write its bundle',
     ['hyper-publish keys ceremony finish ceremony.json --passphrase-file ~/passphrase'],
     async (context, _flags, [path = '']) => {
       const { finishCeremony } = await import('./finish.ts');
       const { file } = (await import('./ceremony-file.ts')).readCeremony(path);
-      report(context, await finishCeremony(await context.workspace(), await context.passphrase(), file), {});
+      const workspace = await context.workspace();
+      const bundle = await (await import('./finish-bundle.ts')).finishBundleCeremony(workspace, file);
+      if (bundle === null) report(context, await finishCeremony(workspace, await context.passphrase(), file), {});
+      else reportBundle(context, bundle);
     },
   );
   add<{ token?: string; role: OfflineRole }>(
@@ -55,6 +62,7 @@ function addStart(ceremony: Command, add: AddCommand): void {
       'hyper-publish keys ceremony start ceremony.json --passphrase-file ~/passphrase',
       'hyper-publish keys ceremony start ceremony.json --passphrase-file ~/passphrase -- keys rotate --role root --public-key holder-a.pub',
       'hyper-publish keys ceremony start ceremony.json --passphrase-file ~/passphrase -- license revoke L-0a1b2c3d4e5f6071',
+      'hyper-publish keys ceremony start ceremony.json -- bundle --tier PRO --days 365 --out pro.tgz',
     ],
     async (context, _flags, [path = '', ...command]) => {
       checkCommand(command);
@@ -72,11 +80,8 @@ function addStart(ceremony: Command, add: AddCommand): void {
 }
 
 function checkCommand(command: readonly string[]): void {
-  if (command.length > 0 && !/^(publish|promote|yank|license revoke|keys rotate)( |$)/.test(command.join(' ')))
-    throw new HyperSyncError(
-      codes.invalidUsage,
-      'A ceremony can run publish, promote, yank, license revoke or keys rotate.',
-    );
+  if (command.length > 0 && !COMMANDS.some((name) => `${command.join(' ')} `.startsWith(`${name} `)))
+    throw new HyperSyncError(codes.invalidUsage, `A ceremony can run these commands: ${COMMANDS.join(', ')}.`);
   if (command.some((word) => /^(--to-npm|--dry-run)/.test(word)))
     throw new HyperSyncError(codes.invalidUsage, 'A ceremony cannot be combined with --to-npm or --dry-run.');
   if (command.some((word) => /^(-w|--workspace|--output|--passphrase-|--pin-)/.test(word)))

@@ -1,8 +1,21 @@
 /** @file Lets a command prepare a change whose root and targets signatures are collected later. */
+import type { TierId } from '@hypersync/manifest';
 
 /** Receives a change instead of the tree. While a workspace has one, root and targets signatures are left empty. */
 export interface Deferral {
   stage(files: readonly { readonly path: string; readonly bytes: Uint8Array }[], keys: readonly object[]): void;
+  /** Receives the files of an offline bundle, whose permit is not signed yet, instead of its output file. */
+  stageBundle?(bundle: PlannedBundle, files: ReadonlyMap<string, Uint8Array>): void;
+}
+
+/** What is known about an offline bundle before it is signed. */
+export interface PlannedBundle {
+  readonly tier: TierId;
+  readonly release: number;
+  readonly file: string;
+  /** The number of packages: the plugins and the runtime. */
+  readonly artifacts: number;
+  readonly expires: string;
 }
 
 /** The roles whose keys sign in a ceremony. */

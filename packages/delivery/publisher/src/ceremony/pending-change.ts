@@ -2,28 +2,57 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, LIMITS, sha512Hex, toUtf8 } from '@hypersync/base';
+import { Metadata, MetadataKind } from '@tufjs/models';
 import { readState } from '../tree/catalog-state.ts';
 import { readBounded, writeDurably } from '../durable-files.ts';
 import { readKeys, type KeyRecord } from '../keyring.ts';
-import type { TreeFile } from '../tree/tree-transaction.ts';
-import { readHeads } from '../tree/tuf-author.ts';
+import { namesIn, type TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 import type { CeremonyFile } from './ceremony-file.ts';
+import type { PlannedBundle } from './deferral.ts';
+import { ceremoniesFolder, type Reservations } from './reservations.ts';
 
 export interface PendingChange {
   /** The {@link baseDigest} at the start. */
   readonly base: string;
   readonly ceremony: CeremonyFile;
   readonly keys: readonly KeyRecord[];
+  /** The files for the tree, or those of the bundle. */
   readonly files: readonly TreeFile[];
+  /** Present if the ceremony signs an offline bundle. */
+  readonly bundle?: PlannedBundle;
+  /** Absent in a ceremony that release 0.2.0 started. */
+  readonly reserved?: Reservations;
 }
 
-/** Digests everything that a change builds on. A renewal of the snapshot or the timestamp does not alter it. */
+/** Digests everything that a change builds on: the catalog state and the key list. No renewal alters them. */
 export function baseDigest(workspace: Workspace): string {
-  const { root, snapshot } = readHeads(workspace.paths.tree);
-  const meta = Object.entries(snapshot?.meta ?? {}).map(([name, { version }]) => `${version}.${name}`);
-  const state = readState(workspace.paths.tree, workspace.vendor);
-  return sha512Hex(toUtf8(JSON.stringify([root?.document.signed.version, meta.sort(), state, readKeys(workspace)])));
+  return digestOf([readState(workspace.paths.tree, workspace.vendor), readKeys(workspace)]);
+}
+
+/** Checks that nothing but renewals has been published since a ceremony started. */
+export function isOnlyRenewed(workspace: Workspace, { base, ceremony }: PendingChange): boolean {
+  if (baseDigest(workspace) === base) return true;
+  // Release 0.2.0 also digested the version of every role, so find the snapshot that was current at the start.
+  const content = [readState(workspace.paths.tree, workspace.vendor), readKeys(workspace)];
+  const folder = join(workspace.paths.tree, 'tuf', 'metadata');
+  const snapshots = namesIn(folder).filter((name) => name.endsWith('.snapshot.json'));
+  const listings = new Set(['[]', ...snapshots.map((name) => JSON.stringify(listedVersions(join(folder, name))))]);
+  return listings
+    .values()
+    .some((listing) => digestOf([ceremony.roots.length, JSON.parse(listing), ...content]) === base);
+}
+
+function listedVersions(snapshot: string): readonly string[] {
+  const text = fromUtf8(readBounded(snapshot, LIMITS.tufTargetsBytes) ?? new Uint8Array());
+  const { meta } = Metadata.fromJSON(MetadataKind.Snapshot, JSON.parse(text)).signed;
+  return Object.entries(meta)
+    .map(([name, { version }]) => `${version}.${name}`)
+    .sort();
+}
+
+function digestOf(parts: readonly unknown[]): string {
+  return sha512Hex(toUtf8(JSON.stringify(parts)));
 }
 
 export function writePending(workspace: Workspace, change: PendingChange): void {
@@ -56,11 +85,11 @@ export function removePending(workspace: Workspace, id: string): void {
   rmSync(pendingPath(workspace, id), { force: true });
 }
 
-/** Returns the top-level role whose metadata a file is, if any. */
+/** Returns the role whose metadata a file is, if any. */
 export function roleOf({ path }: TreeFile): string | undefined {
-  return /^tuf\/metadata\/(?:\d+\.)?(root|targets|snapshot|timestamp)\.json$/.exec(path)?.[1];
+  return /^tuf\/metadata\/(?:\d+\.)?(root|targets|snapshot|timestamp|tier-[a-z-]+)\.json$/.exec(path)?.[1];
 }
 
 function pendingPath(workspace: Workspace, id: string): string {
-  return join(workspace.directory, 'ceremonies', `${id}.json`);
+  return join(ceremoniesFolder(workspace.directory), `${id}.json`);
 }

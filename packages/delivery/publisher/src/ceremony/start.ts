@@ -11,8 +11,9 @@ import type { TreeFile } from '../tree/tree-transaction.ts';
 import { readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { openCeremony, type Ceremony, type CeremonyFile } from './ceremony-file.ts';
-import { OFFLINE_ROLES, withDeferral } from './deferral.ts';
+import { OFFLINE_ROLES, withDeferral, type OfflineRole, type PlannedBundle } from './deferral.ts';
 import { baseDigest, roleOf, writePending, type PendingChange } from './pending-change.ts';
+import { RESERVATION_MARGIN_MS, type Reservations } from './reservations.ts';
 
 /**
  * Runs `change` without writing to the tree, and keeps its files in the workspace until they are signed.
@@ -24,9 +25,14 @@ export async function startCeremony(
 ): Promise<Ceremony> {
   let pending = null as PendingChange | null;
   const stage = (files: readonly TreeFile[], keys: readonly KeyRecord[]): void => {
-    pending = { base: baseDigest(workspace), ceremony: ceremonyFor(workspace.paths.tree, files), keys, files };
+    const ceremony = ceremonyFor(workspace.paths.tree, files);
+    pending = { base: baseDigest(workspace), ceremony, keys, files, reserved: reservationsOf(openCeremony(ceremony)) };
   };
-  await change(withDeferral(workspace, { stage }));
+  const stageBundle = (bundle: PlannedBundle, contents: ReadonlyMap<string, Uint8Array>): void => {
+    const files = [...contents].map(([path, bytes]) => ({ path, bytes }));
+    pending = { base: baseDigest(workspace), ceremony: bundleCeremonyFor(files), keys: [], files, bundle };
+  };
+  await change(withDeferral(workspace, { stage, stageBundle }));
   if (pending === null || Object.keys(pending.ceremony.proposed).length === 0) {
     throw new HyperSyncError(codes.invalidUsage, 'This command needs no signature from the root or targets keys.', {
       hint: 'Nothing was changed. Run the command without a ceremony.',
@@ -44,6 +50,42 @@ export async function renewOfflineRoles(workspace: Workspace, passphrase: Secret
     const rootVersion = (heads.root?.document.signed.version ?? 0) + 1;
     return { state, artifacts: [], renewal: true, rootVersion, resign: new Map([['targets', []]]) };
   });
+}
+
+function reservationsOf({ current, proposed }: Ceremony): Reservations {
+  const reserved: Partial<Record<OfflineRole, number>> = {};
+  for (const role of OFFLINE_ROLES) {
+    const expires = current[role]?.signed.expires;
+    if (proposed[role] !== undefined && expires !== undefined)
+      reserved[role] = Date.parse(expires) - RESERVATION_MARGIN_MS;
+  }
+  return reserved;
+}
+
+/** Takes the documents from the bundle itself, because the tree may have changed since it was read. */
+function bundleCeremonyFor(files: readonly TreeFile[]): CeremonyFile {
+  const texts = (pattern: RegExp): string[] =>
+    files
+      .filter(({ path }) => pattern.test(path))
+      .toSorted((a, b) => a.path.localeCompare(b.path, 'en', { numeric: true }))
+      .map(({ bytes }) => fromUtf8(bytes));
+  const [targets = ''] = texts(/^tuf\/metadata\/\d+\.targets\.json$/);
+  const [permit = ''] = texts(/^tuf\/offline-permit\.json$/);
+  const roots = texts(/^tuf\/metadata\/\d+\.root\.json$/);
+  const contents = texts(/^tuf\/(targets\/|metadata\/(timestamp|\d+\.snapshot)\.json$)/);
+  return {
+    schemaVersion: 1,
+    kind: 'ceremony-file',
+    id: newId(),
+    roots,
+    targets,
+    contents,
+    proposed: { targets: permit },
+  };
+}
+
+function newId(): string {
+  return randomBytes(8).toString('hex');
 }
 
 function ceremonyFor(tree: string, files: readonly TreeFile[]): CeremonyFile {
@@ -67,6 +109,6 @@ function ceremonyFor(tree: string, files: readonly TreeFile[]): CeremonyFile {
       json ? Object.values(Metadata.fromJSON(MetadataKind.Targets, JSON.parse(json)).signed.targets) : [],
     )
     .map(({ path, hashes }) => text(`tuf/targets/${hashes['sha512']}.${path}`));
-  const id = randomBytes(8).toString('hex');
+  const id = newId();
   return { schemaVersion: 1, kind: 'ceremony-file', id, roots, targets, contents: [...new Set(contents)], proposed };
 }

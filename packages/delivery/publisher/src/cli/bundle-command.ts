@@ -1,6 +1,7 @@
 import { parseTier, tierName } from '@hypersync/manifest';
 import type { Command } from 'commander';
-import { wholeNumber, type AddCommand } from './command.ts';
+import type { SignedBundle } from '../offline-bundle.ts';
+import { wholeNumber, type AddCommand, type CommandContext } from './command.ts';
 
 const DEFAULT_DAYS = 90;
 
@@ -10,23 +11,31 @@ export function addBundleCommand(program: Command, add: AddCommand): void {
     program,
     'bundle',
     'sign an offline bundle of a published tier that stays valid for up to a year',
-    ['hyper-publish bundle --tier PRO --days 365 --out pro.tgz --passphrase-file ~/passphrase'],
+    [
+      'hyper-publish bundle --tier PRO --days 365 --out pro.tgz --passphrase-file ~/passphrase',
+      'hyper-publish keys ceremony start ceremony.json -- bundle --tier PRO --days 365 --out pro.tgz',
+    ],
     async (context, flags) => {
       const { makeOfflineBundle } = await import('../offline-bundle.ts');
       const days = wholeNumber('--days', flags.days, DEFAULT_DAYS);
       const request = { tier: parseTier(flags.tier), days, out: flags.out };
-      const bundle = await makeOfflineBundle(await context.workspace(), await context.neededPassphrase(), request);
-      const { tier, release, artifacts, file, expires } = bundle;
-      context.console.result(
-        { kind: 'bundle', ...bundle },
-        [
-          `Wrote ${tierName(tier)} release ${release} (${artifacts - 1} plugins and the runtime) to ${file}.`,
-          `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${file}`,
-        ].join('\n'),
-      );
+      const bundle = await makeOfflineBundle(await context.workspace(), await context.passphrase(), request);
+      reportBundle(context, bundle);
     },
   )
     .requiredOption('--tier <tier>', 'tier to include, such as CORE or PRO')
     .option('--days <number>', `days of validity, up to a year (default: ${DEFAULT_DAYS})`)
     .option('--out <file>', 'output file (default: hypersync-<tier>-<release>.tgz)');
+}
+
+/** Prints a bundle that was written. */
+export function reportBundle(context: CommandContext, bundle: SignedBundle): void {
+  const { tier, release, artifacts, file, expires } = bundle;
+  context.console.result(
+    { kind: 'bundle', ...bundle },
+    [
+      `Wrote ${tierName(tier)} release ${release} (${artifacts - 1} plugins and the runtime) to ${file}.`,
+      `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${file}`,
+    ].join('\n'),
+  );
 }

@@ -1,10 +1,13 @@
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { sha256Hex } from '@hypersync/base';
-import { memoryMetadataStore } from '@hypersync/trust';
+import { memoryMetadataStore, OFFLINE_PATHS, OFFLINE_PERMIT, openTrustedCatalog } from '@hypersync/trust';
+import { extract } from 'tar';
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import { readKeys, runPublisher } from '../../src/index.ts';
+import { readBounded } from '../../src/durable-files.ts';
+import { anchorFrom } from '../../src/publication/self-check.ts';
 import { DAY, readHeads } from '../../src/tree/tuf-author.ts';
 import { runCli } from '../run-cli.ts';
 import { readTree, removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
@@ -131,6 +134,95 @@ test.each([
   await complete(...holders);
   expect(readKeys(vendor.workspace).at(-1)?.id).toBe(`${flags[1]}-2`);
   await (await vendor.client()).tierManifest('core');
+});
+
+test.each([
+  ['a quarantine', ['yank', 'gossip@1.1.0', '--level', 'quarantine', '--reason', 'bad'], ['targets-1', 'targets-2']],
+  ['a rotation of a tier key', ['keys', 'rotate', '--role', 'tier-core'], ['targets-1', 'targets-2']],
+  ['a rotation of the timestamp key', ['keys', 'rotate', '--role', 'timestamp'], ['root-1', 'root-2']],
+])('%s survives the renewal of the tier roles, and replaces none of its files', async (_name, command, holders) => {
+  await vendor.build('1.1.0', ['gossip']);
+  await run('publish');
+  await start(...command);
+  advance(100);
+  expect(await run('publish', '--renew')).toMatchObject(OK);
+  const store = memoryMetadataStore();
+  await (await vendor.client({ store })).tierManifest('core');
+  const renewed = [...tree()].filter(([name]) => /^tuf\/metadata\/\d/.test(name));
+  await complete(...holders);
+  const { manifest } = await (await vendor.client({ store })).tierManifest('core');
+  const gossip = manifest.plugins.find(({ mechanism }) => mechanism.id === 'gossip');
+  expect(gossip?.version).toBe(command[0] === 'yank' ? '1.0.0' : '1.1.0');
+  expect([...tree()]).toEqual(expect.arrayContaining(renewed));
+});
+
+test.each([
+  [100, OK],
+  [170, refused('HS-1742.*Version 2 of the targets')],
+])(
+  'mounted targets keys leave the proposed version to the ceremony until shortly before expiry: day %i',
+  async (day, outcome) => {
+    await start(...YANK);
+    for (const id of ['targets-1', 'targets-2']) {
+      await sign(id);
+      renameSync(path(`offline/${id}.pem`), join(vendor.workspace.paths.keys, `${id}.pem`));
+    }
+    advance(day);
+    expect(await run('publish', '--renew')).toMatchObject(OK);
+    expect(await finish()).toMatchObject(outcome);
+    expect(readHeads(vendor.workspace.paths.tree).targets?.version).toBe(2);
+  },
+);
+
+const BUNDLE = (): string[] => ['bundle', '--tier', 'CORE', '--days', '365', '--out', path('core.tgz')];
+
+test('holders sign a bundle that a host accepts for a year, while renewals and releases continue', async () => {
+  expect(await run(...BUNDLE())).toMatchObject(refused('keys ceremony start'));
+  expect(await start(...BUNDLE())).toMatchObject(OK);
+  const { stderr } = await sign('targets-1');
+  for (const line of [
+    '+ permit/expires: "2031-01-01',
+    'release: 1 of core',
+    'package: @hypersync/mechanism-gossip@1.0.0',
+  ])
+    expect(stderr).toContain(line);
+  expect(await finish()).toMatchObject(refused('HS-1743.*1 of 2'));
+  expect(existsSync(path('core.tgz'))).toBe(false);
+  advance(100);
+  await vendor.build('1.1.0', ['gossip']);
+  expect(await run('publish')).toMatchObject(OK);
+  await sign('targets-2');
+  const before = tree();
+  const finished = await runCli(vendor, ['keys', 'ceremony', 'finish', path('c.json'), '--output', 'json']);
+  expect(finished.json()).toMatchObject({ kind: 'bundle', release: 1, file: path('core.tgz') });
+  expect(tree()).toEqual(before);
+  advance(260);
+  await extract({ file: path('core.tgz'), cwd: vendor.box });
+  const read = (name: string) => readBounded(path(`package/${OFFLINE_PATHS.metadata(name)}`), 1 << 20);
+  const host = await openTrustedCatalog({
+    anchor: anchorFrom(vendor.workspace.paths.tree, vendor.workspace, 1, 0),
+    source: { fetch: async (name) => read(name) },
+    store: memoryMetadataStore(),
+    clock: vendor.clock,
+    offlinePermit: read(OFFLINE_PERMIT),
+  });
+  expect((await host.tierManifest('core')).manifest.release).toBe(1);
+});
+
+test('a bundle is not written if it lacks a recall that was published during its ceremony', async () => {
+  await start(...BUNDLE());
+  for (const id of ['targets-1', 'targets-2']) await sign(id);
+  renameSync(path('c.json'), path('bundle.json'));
+  await start(...YANK);
+  await complete('targets-1', 'targets-2');
+  expect(await run('keys', 'ceremony', 'finish', path('bundle.json'))).toMatchObject(refused('HS-1742'));
+  expect(existsSync(path('core.tgz'))).toBe(false);
+});
+
+test('a holder refuses a permit whose manifest is not the one in the file', async () => {
+  await start(...BUNDLE());
+  edit((text) => text.replaceAll('\\"release\\":1', '\\"release\\":2'));
+  expect(await sign('targets-1')).toMatchObject(refused('manifest.json does not match its digest'));
 });
 
 test('a ceremony is stale after another release', async () => {

@@ -11,8 +11,8 @@ import type { SigstoreRoot } from './trusted-root.ts';
 export const IN_TOTO_PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 
 /**
- * The signer that a policy expects. The issuer and identity are compared exactly, except that a final `*` after `@refs/`
- * stands for the rest of a Git ref. No ref contains that character.
+ * The signer that a policy expects. The issuer and identity are compared exactly, except that a final `*` after
+ * `@refs/` stands for the rest of a Git ref. No ref contains that character.
  */
 export type ExpectedSigner =
   | { readonly mode: 'public-key'; readonly key: KeyObject }
