@@ -1,5 +1,81 @@
-import type { Command } from 'commander';
-import type { Choose } from './request.ts';
+import { Command, Option } from 'commander';
+import { common, vendor } from './options.ts';
+import type { Choose, Options } from './request.ts';
 
 /** Adds the commands that renew the license and update the installer. */
-export function addMaintenanceCommands(_program: Command, _choose: Choose): void {}
+export function addMaintenanceCommands(program: Command, choose: Choose): void {
+  addLicense(program, choose);
+  addSelfUpdate(program, choose);
+}
+
+function addLicense(program: Command, choose: Choose): void {
+  const command = program.command('license').description('show the license, or replace it without an upgrade');
+  registry(common(command))
+    .argument('[file]', 'license file from your vendor')
+    .option('--force', 'accept a license of another customer')
+    .option('--refresh', 'first fetch the vendor’s current license keys and revocations')
+    .option('--offline <bundle>', 'like --refresh, from a file created by "bundle"')
+    .addHelpText('after', LICENSE_EXAMPLES)
+    .action((file: string | undefined, { force, refresh, ...options }: Options) => {
+      const flags = { replace: file !== undefined, force: force === true, refresh: refresh === true || options['offline'] !== undefined };
+      choose(
+        {
+          command: 'deferred',
+          name: 'license',
+          run: async (context) => (await import('../maintenance/license.ts')).license(context, flags),
+        },
+        { ...options, license: file },
+      );
+    });
+}
+
+function addSelfUpdate(program: Command, choose: Choose): void {
+  const command = program
+    .command('self-update')
+    .description('replace the installer with the one that the vendor signs');
+  registry(common(command))
+    .option('--check', 'change nothing, and exit with code 2 if there is an update')
+    .option('--force', 'install an update again after it was rolled back')
+    .addOption(
+      new Option('--rollback', 'go back to the installer before the last update').conflicts(['check', 'force']),
+    )
+    .addOption(new Option('--probe', 'report on this installer for its trial').hideHelp())
+    .addHelpText('after', SELF_UPDATE_EXAMPLES)
+    .action(({ check, force, rollback, probe, ...options }: Options) =>
+      choose(
+        {
+          command: 'deferred',
+          name: 'self-update',
+          run: async (context) => {
+            if (probe === true) return (await import('../maintenance/trial.ts')).probe(context);
+            const { rollBackInstaller, selfUpdate } = await import('../maintenance/self-update.ts');
+            if (rollback === true) return rollBackInstaller(context);
+            return selfUpdate(context, { check: check === true, force: force === true });
+          },
+        },
+        options,
+      ),
+    );
+}
+
+/** Adds the flags for fetching the signed metadata, which needs neither a tier nor a license. */
+function registry(command: Command): Command {
+  const all = vendor(new Command(), false).options;
+  const unrelated = new Set(['--license', '--offline', '--self-test-timeout']);
+  for (const option of all) if (!unrelated.has(option.long ?? '')) command.addOption(option);
+  return command;
+}
+
+const LICENSE_EXAMPLES = `
+Examples:
+  hyper-install license                          show the customer, tier and expiry date
+  hyper-install license renewed.jwt              replace the license; needs no network
+  hyper-install license renewed.jwt --refresh    the same, after the vendor has changed its license key
+`;
+
+const SELF_UPDATE_EXAMPLES = `
+Examples:
+  hyper-install self-update --check       see whether there is a newer installer
+  hyper-install self-update               verify it, try it and switch to it
+  hyper-install self-update --rollback    go back; needs no network
+`;

@@ -6,6 +6,7 @@ export { issueLicense, type LicenseTerms, type LicenseSigner } from './issue.ts'
 export {
   parseLicenseKeys,
   refuseSuperseded,
+  signedLicense,
   verifyLicense,
   type License,
   type LicenseKey,

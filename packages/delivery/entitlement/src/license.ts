@@ -104,18 +104,22 @@ export async function verifyLicense(token: string, keys: LicenseKeySet): Promise
  * could be used to lock a customer out.
  */
 export function refuseSuperseded(license: License, kept: string, keys: LicenseKeySet): void {
-  let later: License;
-  try {
-    later = genuineLicense(kept, keys);
-  } catch {
-    return;
-  }
-  if (later.customer !== license.customer || later.sequence <= license.sequence) return;
+  const later = signedLicense(kept, keys);
+  if (later === null || later.customer !== license.customer || later.sequence <= license.sequence) return;
   throw new HyperSyncError(
     codes.licenseSuperseded,
     `License ${license.serial} of ${license.customer} has sequence number ${license.sequence}, but this installation has already used number ${later.sequence} (${later.serial}).`,
     { details: { serial: license.serial, sequence: license.sequence, later: later.sequence } },
   );
+}
+
+/** Returns the terms of a license that a published key has signed, even if it is revoked. Otherwise returns null. */
+export function signedLicense(token: string, keys: LicenseKeySet): License | null {
+  try {
+    return genuineLicense(token, keys);
+  } catch {
+    return null;
+  }
 }
 
 function genuineLicense(token: string, keys: LicenseKeySet): License {
@@ -148,7 +152,10 @@ function signedPayload(compact: string, keys: LicenseKeySet): Uint8Array {
   if (typ !== LICENSE_TYPE) refuse(`typ is ${JSON.stringify(typ ?? null)}`);
   if (crit !== undefined) refuse('it has an unsupported critical header');
   const key = keys.keys.find((candidate) => candidate.kid === kid);
-  if (key === undefined) return refuse(`its key ${JSON.stringify(kid ?? null)} is not a published license key`);
+  if (key === undefined) {
+    const message = `The license is invalid: its key ${JSON.stringify(kid ?? null)} is not a published license key.`;
+    throw new HyperSyncError(codes.invalidLicense, message, { details: { reason: 'unknown-key' } });
+  }
   const signed = toUtf8(compact.slice(0, compact.lastIndexOf('.')));
   let genuine: boolean;
   try {

@@ -4,6 +4,7 @@ import { newestVersion } from '@hypersync/manifest';
 import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { makeFolders } from './folders.ts';
+import { readInstallerUpdates, type InstallerUpdates } from './installer-updates.ts';
 import { namesIn, type Layout } from './layout.ts';
 import { removeTree, writeTree } from './tree.ts';
 
@@ -43,21 +44,43 @@ export function readInstaller(
   return files.has(INSTALLER_ENTRY) && !isDamagedCopy ? { name, version, release, files } : null;
 }
 
-/** Returns the newest intact copy of the installer in an installation, or null. */
-export function keptInstaller(fs: FileSystem, layout: Layout): InstallerBundle | null {
-  let newest: InstallerBundle | null = null;
-  for (const name of namesIn(fs, layout.installer)) {
+/** The intact copies of the installer in an installation, and the record of its updates. */
+export interface KeptInstallers {
+  /** The copy that `self-update` selected, or else the newest. */
+  readonly active: InstallerBundle | null;
+  /** The copy that `self-update --rollback` would select. */
+  readonly previous: InstallerBundle | null;
+  readonly updates: InstallerUpdates;
+}
+
+export function keptInstallers(fs: FileSystem, layout: Layout): KeptInstallers {
+  const copies = namesIn(fs, layout.installer).flatMap((name) => {
     const [, version, release] = COPY_NAME.exec(name) ?? [];
     const folder = `${layout.installer}/${name}`;
     // A link would stop working when its target is removed.
-    if (version === undefined || fs.stat(folder)?.kind !== 'directory') continue;
-    newest = newerInstaller(newest, readInstaller(fs, folder, { version, release: Number(release) }));
-  }
-  return newest;
+    if (version === undefined || fs.stat(folder)?.kind !== 'directory') return [];
+    return readInstaller(fs, folder, { version, release: Number(release) }) ?? [];
+  });
+  const updates = readInstallerUpdates(fs, layout);
+  const selected = copies.find(({ name }) => name === updates.active);
+  if (selected === undefined) return { active: copies.reduce(newerInstaller, null), previous: null, updates };
+  return { active: selected, previous: copies.find(({ name }) => name === updates.previous) ?? null, updates };
+}
+
+/**
+ * Returns the installer that an installation should keep. A copy that `self-update` selected gives way only to a newer
+ * one that was not rolled back.
+ */
+export function installerToKeep(
+  { active, updates }: KeptInstallers,
+  running: InstallerBundle | null,
+): InstallerBundle | null {
+  if (active?.name !== updates.active) return newerInstaller(active, running);
+  return running?.name === updates.declined ? active : newerInstaller(running, active);
 }
 
 /** Returns the installer with the higher version, or else the one built for the later release. `b` wins a tie. */
-export function newerInstaller(a: InstallerBundle | null, b: InstallerBundle | null): InstallerBundle | null {
+function newerInstaller(a: InstallerBundle | null, b: InstallerBundle | null): InstallerBundle | null {
   if (a === null || b === null) return a ?? b;
   if (a.version === b.version) return a.release > b.release ? a : b;
   return newestVersion([a.version, b.version]) === a.version ? a : b;
@@ -71,9 +94,27 @@ export async function writeInstaller(fs: FileSystem, layout: Layout, { name, fil
   await fs.sync([...writeTree(fs, folder, files), layout.installer]);
 }
 
-/** Removes every copy of the installer except `kept`. */
-export function removeOtherInstallers(fs: FileSystem, layout: Layout, kept: InstallerBundle): void {
+/** Writes an installer to a temporary directory for as long as `use` runs, so that it can be tried before it is kept. */
+export async function withStagedInstaller<T>(
+  fs: FileSystem,
+  layout: Layout,
+  files: InstallerBundle['files'],
+  use: (directory: string) => Promise<T>,
+): Promise<T> {
+  const folder = `${layout.installer}/.new-update`;
+  await makeFolders(fs, layout.installer);
+  removeTree(fs, folder);
+  try {
+    writeTree(fs, folder, files);
+    return await use(folder);
+  } finally {
+    removeTree(fs, folder);
+  }
+}
+
+/** Removes every copy of the installer that `kept` does not name. */
+export function removeOtherInstallers(fs: FileSystem, layout: Layout, kept: readonly (string | undefined)[]): void {
   for (const name of namesIn(fs, layout.installer)) {
-    if (name !== kept.name && COPY_NAME.test(name)) removeTree(fs, `${layout.installer}/${name}`);
+    if (!kept.includes(name) && COPY_NAME.test(name)) removeTree(fs, `${layout.installer}/${name}`);
   }
 }

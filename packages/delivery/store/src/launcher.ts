@@ -1,9 +1,10 @@
 import { toUtf8 } from '@hypersync/base';
 import type { FileSystem } from './file-system.ts';
+import { writeInstallerUpdates, type InstallerUpdates } from './installer-updates.ts';
 import {
   INSTALLER_ENTRY,
-  keptInstaller,
-  newerInstaller,
+  installerToKeep,
+  keptInstallers,
   removeOtherInstallers,
   writeInstaller,
   type InstallerBundle,
@@ -28,11 +29,28 @@ export const ownNodePath = (root: string): string => `${layoutOf(root).bin}/${OW
 
 /** Writes the launchers in `<root>/bin` and the copy of the installer. Files that are up to date are left alone. */
 export async function keepLauncher(fs: FileSystem, layout: Layout, launcher: Launcher): Promise<void> {
-  const { files, installer, isCopied } = launcherChanges(fs, layout, launcher);
+  const { files, installer, previous, isCopied } = launcherChanges(fs, layout, launcher);
   if (installer !== null && !isCopied) await writeInstaller(fs, layout, installer);
   if (files.size > 0) await replaceFiles(fs, layout.bin, files, MODE);
-  if (installer !== null) removeOtherInstallers(fs, layout, installer);
+  if (installer !== null) removeOtherInstallers(fs, layout, [installer.name, previous?.name]);
   if (!launcher.keepNode && launcher.entry !== null) removeTree(fs, ownNodePath(layout.root));
+}
+
+/**
+ * Makes `installer` the one that `bin/hyper-install` runs. Writing the record commits the change. If the script is not
+ * replaced afterwards, the next {@link keepLauncher} does it.
+ */
+export async function selectInstaller(
+  fs: FileSystem,
+  layout: Layout,
+  launcher: Launcher & { readonly installer: InstallerBundle },
+  updates: Omit<InstallerUpdates, 'active'>,
+): Promise<void> {
+  const { installer } = launcher;
+  const { active, previous } = keptInstallers(fs, layout);
+  if (installer.name !== active?.name && installer.name !== previous?.name) await writeInstaller(fs, layout, installer);
+  await writeInstallerUpdates(fs, layout, { ...updates, active: installer.name });
+  await keepLauncher(fs, layout, launcher);
 }
 
 /** Lists the launcher scripts and the installer's copy that are missing or out of date. It changes nothing. */
@@ -56,8 +74,8 @@ export function launcherNode(fs: FileSystem, layout: Layout): LauncherNode | nul
 }
 
 function launcherChanges(fs: FileSystem, layout: Layout, launcher: Launcher) {
-  const kept = keptInstaller(fs, layout);
-  const installer = newerInstaller(kept, launcher.installer ?? null);
+  const kept = keptInstallers(fs, layout);
+  const installer = installerToKeep(kept, launcher.installer ?? null);
   // The binary comes first, so that a script never refers to a missing one.
   const files = new Map<string, FileContent>(launcher.keepNode ? [[OWN_NODE, { copyOf: launcher.node }]] : []);
   if (launcher.entry !== null) files.set('hypersync', toUtf8(runtimeScript(launcher, launcher.entry)));
@@ -69,5 +87,6 @@ function launcherChanges(fs: FileSystem, layout: Layout, launcher: Launcher) {
     const isExecutable = ((fs.stat(path)?.mode ?? 0) & 0o100) !== 0;
     if (isExecutable && hasContent(fs, path, content)) files.delete(name);
   }
-  return { files, installer, isCopied: installer?.name === kept?.name };
+  const isCopied = installer?.name === kept.active?.name;
+  return { files, installer, previous: isCopied ? kept.previous : null, isCopied };
 }

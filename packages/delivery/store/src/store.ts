@@ -16,9 +16,11 @@ import { damagedLayout, foreignEntries, isEmptyFile, isInstallation, makeLayout,
 import { collectGarbage, type Collected } from './garbage-collection.ts';
 import { describe, recover } from './recovery.ts';
 import { readIntent } from './journal.ts';
+import type { InstallerUpdates } from './installer-updates.ts';
+import { keptInstallers, withStagedInstaller, type InstallerBundle, type KeptInstallers } from './kept-installer.ts';
 import { generationIds, healthName, layoutOf, namesIn, readCurrent, type Layout } from './layout.ts';
 import type { LauncherNode } from './launcher-script.ts';
-import { keepLauncher, launcherNode, outdatedLaunchers, type Launcher } from './launcher.ts';
+import { keepLauncher, launcherNode, outdatedLaunchers, selectInstaller, type Launcher } from './launcher.ts';
 import { keepLicense, readLicense } from './license.ts';
 import { nodeLockFiles, type LockFiles } from './locks.ts';
 import { replaceFiles } from './metadata-files.ts';
@@ -82,6 +84,8 @@ export interface Store {
   isInstallation(): boolean;
   /** Returns the Node.js that the launchers use, or null if they are damaged or that binary is gone. */
   launcherNode(): LauncherNode | null;
+  /** Returns the intact copies of the installer, and the record of its updates. */
+  installers(): KeptInstallers;
   /** Lists the directories, lock files and launchers that a `write` which keeps this launcher would restore. */
   outdatedFiles(launcher: Launcher): readonly string[];
   /**
@@ -121,6 +125,13 @@ export interface WriteSession {
   keepLicense(token: string): Promise<void>;
   /** Creates or updates the launchers in `<root>/bin` and the copy of the installer. */
   keepLauncher(launcher: Launcher): Promise<void>;
+  /** Writes an installer to a temporary directory for as long as `use` runs. */
+  stageInstaller<T>(files: InstallerBundle['files'], use: (directory: string) => Promise<T>): Promise<T>;
+  /** Makes the launcher's installer the active one, whichever is newer, and records the update. */
+  selectInstaller(
+    launcher: Launcher & { readonly installer: InstallerBundle },
+    updates: Omit<InstallerUpdates, 'active'>,
+  ): Promise<void>;
   /**
    * Removes all generations except the current one, those in use and `keep` others (preferring rollback targets), then
    * all unreferenced trees.
@@ -158,6 +169,7 @@ export function openStore(options: StoreOptions): Store {
     },
     isInstallation: () => isInstallation(fs, layout),
     launcherNode: () => launcherNode(fs, layout),
+    installers: () => keptInstallers(fs, layout),
     outdatedFiles: (launcher) => [...damagedLayout(fs, layout), ...outdatedLaunchers(fs, layout, launcher)],
     uninstall: ({ waitMs = 0 } = {}) => guarded(`Removing ${root}`, () => uninstall(fs, layout, locks, waitMs)),
     write: async (action, body, { waitMs = 0 } = {}) => {
@@ -243,6 +255,9 @@ function sessionOf(
     markUnhealthy: (generation) => mark(generation, false),
     keepLicense: (token) => guarded('Saving the license', () => keepLicense(fs, layout, token)),
     keepLauncher: (launcher) => guarded('Writing the launcher', () => keepLauncher(fs, layout, launcher)),
+    stageInstaller: (files, use) => guarded('Writing the installer', () => withStagedInstaller(fs, layout, files, use)),
+    selectInstaller: (launcher, updates) =>
+      guarded('Switching installers', () => selectInstaller(fs, layout, launcher, updates)),
     collectGarbage: (keep) => {
       const sound = (id: number): boolean =>
         readHealth(fs, layout, id).health !== 'unhealthy' && readLock(fs, layout, id, new Map()) !== null;

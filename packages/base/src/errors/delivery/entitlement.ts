@@ -20,7 +20,7 @@ export const ENTITLEMENT_ERRORS = {
     title: 'License has expired',
     cause:
       'The license and its grace period have ended. Running nodes are not affected, but installations and upgrades require a new license.',
-    hint: 'Ask your vendor for a renewed license and pass it with --license FILE. The rollback, validate and verify commands still work.',
+    hint: 'Ask your vendor for a renewed license and run hyper-install license FILE, or pass it with --license FILE. The rollback, validate and verify commands still work.',
     exit: 77,
     http: 401,
   },

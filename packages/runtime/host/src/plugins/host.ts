@@ -11,6 +11,7 @@ import {
 import type { TrustAnchor } from '@hypersync/trust';
 import type { SandboxCode } from '../sandbox/plugin-worker.ts';
 import { admitPlugin, type AdmittedPlugin } from './admission.ts';
+import { followLicense } from './follow-license.ts';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';
 import { Quarantines } from './quarantines.ts';
 
@@ -30,6 +31,7 @@ export interface Host {
    * @throws HS-1212 if it was left out of the installation because it is quarantined.
    */
   plugin(mechanism: string): AdmittedPlugin;
+  /** The limits of the tier and the license. They follow a renewal of the license until the host is closed. */
   readonly limits: NodeLimits;
   /** The vendor's recalls as this host knows them, including those that it learns of while the process runs. */
   readonly quarantines?: Quarantines;
@@ -78,7 +80,19 @@ export async function openHost(options: {
   const reload = async (): Promise<RevocationList | null> => (await newerCatalog())?.revocations ?? null;
   const quarantines = new Quarantines(manifest.runtime, newestRevocations, reload);
   const host = await admitGeneration(verified, parts ?? sandboxCodeOf(verified), quarantines);
-  return fs === nodeFileSystem ? { ...host, close: pinGeneration(root, verified.id) } : host;
+  if (fs !== nodeFileSystem) return host;
+  const unpin = pinGeneration(root, verified.id);
+  const license = followLicense({ root, anchor, fs }, verified, host.limits);
+  return {
+    ...host,
+    get limits() {
+      return license.limits();
+    },
+    close: () => {
+      license.stop();
+      unpin();
+    },
+  };
 }
 
 /**

@@ -1,0 +1,52 @@
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { parseAddress } from '@hypersync/registry-client';
+import { fileMetadataStore } from '@hypersync/store';
+import { OFFLINE_PERMIT, openTrustedCatalog, type TrustedCatalog } from '@hypersync/trust';
+import { anchorOf, type Context } from '../context.ts';
+import { closeRegistries, openRegistries } from '../sources/registries.ts';
+import { noteRefresh } from '../sources/revocations.ts';
+
+/** Throws HS-1501 unless a generation is active. Call it before locking, which would create an installation. */
+export function requireInstallation({ store }: Context): void {
+  if (store.state().current !== null) return;
+  throw new HyperSyncError(codes.notInstalled, `There is no installation in ${store.root}.`);
+}
+
+/**
+ * Refreshes the top-level metadata from the registry or the offline bundle, and passes it to `use`. That metadata is
+ * public, so no license is sent or needed.
+ */
+export async function withRefreshedCatalog<T>(
+  context: Context,
+  use: (catalog: TrustedCatalog) => Promise<T>,
+): Promise<T> {
+  const { environment, settings, store, report } = context;
+  const anchor = anchorOf(context);
+  const address = settings.registry ?? anchor.registry;
+  // The address is printed, so one that contains credentials must be refused first.
+  parseAddress(address);
+  const message = `Reading the signed catalog from ${settings.offline ?? address}`;
+  report.progress({ event: 'phase', phase: 'catalog', message });
+  const registries = await openRegistries(context, {
+    address,
+    token: null,
+    kind: settings.registryKind,
+    resume: false,
+  });
+  try {
+    const fetch = (path: string, maxBytes: number): Promise<Uint8Array | null> =>
+      registries.open.metadata(path, maxBytes);
+    const catalog = await openTrustedCatalog({
+      anchor,
+      source: { fetch },
+      store: fileMetadataStore(`${store.root}/trust`, environment.fs),
+      clock: environment.clock,
+      // A permit from a registry would let it freeze this host, so only a bundle is asked for one.
+      offlinePermit: settings.offline === null ? null : await fetch(OFFLINE_PERMIT, LIMITS.tufTimestampBytes),
+    });
+    await noteRefresh(context, catalog);
+    return await use(catalog);
+  } finally {
+    await closeRegistries(registries);
+  }
+}

@@ -1,0 +1,138 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { isOlderVersion } from '@hypersync/manifest';
+import { readInstaller, type InstallerBundle, type WriteSession } from '@hypersync/store';
+import type { TrustedCatalog } from '@hypersync/trust';
+import { checkInterrupted, type Context } from '../context.ts';
+import { expectedLauncher } from '../launchers.ts';
+import { fetchInstallerFiles, fetchInstallerList, hasFiles, type PublishedInstaller } from './published-installer.ts';
+import { requireInstallation, withRefreshedCatalog } from './refresh.ts';
+import { tryInstaller } from './trial.ts';
+
+type Outcome = 'updated' | 'rolled-back' | 'available' | 'up-to-date' | 'declined' | 'not-published';
+type Identity = Pick<InstallerBundle, 'version' | 'release'>;
+
+const EXIT_UPDATE_AVAILABLE = 2;
+
+/** `hyper-install self-update`: verifies and tries the installer that the vendor publishes, and then switches to it. */
+export async function selfUpdate(
+  context: Context,
+  { check, force }: { readonly check: boolean; readonly force: boolean },
+): Promise<number> {
+  const { store, settings } = context;
+  requireInstallation(context);
+  if (settings.offline !== null) {
+    throw new HyperSyncError(codes.invalidUsage, 'An offline bundle contains no installer.', {
+      hint: 'Copy the new installer from your vendor to this host, and run hyper-install validate with it. The installation then keeps it.',
+    });
+  }
+  return withRefreshedCatalog(context, async (catalog) => {
+    const published = await fetchInstallerList(catalog);
+    if (published === null) return print(context, 'not-published', null);
+    if (check) return print(context, judge(context, published, force), published);
+    const update = async (session: WriteSession): Promise<Outcome> => {
+      const outcome = judge(context, published, force);
+      if (outcome === 'available') return install(context, session, catalog, published);
+      const { active, previous, updates } = store.installers();
+      // This records the sequence number, and completes a switch that was interrupted.
+      if (active !== null)
+        await select(context, session, active, {
+          ...updates,
+          previous: previous?.name ?? null,
+          sequence: published.sequence,
+        });
+      return outcome;
+    };
+    return print(context, await store.write('self-update', update, { waitMs: settings.waitMs }), published);
+  });
+}
+
+/** `hyper-install self-update --rollback`: selects the installer that was in use before the last update. */
+export async function rollBackInstaller(context: Context): Promise<number> {
+  const { store, settings } = context;
+  requireInstallation(context);
+  const rollBack = async (session: WriteSession): Promise<void> => {
+    const { active, previous, updates } = store.installers();
+    // Repeating a rollback completes it, in case it was interrupted.
+    if (active !== null && active.name === updates.active && updates.declined !== null)
+      return select(context, session, active, updates);
+    if (active === null || previous === null)
+      throw new HyperSyncError(codes.noEarlierInstaller, `${store.root} has no earlier installer to go back to.`);
+    await select(context, session, previous, { sequence: updates.sequence, previous: null, declined: active.name });
+  };
+  await store.write('self-update', rollBack, { waitMs: settings.waitMs });
+  return print(context, 'rolled-back', null);
+}
+
+/** @throws HS-1630 if the list is older than one that this host has accepted. */
+function judge({ store }: Context, published: PublishedInstaller, force: boolean): Outcome {
+  const { active, updates } = store.installers();
+  if (published.sequence < updates.sequence) {
+    const message = `The registry lists installer number ${published.sequence}, but this host has already accepted number ${updates.sequence}.`;
+    throw new HyperSyncError(codes.installerListRollback, message);
+  }
+  if (active === null) return 'available';
+  if (hasFiles(published, active.files) || isOlder(published, active)) return 'up-to-date';
+  const isDeclined = updates.declined !== null && published.sequence === updates.sequence;
+  return isDeclined && !force ? 'declined' : 'available';
+}
+
+function isOlder(a: Identity, b: Identity): boolean {
+  return a.version === b.version ? a.release < b.release : isOlderVersion(a.version, b.version);
+}
+
+async function install(
+  context: Context,
+  session: WriteSession,
+  catalog: TrustedCatalog,
+  published: PublishedInstaller,
+): Promise<Outcome> {
+  const { environment, store, report } = context;
+  report.progress({ event: 'phase', phase: 'download', message: `Downloading hyper-install ${published.version}` });
+  const files = await fetchInstallerFiles(catalog, published);
+  const installer = await session.stageInstaller(files, async (directory) => {
+    const staged = readInstaller(environment.fs, directory, published);
+    if (staged === null || !hasFiles(published, staged.files))
+      throw new HyperSyncError(codes.invalidInstallerUpdate, 'The new installer has files that this one cannot keep.');
+    report.progress({ event: 'phase', phase: 'self-test', message: 'Trying the new installer on this installation' });
+    await tryInstaller(context, directory, published, catalog);
+    return staged;
+  });
+  checkInterrupted(context);
+  const previous = store.installers().active?.name ?? null;
+  await select(context, session, installer, { sequence: published.sequence, previous, declined: null });
+  return 'updated';
+}
+
+/** Switches `bin/hyper-install` to an installer. The launchers keep their Node.js. */
+function select(
+  context: Context,
+  session: WriteSession,
+  installer: InstallerBundle,
+  updates: Parameters<WriteSession['selectInstaller']>[1],
+): Promise<void> {
+  return session.selectInstaller({ ...expectedLauncher(context), installer }, updates);
+}
+
+function print({ store, report }: Context, outcome: Outcome, published: Identity | null): number {
+  const { active } = store.installers();
+  const launcher = `${store.root}/bin/hyper-install`;
+  const texts: Readonly<Record<Outcome, string>> = {
+    updated: `${launcher} is now ${label(active)}. To go back, run: hyper-install self-update --rollback`,
+    'rolled-back': `${launcher} is ${label(active)} again.`,
+    available: `${launcher} is ${label(active)}, and ${label(published)} is available.`,
+    'up-to-date': `${launcher} is up to date: ${label(active)}.`,
+    declined: `The published installer, ${label(published)}, was rolled back on this host. To install it again, add --force.`,
+    'not-published': 'The vendor publishes no installer.',
+  };
+  const versions = { installer: identityOf(active), published: identityOf(published) };
+  report.result({ schemaVersion: 1, kind: 'self-update', outcome, ...versions }, texts[outcome]);
+  return outcome === 'available' ? EXIT_UPDATE_AVAILABLE : 0;
+}
+
+function identityOf(installer: Identity | null): Identity | null {
+  return installer === null ? null : { version: installer.version, release: installer.release };
+}
+
+function label(installer: Identity | null): string {
+  return installer === null ? 'missing' : `version ${installer.version} (built at release ${installer.release})`;
+}

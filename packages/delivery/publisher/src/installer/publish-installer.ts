@@ -1,0 +1,88 @@
+import { join, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { isOlderVersion } from '@hypersync/manifest';
+import type { Secret } from '@hypersync/registry-client';
+import { readSourcePackage } from '../build/bundle.ts';
+import { withCheckout } from '../build/checkout.ts';
+import { packTarball } from '../build/tarball.ts';
+import { changeCatalog, type ChangeOptions, type ChangeResult } from '../publication/change-catalog.ts';
+import { requirePublished } from '../publication/publish.ts';
+import { currentAnchor } from '../vendor-installer.ts';
+import type { Workspace } from '../workspace.ts';
+import { bundleInstaller } from './installer-bundle.ts';
+
+/** The contents of `installers.json`, which `hyper-install self-update` reads. */
+interface InstallerList {
+  readonly schemaVersion: 1;
+  readonly kind: 'installer-list';
+  readonly sequence: number;
+  readonly version: string;
+  /** The minimum release in the installer's trust anchor. */
+  readonly release: number;
+  /** The SHA-512 of each file, by name. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+/** The installer that a publication offers to hosts. */
+export interface InstallerPlan {
+  readonly version: string;
+  readonly sequence: number;
+  /** The size of the download. */
+  readonly bytes: number;
+  /** False if the same installer is already published. */
+  readonly changed: boolean;
+}
+
+const LIST = 'installers.json';
+/** A gzipped tarball of the installer, in base64, as one JSON string. Every registry and mirror serves such a target. */
+const ARCHIVE = 'installer-archive.json';
+
+/**
+ * Builds `hyper-install` and has the `targets` role sign it, so that hosts can update to it. It changes no release.
+ * @throws HS-1780 if a higher version is published, and the errors of `changeCatalog`.
+ */
+export async function publishInstaller(
+  workspace: Workspace,
+  passphrase: Secret | null,
+  { source, ...options }: ChangeOptions & { readonly source: string },
+): Promise<ChangeResult & { readonly installer: InstallerPlan }> {
+  let installer: InstallerPlan | undefined;
+  const result = await changeCatalog(workspace, passphrase, options, async (before, { heads }) => {
+    requirePublished(heads);
+    const { archive, ...built } = await build(workspace, resolve(source));
+    const listed = before.targets?.[LIST];
+    const last = listed === undefined ? null : (JSON.parse(listed) as InstallerList);
+    if (last !== null && isOlderVersion(built.version, last.version)) {
+      const message = `${source} has hyper-install ${built.version}, but ${last.version} is published.`;
+      throw new HyperSyncError(codes.installerOlderThanPublished, message);
+    }
+    const changed = !isDeepStrictEqual(last?.files, built.files);
+    const sequence = (last?.sequence ?? 0) + (changed ? 1 : 0);
+    installer = { version: built.version, sequence, bytes: archive.length, changed };
+    const list: InstallerList = { schemaVersion: 1, kind: 'installer-list', sequence, ...built };
+    const targets = { ...before.targets, [LIST]: JSON.stringify(list), [ARCHIVE]: archive };
+    return { state: changed ? { ...before, targets } : before, artifacts: [] };
+  });
+  if (installer === undefined) throw new TypeError('the change was not computed');
+  return { ...result, installer };
+}
+
+async function build(
+  workspace: Workspace,
+  source: string,
+): Promise<Pick<InstallerList, 'version' | 'release' | 'files'> & { readonly archive: string }> {
+  workspace.onProgress({ step: 'bundle', detail: 'hyper-install' });
+  const anchor = currentAnchor(workspace);
+  return withCheckout(source, async (checkout) => {
+    const { version } = readSourcePackage(join(checkout, 'installer'));
+    const tarball = await packTarball(await bundleInstaller(checkout, anchor));
+    const archive = JSON.stringify(Buffer.from(tarball.bytes).toString('base64'));
+    if (archive.length > LIMITS.tufTargetsBytes) {
+      const message = `The packed installer has ${archive.length} bytes, more than ${LIMITS.tufTargetsBytes}.`;
+      throw new HyperSyncError(codes.limitExceeded, message);
+    }
+    const files = Object.fromEntries(tarball.files.map(({ path, sha512 }) => [path, sha512]));
+    return { version, release: anchor.floor, files, archive };
+  });
+}
