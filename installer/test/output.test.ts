@@ -43,6 +43,9 @@ const COMMANDS = [
   'rollback',
   'gc',
   'uninstall',
+  'license',
+  'self-update',
+  'reports',
   'status',
   'verify',
   'validate',
@@ -54,7 +57,7 @@ const COMMANDS = [
 describe('every command', () => {
   it('is listed here', async () => {
     const { stdout } = await host.run('--help');
-    const listed = [...stdout.matchAll(/^ {2}([a-z]+) .*\[options\]/gm)].map((match) => match[1]);
+    const listed = [...stdout.matchAll(/^ {2}([a-z-]+) .*\[options\]/gm)].map((match) => match[1]);
     expect(listed).toEqual([...COMMANDS, 'completion']);
   });
 

@@ -17,7 +17,11 @@ function addLicense(program: Command, choose: Choose): void {
     .option('--offline <bundle>', 'like --refresh, from a file created by "bundle"')
     .addHelpText('after', LICENSE_EXAMPLES)
     .action((file: string | undefined, { force, refresh, ...options }: Options) => {
-      const flags = { replace: file !== undefined, force: force === true, refresh: refresh === true || options['offline'] !== undefined };
+      const flags = {
+        replace: file !== undefined,
+        force: force === true,
+        refresh: refresh === true || options['offline'] !== undefined,
+      };
       choose(
         {
           command: 'deferred',

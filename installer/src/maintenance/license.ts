@@ -27,8 +27,8 @@ interface Known {
 }
 
 /**
- * `hyper-install license`: shows the saved license, or replaces it with the one in the settings. Unless `refresh` is set, it
- * uses only the signed metadata on this host. It changes no generation.
+ * `hyper-install license`: shows the saved license, or replaces it with the one in the settings. Unless `refresh` is
+ * set, it uses only the signed metadata on this host. It changes no generation.
  */
 export async function license(
   context: Context,

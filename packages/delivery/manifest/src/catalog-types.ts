@@ -69,6 +69,12 @@ export interface Catalog {
   /** Configuration keys that override the defaults, by tier and then by mechanism. */
   readonly overrides: Readonly<Record<string, Readonly<Record<string, Config>>>>;
   readonly rules: Rules;
+  /** Set if the signed manifest of an installation has corrected the catalog. */
+  readonly installed?: {
+    readonly tier: TierId;
+    /** The mechanisms that the vendor has taken out of that tier. The host cannot tell which tier has them now. */
+    readonly unplaced: readonly MechanismSource[];
+  };
 }
 
 /** Everything that the catalog says about one mechanism. A vendor writes it for a mechanism of their own. */

@@ -27,6 +27,7 @@ export { parseSignerPolicy, type PackageRule, type SignerKey, type SignerPolicy 
 export { parseRevocationList, yankOf, type Revocation, type RevocationList, type YankLevel } from './revocations.ts';
 export { parseLockFile, serializeLockFile, type LockedArtifact, type LockFile } from './lock-file.ts';
 export { loadCatalog } from './catalog.ts';
+export { offeredMechanism, withSignedManifest } from './installed-catalog.ts';
 export { loadVendorCatalog, type VendorCatalog } from './vendor-catalog.ts';
 export type { Catalog, MeasuredCost, MechanismCapabilities, MechanismSource, TierSource } from './catalog-types.ts';
 export { readCatalogEntry, withCatalogEntry } from './catalog-entry.ts';

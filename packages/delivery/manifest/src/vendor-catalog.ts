@@ -63,7 +63,8 @@ export function loadVendorCatalog(directory: string, known: Catalog, own: readon
       ...unused,
       ...tiers.flatMap((tier) => unusableIn(tier, mechanisms)),
     ];
-    return { catalog, inheritedSettings, notes };
+    // The vendor's rules only check the directory, because a runtime has the returned ones compiled in.
+    return { catalog: { ...catalog, rules: known.rules }, inheritedSettings, notes };
   });
 }
 

@@ -41,7 +41,8 @@ function move(id: string, tier: string | null): void {
 describe('tiers export', () => {
   it('writes a directory that defines the standard tiers', async () => {
     expect(exported).toMatchObject({ written: expect.arrayContaining(['defaults/raft.yaml']), kept: [] });
-    expect({ ...catalogOf(workspace), rules: null }).toEqual({ ...standard, rules: null });
+    // The runtime contains this text, so an export alone must not change it.
+    expect(JSON.stringify(catalogOf(workspace))).toBe(JSON.stringify(standard));
     const shown = (await runCli(vendor, ['tiers', 'show', '--output', 'json'])).json();
     expect(shown).toMatchObject({ notes: [], tiers: { 1: { id: 'basic', maxNodes: 12 } } });
   });

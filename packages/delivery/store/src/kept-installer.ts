@@ -94,7 +94,7 @@ export async function writeInstaller(fs: FileSystem, layout: Layout, { name, fil
   await fs.sync([...writeTree(fs, folder, files), layout.installer]);
 }
 
-/** Writes an installer to a temporary directory for as long as `use` runs, so that it can be tried before it is kept. */
+/** Writes an installer to a temporary directory for as long as `use` runs, so that it can be tried first. */
 export async function withStagedInstaller<T>(
   fs: FileSystem,
   layout: Layout,

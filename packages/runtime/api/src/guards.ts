@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkNodes } from '@hypersync/host';
-import { mechanismOf, tierCovers, tierName } from '@hypersync/manifest';
+import { offeredMechanism, tierCovers, tierName } from '@hypersync/manifest';
 import type { Call, ApiContext } from './call.ts';
 import type { Operation } from './contract/operation.ts';
 
@@ -11,13 +11,14 @@ export function guard({ guards = [] }: Operation, call: Call, context: ApiContex
   if (guards.includes('resources')) requireResources(context, String(mechanism), members?.length ?? null);
 }
 
-/** @throws HS-2309, naming the lowest tier that includes the mechanism. */
-function requireTier({ catalog, host: { tier } }: ApiContext, id: string): void {
-  const { firstTier, title } = mechanismOf(catalog, id);
+/** @throws HS-2309, naming the lowest tier that is known to include the mechanism. */
+function requireTier({ catalog, host: { tier, manifest } }: ApiContext, id: string): void {
+  if (manifest.plugins.some(({ mechanism }) => mechanism.id === id)) return;
+  const { firstTier, title } = offeredMechanism(catalog, id);
   if (tierCovers(tier, firstTier)) return;
   throw new HyperSyncError(
     codes.mechanismNotInTier,
-    `${title} requires the ${tierName(firstTier)} tier, but the installed tier is ${tierName(tier)}.`,
+    `The installed tier, ${tierName(tier)}, does not include ${title}. When this runtime was built, it required the ${tierName(firstTier)} tier.`,
     {
       hint: `Run hyper-install --tier "${tierName(firstTier)}" with a license for that tier.`,
       details: { mechanism: id, tier: firstTier, installed: tier },

@@ -16,7 +16,11 @@ it('adopts a renewed license, but neither an invalid one nor a lower node limit'
   };
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const followed = followLicense({ root: '/root', anchor: vendor.anchor, fs }, verified, await readNodeLimits(verified));
+  const followed = followLicense(
+    { root: '/root', anchor: vendor.anchor, fs },
+    verified,
+    await readNodeLimits(verified),
+  );
   const save = async (token: string): Promise<unknown> => {
     fs.writeFile('/root/license/new', toUtf8(token), 0o600);
     fs.rename('/root/license/new', '/root/license/license.jwt');

@@ -35,7 +35,7 @@ export interface InstallerPlan {
 }
 
 const LIST = 'installers.json';
-/** A gzipped tarball of the installer, in base64, as one JSON string. Every registry and mirror serves such a target. */
+/** A gzipped tarball of the installer, in base64, as one JSON string, which any registry or mirror serves. */
 const ARCHIVE = 'installer-archive.json';
 
 /**

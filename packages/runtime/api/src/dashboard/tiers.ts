@@ -32,6 +32,7 @@ export function tiers(known: FeedState): Child {
             : ` and ${next.maxNodes === 0 ? 'clusters of any size' : `clusters of up to ${next.maxNodes} nodes`}.`,
         ),
     section('All tiers', matrix(all, mechanisms)),
+    quiet('The other tiers are shown as they were when this runtime was built. Your vendor may have changed them.'),
   ];
 }
 

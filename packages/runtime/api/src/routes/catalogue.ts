@@ -5,7 +5,7 @@ import {
   compareMechanisms as compare,
   configurationProblems,
   effectiveConfig,
-  mechanismOf,
+  offeredMechanism,
   parseTier,
   recommend,
   tierCovers,
@@ -30,14 +30,14 @@ export const listMechanisms: Handler = async ({ parameters }, context) => {
 };
 
 export const getMechanism: Handler = async ({ parameters }, { catalog, host }) => {
-  const mechanism = mechanismOf(catalog, String(parameters['mechanism']));
+  const mechanism = offeredMechanism(catalog, String(parameters['mechanism']));
   const { profile, capabilities, firstTier } = mechanism;
   const tier = tierCovers(host.tier, firstTier) ? host.tier : firstTier;
   return { ...factsOf(mechanism, host), profile, capabilities, config: effectiveConfig(catalog, tier, mechanism.id) };
 };
 
 export const validateConfiguration: Handler = async ({ parameters, body }, { catalog, host }) => {
-  const mechanism = mechanismOf(catalog, String(parameters['mechanism']));
+  const mechanism = offeredMechanism(catalog, String(parameters['mechanism']));
   const { config: given = {}, nodes = usualSize(mechanism) } = body as {
     readonly config?: Readonly<Record<string, string | number | boolean>>;
     readonly nodes?: number;
@@ -60,7 +60,7 @@ export const validateConfiguration: Handler = async ({ parameters, body }, { cat
 
 export const compareMechanisms: Handler = async ({ parameters }, { catalog }) => {
   const ids = String(parameters['mechanisms'] ?? '').split(',');
-  const mechanisms = ids.map((id) => mechanismOf(catalog, id.trim()));
+  const mechanisms = ids.map((id) => offeredMechanism(catalog, id.trim()));
   if (new Set(mechanisms).size < 2)
     throw new HyperSyncError(
       codes.invalidRequest,

@@ -9,7 +9,7 @@ export function addNodes(add: Add): void {
   add<DemoFlags>('demo', 'run a temporary cluster of processes on this machine', async (context, flags) =>
     (await import('../commands/demo.ts')).demo(context, flags),
   )
-    .option('--nodes <count>', 'number of nodes', '3')
+    .option('--nodes <count>', 'number of nodes (default: 3, or what the mechanism, tier and license allow)')
     .option('--mechanism <id>', 'mechanism to run (default: the installed one with the strongest guarantee)');
   add<CertsFlags>(
     'certs',

@@ -1,6 +1,6 @@
 import {
   compareMechanisms,
-  mechanismOf,
+  offeredMechanism,
   parseTier,
   recommend,
   tierName,
@@ -8,19 +8,23 @@ import {
   type Consistency,
   type Recommendation,
 } from '@hypersync/manifest';
+import { activeCatalog, noteOtherTiers } from '../catalog.ts';
 import { integerFlag, usageError, type Context } from '../context.ts';
 import { table, type Style } from '../report.ts';
 
 /** Compares two or more mechanisms side by side. */
 export async function compare(
-  { environment, report }: Context,
+  context: Context,
   flags: { readonly nodes?: string },
   ids: readonly string[],
 ): Promise<number> {
   if (new Set(ids).size < 2)
     throw usageError('At least two different mechanisms are required, for example: hypersync compare raft pbft');
-  const catalog = environment.catalog();
-  const mechanisms = ids.map((id) => mechanismOf(catalog, id));
+  const { report } = context;
+  const catalog = activeCatalog(context);
+  const mechanisms = ids.map((id) => offeredMechanism(catalog, id));
+  const installed = catalog.tiers.find(({ id }) => id === catalog.installed?.tier)?.mechanisms ?? [];
+  if (ids.some((id) => !installed.includes(id))) noteOtherTiers(context, catalog, null);
   const smallest = Math.max(3, ...mechanisms.map(({ profile }) => profile.minNodes));
   const nodes = flags.nodes === undefined ? smallest : integerFlag(flags.nodes, '--nodes');
   const aspects = compareMechanisms(mechanisms, nodes);
@@ -54,7 +58,8 @@ export interface Needs {
 }
 
 /** Lists the mechanisms that meet the requirements, cheapest first, and why the others do not. */
-export async function recommendation({ environment, report }: Context, flags: Needs): Promise<number> {
+export async function recommendation(context: Context, flags: Needs): Promise<number> {
+  const { report } = context;
   const amount = (text: string | undefined, flag: string): number | null =>
     text === undefined ? null : integerFlag(text, flag, { most: 1e9 });
   const memory = amount(flags.memory, '--memory');
@@ -68,7 +73,9 @@ export async function recommendation({ environment, report }: Context, flags: Ne
     cpuCores: amount(flags.cores, '--cores'),
     tier: flags.tier === undefined ? null : parseTier(flags.tier),
   };
-  const mechanisms = recommend(environment.catalog(), requirements);
+  const catalog = activeCatalog(context);
+  noteOtherTiers(context, catalog, null);
+  const mechanisms = recommend(catalog, requirements);
   const body = { schemaVersion: 1, kind: 'recommendation', requirements, mechanisms } as const;
   report.result(body, recommendationText(mechanisms, report.style));
   return 0;

@@ -1,6 +1,6 @@
 import {
   effectiveConfig,
-  mechanismOf,
+  offeredMechanism,
   parseTier,
   GUARANTEE_NAMES,
   tierCovers,
@@ -8,13 +8,17 @@ import {
   type MechanismSource,
   type TierSource,
 } from '@hypersync/manifest';
+import { activeCatalog, noteOtherTiers } from '../catalog.ts';
 import type { Context } from '../context.ts';
 import { table } from '../report.ts';
 
 /** Lists the mechanisms of a tier, whether installed or not. */
-export async function listOfTier({ environment, report }: Context, name: string): Promise<number> {
+export async function listOfTier(context: Context, name: string): Promise<number> {
+  const { report } = context;
   const tier = parseTier(name);
-  const offered = environment.catalog().mechanisms.filter(({ firstTier }) => tierCovers(tier, firstTier));
+  const catalog = activeCatalog(context);
+  noteOtherTiers(context, catalog, tier);
+  const offered = catalog.mechanisms.filter(({ firstTier }) => tierCovers(tier, firstTier));
   const mechanisms = offered.map(({ id, title, guarantee, weight, profile }) => {
     const { minNodes, maxNodes } = profile;
     return { id, title, guarantee, weight, version: null, interfaceVersion: null, minNodes, maxNodes };
@@ -31,10 +35,13 @@ export function nodeRange({ minNodes, maxNodes }: { readonly minNodes: number; r
 
 /** Shows a mechanism's guarantees, requirements and settings. */
 export async function info(context: Context, flags: { readonly tier?: string }, id: string): Promise<number> {
-  const { environment, report } = context;
-  const catalog = environment.catalog();
-  const mechanism = mechanismOf(catalog, id);
-  const tier = flags.tier === undefined ? mechanism.firstTier : parseTier(flags.tier);
+  const { report } = context;
+  const catalog = activeCatalog(context);
+  const mechanism = offeredMechanism(catalog, id);
+  const installed = catalog.installed?.tier;
+  const usual = installed !== undefined && tierCovers(installed, mechanism.firstTier) ? installed : mechanism.firstTier;
+  const tier = flags.tier === undefined ? usual : parseTier(flags.tier);
+  noteOtherTiers(context, catalog, tier);
   const config = effectiveConfig(catalog, tier, id);
   const { number: _, defaults: __, ...facts } = mechanism;
   const body = { schemaVersion: 1, kind: 'mechanism', ...facts, tier, config } as const;
@@ -73,9 +80,11 @@ function configText(config: Readonly<Record<string, unknown>>, tier: string): st
 const nextSteps = (id: string): string => `To try it, run: hypersync run --mechanism ${id} --propose hello`;
 
 /** Shows one tier, or all of them. */
-export async function tierInfo({ environment, report }: Context, name: string | undefined): Promise<number> {
-  const catalog = environment.catalog();
+export async function tierInfo(context: Context, name: string | undefined): Promise<number> {
+  const { report } = context;
+  const catalog = activeCatalog(context);
   const id = name === undefined ? null : parseTier(name);
+  noteOtherTiers(context, catalog, id);
   const tiers = catalog.tiers.filter((tier) => id === null || tier.id === id);
   const [only] = tiers;
   const text = tiers.length === 1 && only !== undefined ? tierText(only) : tiersText(tiers);

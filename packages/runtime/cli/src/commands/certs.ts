@@ -1,9 +1,10 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { cannotWrite, LIMITS, readUserText } from '@hypersync/base';
-import { mechanismOf } from '@hypersync/manifest';
+import { offeredMechanism } from '@hypersync/manifest';
 import { formatAddress, isGeneratedAuthority, loopbackHost, splitAddress } from '@hypersync/network';
 import { ROLES, type ClientIdentity } from '@hypersync/access';
+import { activeCatalog } from '../catalog.ts';
 import { clusterFiles, listeningAt, type ClusterFile, type NewMember } from '../cluster-files.ts';
 import { publicKeyOf } from '../signing-key.ts';
 import { membersIn } from '../stored-members.ts';
@@ -54,8 +55,8 @@ interface CertsRequest {
  * Parses the flags.
  * @throws HS-1002 for invalid usage.
  */
-function parseRequest({ environment }: Context, { out, nodes, clients: names, mechanism }: CertsFlags): CertsRequest {
-  const folder = absolute(environment, out);
+function parseRequest(context: Context, { out, nodes, clients: names, mechanism }: CertsFlags): CertsRequest {
+  const folder = absolute(context.environment, out);
   const clients = clientsOf(names);
   const hasAuthority = existsSync(join(folder, 'ca.key'));
   if (!hasAuthority && existsSync(join(folder, 'ca.crt')))
@@ -70,7 +71,7 @@ function parseRequest({ environment }: Context, { out, nodes, clients: names, me
     hasAuthority,
     members: nodes === undefined ? [] : membersOf(nodes, folder),
     clients,
-    mechanism: mechanism === undefined ? null : mechanismOf(environment.catalog(), mechanism).id,
+    mechanism: mechanism === undefined ? null : offeredMechanism(activeCatalog(context), mechanism).id,
   };
 }
 
@@ -84,12 +85,12 @@ interface Made {
 /** Writes the requested files, and leaves those of other members unchanged. */
 function make(context: Context, wanted: CertsRequest): Made & { readonly mechanism: string } {
   const { folder, hasAuthority, members, clients } = wanted;
-  const { clock, random, catalog } = context.environment;
+  const { clock, random } = context.environment;
   const others =
     hasAuthority && members.length > 0
       ? membersIn(folder, new Set(members.map(({ id }) => id)), offerOfVendor(context))
       : { members: [], mechanism: null };
-  const mechanism = wanted.mechanism ?? others.mechanism ?? defaultMechanism(catalog(), members.length);
+  const mechanism = wanted.mechanism ?? others.mechanism ?? defaultMechanism(activeCatalog(context), members.length);
   const authoritySources = { certificate: join(folder, 'ca.crt'), key: join(folder, 'ca.key') };
   const authority = hasAuthority
     ? { certificate: read(authoritySources.certificate), key: read(authoritySources.key) }

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { survives } from '@hypersync/manifest';
+import { activeCatalog } from '../catalog.ts';
 import type { AuthorizerFlags, EpochChange } from '../remote/authorizers.ts';
 import { integerFlag, jsonObjectFlag, usageError, type Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
@@ -59,8 +60,9 @@ export async function members(context: Context, flags: MembersFlags, args: reado
   return migrateTo(context, flags, change, target);
 }
 
-function warnIfFragile({ environment, report }: Context, id: string, size: number): void {
-  const mechanism = environment.catalog().mechanisms.find((one) => one.id === id);
+function warnIfFragile(context: Context, id: string, size: number): void {
+  const { report } = context;
+  const mechanism = activeCatalog(context).mechanisms.find((one) => one.id === id);
   if (mechanism === undefined || size < mechanism.profile.minNodes || survives(mechanism, size) > 0) return;
   const members = size === 1 ? 'one member' : `${size} members`;
   report.note(`Warning: with ${members}, ${id} tolerates no failure. Use at least three members in production.`);

@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { checkNodes } from '@hypersync/host';
 import { formatAddress, freePort, loopbackHost } from '@hypersync/network';
+import { catalogOfHost } from '../catalog.ts';
 import { clusterFiles } from '../cluster-files.ts';
 import { aborted, integerFlag, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
@@ -14,7 +16,7 @@ import { defaultMechanism } from '../default-mechanism.ts';
 import { writeFiles } from './certs.ts';
 
 export interface DemoFlags {
-  readonly nodes: string;
+  readonly nodes?: string;
   readonly mechanism?: string;
 }
 
@@ -34,8 +36,7 @@ interface StartupLine {
 /** Runs a cluster of real processes on this machine until interrupted, then deletes its files. */
 export async function demo(context: Context, flags: DemoFlags): Promise<number> {
   const { environment, report } = context;
-  const count = integerFlag(flags.nodes, '--nodes', { most: 16 });
-  const mechanism = await chooseMechanism(context, flags.mechanism, count);
+  const { count, mechanism } = await chooseCluster(context, flags);
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-demo-'));
   const processes: ChildProcess[] = [];
   try {
@@ -62,13 +63,27 @@ export async function demo(context: Context, flags: DemoFlags): Promise<number> 
   }
 }
 
-/** Returns the requested mechanism, or else the installed one with the strongest guarantee. */
-function chooseMechanism(context: Context, wanted: string | undefined, nodes: number): Promise<string> {
+const USUAL_NODES = 3;
+
+/**
+ * Completes the flags: by default, three nodes or as many as the limits allow, and the installed mechanism with the
+ * strongest guarantee.
+ * @throws HS-2013 or HS-2014 if the tier, the license or the mechanism does not allow the cluster.
+ */
+function chooseCluster(
+  context: Context,
+  flags: DemoFlags,
+): Promise<{ readonly count: number; readonly mechanism: string }> {
+  const asked = flags.nodes === undefined ? null : integerFlag(flags.nodes, '--nodes', { most: 16 });
   return withInstallation(context, undefined, async (host) => {
-    if (wanted !== undefined) return host.plugin(wanted).id;
-    const catalog = context.environment.catalog();
-    const installed = catalog.mechanisms.filter(({ id }) => host.mechanisms.some((one) => one.id === id));
-    return defaultMechanism({ ...catalog, mechanisms: installed }, nodes);
+    const { byTier, byLicense } = host.limits;
+    const usual = Math.min(USUAL_NODES, ...[byTier, byLicense ?? 0].filter((limit) => limit > 0));
+    const catalog = catalogOfHost(context.environment.catalog(), host);
+    const mechanisms = catalog.mechanisms.filter(({ id }) => host.mechanisms.some((one) => one.id === id));
+    const { id, entry } = host.plugin(flags.mechanism ?? defaultMechanism({ ...catalog, mechanisms }, asked ?? usual));
+    const count = asked ?? Math.max(usual, entry.profile.minNodes);
+    checkNodes(count, entry, host.limits);
+    return { count, mechanism: id };
   });
 }
 

@@ -1,8 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { validateMechanismConfig } from '@hypersync/host';
-import { mechanismOf, parseTier, tierCovers, tierName } from '@hypersync/manifest';
+import { offeredMechanism, parseTier, tierCovers, tierName } from '@hypersync/manifest';
 import { canonicalSettings } from '@hypersync/settings';
 import type { Selection } from '@hypersync/api';
+import { activeCatalog, noteOtherTiers } from '../catalog.ts';
 import { jsonObjectFlag, type Context } from '../context.ts';
 import { nodesDirOf } from '../data-directory.ts';
 import { namedApis, ownNode, remotesOf, type NodeFlags } from '../remote/endpoints.ts';
@@ -43,10 +44,12 @@ export async function select(context: Context, flags: SelectFlags, mechanism: st
 }
 
 /** @throws HS-2309 if the tier does not include the mechanism. */
-function requireInTier({ environment }: Context, id: string, name: string): void {
+function requireInTier(context: Context, id: string, name: string): void {
   const tier = parseTier(name);
-  const { title, firstTier } = mechanismOf(environment.catalog(), id);
+  const catalog = activeCatalog(context);
+  const { title, firstTier } = offeredMechanism(catalog, id);
   if (tierCovers(tier, firstTier)) return;
+  noteOtherTiers(context, catalog, firstTier);
   const message = `${title} requires the ${tierName(firstTier)} tier, and ${tierName(tier)} does not include it.`;
   throw new HyperSyncError(codes.mechanismNotInTier, message, {
     hint: `To see the mechanisms of that tier, run: ${shellCommand(['list', tierName(tier)])}`,

@@ -5,6 +5,7 @@ import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type
 import type { NodeConfiguration } from '@hypersync/settings';
 import { openClientService, type ClientService, type Refusal } from '@hypersync/network';
 import { DEFAULT_POLICY, type DecisionPoint } from '@hypersync/access';
+import { catalogOfHost } from '../catalog.ts';
 import type { AccessReloader } from './access-reloader.ts';
 import { isApiGuarded, rosterOf } from './check-start.ts';
 import type { Context } from '../context.ts';
@@ -64,7 +65,7 @@ export async function startApi(
   let node: Node | null = null;
   const api = await openApi({
     host,
-    catalog: environment.catalog(),
+    catalog: catalogOfHost(environment.catalog(), host),
     node: null,
     listen: apiAddress,
     tokens,

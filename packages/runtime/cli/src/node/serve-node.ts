@@ -2,6 +2,7 @@ import { openApi } from '@hypersync/api';
 import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
 import { clientHandler, openAuditLog, type AuditLog, type Host, type Node } from '@hypersync/host';
 import { openClientService, type ClientToken, type Credentials, type Roster } from '@hypersync/network';
+import { catalogOfHost } from '../catalog.ts';
 import { offer } from '../offer.ts';
 
 /** Options for {@link serveNode}. */
@@ -75,7 +76,8 @@ export async function serveNode(node: Node, options: ServeOptions): Promise<Node
     const access = options.policy === undefined ? null : await keep(openPolicy(options.policy, audit));
     const common = { tokens, roster, ...(access && { policy: access.controller }) };
     const forClients = { handler: clientHandler(node, audit), ...(credentials ? { credentials } : PLAINTEXT) };
-    const forApi = { host, node, catalog: offer(), ...(credentials && { tls: credentials }), ...(audit && { audit }) };
+    const catalog = catalogOfHost(offer(), host);
+    const forApi = { host, node, catalog, ...(credentials && { tls: credentials }), ...(audit && { audit }) };
     const clients =
       clientAddress === undefined
         ? null

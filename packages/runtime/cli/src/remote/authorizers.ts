@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isHyperSyncError, type HyperSyncError } from '@hypersync/base';
+import { activeCatalog } from '../catalog.ts';
 import { findConfiguration } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
 import { namedApis, remoteOf, remotesOf, type NodeFlags } from './endpoints.ts';
@@ -85,11 +86,14 @@ async function contactOf(remote: Remote): Promise<Contact> {
 
 /** Returns the test of whether some members include an honest one, which is when the others believe them. */
 function authorizationRule(
-  { environment }: Context,
+  context: Context,
   { mechanism, config }: MechanismInUse,
   members: readonly Member[],
 ): (asked: readonly Member[]) => boolean {
-  const faults = environment.catalog().mechanisms.find(({ id }) => id === mechanism)?.capabilities.faults;
+  // The cluster may still run a mechanism that this host's release has dropped.
+  const { mechanisms, installed } = activeCatalog(context);
+  const faults = [...mechanisms, ...(installed?.unplaced ?? [])].find(({ id }) => id === mechanism)?.capabilities
+    .faults;
   if (faults === 'byzantine') return (asked) => 3 * weightOf(asked) > weightOf(members);
   const faultyStores = Number(config['faultyStores'] ?? 0);
   return (asked) => faultyStores === 0 || asked.length > faultyStores;

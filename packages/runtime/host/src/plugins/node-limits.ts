@@ -107,7 +107,7 @@ export function checkNodes(
         hint:
           next === null
             ? 'Form a smaller cluster.'
-            : `${tierName(next)} is the lowest tier that allows this many nodes. To install it, run: hyper-install --tier ${tierName(next)}`,
+            : `Form a smaller cluster, or ask your vendor whether ${tierName(next)} or a higher tier allows this many nodes.`,
         details: { nodes, limit: byTier, by: 'tier', tier, liftedBy: next },
       },
     );

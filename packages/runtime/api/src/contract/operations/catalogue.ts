@@ -30,6 +30,8 @@ export const CATALOGUE = {
     path: '/v1/tiers',
     tag: 'catalogue',
     summary: 'List all tiers',
+    description:
+      'The installed tier comes from its signed manifest. The others are as they were when the runtime was built.',
     role: 'read',
     action: 'cluster:read',
     answers: { 200: { description: 'The features and requirements of each tier.', schema: 'Tiers' } },
@@ -75,7 +77,7 @@ export const CATALOGUE = {
         schema: 'MechanismInfo',
       },
     },
-    errors: [codes.unknownMechanism],
+    errors: [codes.unknownMechanism, codes.mechanismNotInTier],
   },
   validateConfiguration: {
     method: 'POST',
@@ -91,7 +93,7 @@ export const CATALOGUE = {
     answers: {
       200: { description: 'The validation result, for both valid and invalid configurations.', schema: 'Validation' },
     },
-    errors: [codes.unknownMechanism, codes.invalidMechanismConfig],
+    errors: [codes.unknownMechanism, codes.mechanismNotInTier, codes.invalidMechanismConfig],
   },
   compareMechanisms: {
     method: 'GET',
@@ -113,7 +115,7 @@ export const CATALOGUE = {
       ),
     },
     answers: { 200: { description: 'The comparison, including measured costs.', schema: 'Comparison' } },
-    errors: [codes.unknownMechanism],
+    errors: [codes.unknownMechanism, codes.mechanismNotInTier],
   },
   recommendMechanism: {
     method: 'GET',

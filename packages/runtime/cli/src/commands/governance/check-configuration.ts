@@ -2,11 +2,11 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { quorumOf, type Epoch } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import type { Context } from '../../context.ts';
-import { offerOfVendor } from '../../configuration.ts';
+import { activeCatalog } from '../../catalog.ts';
 
 /** @throws HS-2601 if a configuration enables governance with a mechanism that it does not apply to. */
-export function checkGovernable({ environment }: Context, { protocol, features }: NodeConfiguration): void {
-  const mechanism = environment.catalog().mechanisms.find(({ id }) => id === protocol.type);
+export function checkGovernable(context: Context, { protocol, features }: NodeConfiguration): void {
+  const mechanism = activeCatalog(context).mechanisms.find(({ id }) => id === protocol.type);
   if (features?.governance === undefined || mechanism === undefined) return;
   if (mechanism.guarantee !== 'total-order' || mechanism.capabilities.faults !== 'byzantine')
     throw new HyperSyncError(
@@ -19,9 +19,9 @@ export function checkGovernable({ environment }: Context, { protocol, features }
 /** Returns a warning if the configured weights let one of several members commit alone; otherwise null. */
 export function loneQuorumWarning(context: Context, configuration: NodeConfiguration): string | null {
   const { nodeId, weight, peers, protocol, features } = configuration;
-  const { capabilities } = context.environment.catalog().mechanisms.find(({ id }) => id === protocol.type) ?? {};
+  const { capabilities, defaults } = activeCatalog(context).mechanisms.find(({ id }) => id === protocol.type) ?? {};
   if (capabilities?.weights !== true || peers.length === 0 || features?.governance !== undefined) return null;
-  const config = { ...offerOfVendor(context).mechanisms.get(protocol.type!), ...protocol.config } as Epoch['config'];
+  const config = { ...defaults, ...protocol.config } as Epoch['config'];
   // Proof of stake caps the weights itself.
   if (config['weighting'] === 'capped') return null;
   const isByzantine = capabilities.faults === 'byzantine';
