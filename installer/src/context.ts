@@ -11,6 +11,8 @@ export interface Context {
   readonly settings: Settings;
   readonly report: Reporter;
   readonly store: Store;
+  /** Receives the release that a command selects, so that its outcome can be reported even if it fails. */
+  readonly attempt?: { release: number | null };
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   wait,
   waiting,
 } from './command-line/options.ts';
+import { addReleasesCommand, choosing, wantedIn } from './command-line/releases.ts';
 import { addReportCommands } from './command-line/reports.ts';
 import type { Choose, Options, Request } from './command-line/request.ts';
 import type { Output } from './environment.ts';
@@ -59,16 +60,18 @@ function build(choose: Choose): Command {
     .showSuggestionAfterError()
     .showHelpAfterError('(run hyper-install --help to see all commands)')
     .addHelpText('after', EXAMPLES);
-  common(vendor(consent(program), true))
+  common(vendor(choosing(consent(program)), true))
     .usage('[options] [command]')
     .argument('[command]')
     .action((command: string | undefined, options: Options) => {
-      if (command === undefined) return choose({ command: 'install', yes: options['yes'] === true }, options);
+      if (command === undefined)
+        return choose({ command: 'install', yes: options['yes'] === true, wanted: wantedIn(options) }, options);
       // The root command has an action, so unknown commands arrive as arguments. Let commander report them and suggest
       // one.
       (program as unknown as { unknownCommand(): never }).unknownCommand();
     });
   addChanging(program, choose);
+  addReleasesCommand(program, choose);
   addMaintenanceCommands(program, choose);
   addReportCommands(program, choose);
   addReading(program, choose);
@@ -76,25 +79,44 @@ function build(choose: Choose): Command {
 }
 
 function addChanging(program: Command, choose: Choose): void {
-  common(vendor(program.command('plan').description('show what would change, without changing anything')))
+  common(vendor(choosing(program.command('plan').description('show what would change, without changing anything'))))
     .addOption(allowWeakerEvidence())
     .option('--out <file>', 'save the plan to a file for "apply <file>"')
     .option('--detailed-exitcode', 'exit with code 2 if there are changes to apply')
     .action(({ out, detailedExitcode, ...options }: Options) =>
-      choose({ command: 'plan', out: text(out), detailedExitcode: detailedExitcode === true }, options),
+      choose(
+        { command: 'plan', out: text(out), detailedExitcode: detailedExitcode === true, wanted: wantedIn(options) },
+        options,
+      ),
     );
   common(
     vendor(
-      consent(program.command('apply').description('apply a saved plan exactly, or install the tier given by --tier')),
+      choosing(
+        consent(
+          program.command('apply').description('apply a saved plan exactly, or install the tier given by --tier'),
+        ),
+      ),
     ),
   )
     .argument('[file]', 'a plan saved with "plan --out"')
     .action((file: string | undefined, options: Options) =>
-      choose({ command: 'apply', file: file ?? null, yes: options['yes'] === true }, options),
+      choose(
+        { command: 'apply', file: file ?? null, yes: options['yes'] === true, wanted: wantedIn(options) },
+        options,
+      ),
     );
   common(
-    vendor(consent(program.command('upgrade').description('install the latest release of the installed tier')), false),
-  ).action((options: Options) => choose({ command: 'upgrade', yes: options['yes'] === true }, options));
+    vendor(
+      choosing(
+        consent(
+          program.command('upgrade').description('install the release that the channel has for the installed tier'),
+        ),
+      ),
+      false,
+    ),
+  ).action((options: Options) =>
+    choose({ command: 'upgrade', yes: options['yes'] === true, wanted: wantedIn(options) }, options),
+  );
   common(waiting(program.command('rollback').description('activate the previous generation, or the one given by --to')))
     .option('--to <generation>', 'generation to activate, as listed by "generations"')
     .action(({ to, ...options }: Options) => choose({ command: 'rollback', to: text(to) }, options));
@@ -122,9 +144,15 @@ function addReading(program: Command, choose: Choose): void {
   common(program.command('generations').description('list the installed generations and mark the active one')).action(
     (options: Options) => choose({ command: 'generations' }, options),
   );
-  common(vendor(program.command('bundle').description('download a release into one file for offline installation')))
+  common(
+    vendor(
+      choosing(program.command('bundle').description('download a release into one file for offline installation')),
+    ),
+  )
     .option('--out <file>', 'output file (default: ./hypersync-<tier>-<release>.tgz)')
-    .action(({ out, ...options }: Options) => choose({ command: 'bundle', out: text(out) }, options));
+    .action(({ out, ...options }: Options) =>
+      choose({ command: 'bundle', out: text(out), wanted: wantedIn(options) }, options),
+    );
   common(vendor(program.command('doctor').description('check the machine, registry, license and installation'))).action(
     (options: Options) => choose({ command: 'doctor' }, options),
   );
@@ -141,6 +169,9 @@ Examples:
   hyper-install --tier CORE                              install without a license
   hyper-install plan --tier PRO --license license.jwt    preview the changes
   hyper-install --tier PRO --license license.jwt         install atomically and self-test
+  hyper-install releases                                 list the releases and channels
+  hyper-install upgrade --release 2027.1                 install one release and stay on it
+  hyper-install upgrade --channel beta                   follow a channel
   hyper-install status                                   show health, recalls and expiry dates
   hyper-install verify --output json                     show the signer of each package
   hyper-install rollback                                 activate the previous generation

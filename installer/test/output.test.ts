@@ -43,6 +43,7 @@ const COMMANDS = [
   'rollback',
   'gc',
   'uninstall',
+  'releases',
   'license',
   'self-update',
   'reports',

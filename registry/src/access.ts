@@ -42,10 +42,14 @@ export function notFound(): HyperSyncError {
   return new HyperSyncError(codes.resourceNotFound, 'The requested resource does not exist.');
 }
 
-/** Returns the lowest tier that includes a package, or null for an unknown package. */
-export function tierOf(tree: Tree, name: string): TierId | null {
+/** Returns the lowest tier that includes a version, or any version if none is given. Null means unknown. */
+export function tierOf(tree: Tree, name: string, version: string | null = null): TierId | null {
+  // The lookups are the same for a package that does not exist, so that their time does not reveal its name.
   const tier = tree.access[name];
-  return Object.hasOwn(tree.access, name) ? (tier ?? null) : null;
+  const exceptions = tree.versionAccess[name] ?? {};
+  if (!Object.hasOwn(tree.access, name) || tier === undefined) return null;
+  if (version !== null) return (Object.hasOwn(exceptions, version) ? exceptions[version] : undefined) ?? tier;
+  return Object.values(exceptions).reduce((lowest, other) => (tierCovers(lowest, other) ? other : lowest), tier);
 }
 
 /**

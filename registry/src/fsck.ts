@@ -75,7 +75,7 @@ export async function fsck(directory: string, clock: Clock): Promise<FsckReport>
     (message) => fault('refused', '.', message),
   );
   if (tree !== null) {
-    const known = new Set<string>(['registry.json', 'access.json', 'keys/npm-keys.json']);
+    const known = new Set<string>(['registry.json', 'access.json', 'version-access.json', 'keys/npm-keys.json']);
     for (const tier of tree.views.keys()) known.add(`views/${tier}.json`);
     await checkPackages(tree, fault, known, counts);
     await checkSigned(tree, clock, fault, counts);
@@ -243,6 +243,26 @@ async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { ti
     for (const entry of [verified.manifest.runtime, ...verified.manifest.plugins])
       await checkEntry(tree, tier, entry, fault);
     await checkAdditionalBundles(tree, catalog as TrustedCatalog, verified.manifest, fault);
+    await attempt(
+      () => checkReleases(tree, catalog as TrustedCatalog, verified.manifest, fault),
+      (message) => fault('refused', `tuf/targets/${tier}`, message),
+    );
+  }
+}
+
+/** Verifies the other releases of a tier that hosts can install. A package is checked once for the tier. */
+async function checkReleases(tree: Tree, catalog: TrustedCatalog, stable: TierManifest, fault: Report): Promise<void> {
+  const releases = await catalog.releases?.(stable.tier);
+  if (releases == null) return;
+  const checked = new Set([stable.runtime, ...stable.plugins].map(({ bundle }) => bundle.sha512));
+  for (const release of await releases.all()) {
+    if (release.state !== 'available') continue;
+    await releases.notes(release);
+    const { runtime, plugins } = (await releases.manifest(release)).manifest;
+    for (const entry of [runtime, ...plugins]) {
+      if (!checked.has(entry.bundle.sha512)) await checkEntry(tree, stable.tier, entry, fault);
+      checked.add(entry.bundle.sha512);
+    }
   }
 }
 

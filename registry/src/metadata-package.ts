@@ -6,15 +6,20 @@ import { codes, HyperSyncError, LIMITS, sha512Hex, sha512Integrity, toUtf8, type
 import {
   BUNDLE_KINDS,
   bundleExtension,
+  filesOfRelease,
+  listReleases,
   parseTierManifest,
   TIERS,
   tiersCoveredBy,
+  withShortDigest,
   yankOf,
+  type ReleaseFile,
   type TierId,
 } from '@hypersync/manifest';
 import { LRUCache } from 'lru-cache';
 import { createHash } from 'node:crypto';
 import { packTarball } from './pack-tarball.ts';
+import { indexesOf, readReleaseFile } from './tree/release-files.ts';
 import { baseOf, bundlePath, readFileOf } from './tree/tree-files.ts';
 import type { Tree } from './tree/tree.ts';
 
@@ -95,7 +100,23 @@ async function contentFor(tree: Tree, tier: TierId): Promise<Map<string, Uint8Ar
       if (role !== 'targets') addBundles(files, tree, target, path);
     }
   }
+  for (const [slug, sha512] of indexesOf(tree))
+    if (entitled.has(`tier-${slug}`)) await addReleases(files, tree, slug, sha512);
   return files;
+}
+
+/** Adds a tier's index, and the manifests, notes and bundles of the releases that a mirror carries. */
+async function addReleases(files: Map<string, Uint8Array>, tree: Tree, tier: TierId, index: string): Promise<void> {
+  const carry = async (file: ReleaseFile): Promise<Uint8Array> => {
+    const bytes = await readReleaseFile(tree, file);
+    files.set(`tuf/${withShortDigest(file.path)}`, bytes);
+    return bytes;
+  };
+  for (const entry of (await listReleases(tier, index, carry)).mirrored) {
+    const [manifest, ...notes] = filesOfRelease(tier, entry);
+    addBundles(files, tree, await carry(manifest), manifest.path);
+    for (const file of notes) await carry(file);
+  }
 }
 
 async function readTarget(tree: Tree, path: string, sha512: string): Promise<Uint8Array> {

@@ -1,5 +1,6 @@
 import { toUtf8, type JsonObject, type JsonValue } from '@hypersync/base';
-import { newestVersion, tiersCoveredBy, yankOf, type TierId } from '@hypersync/manifest';
+import { newestVersion, tierCovers, tiersCoveredBy, yankOf, type TierId } from '@hypersync/manifest';
+import { tierOf } from './access.ts';
 import { baseOf } from './tree/tree-files.ts';
 import { isObject } from './json.ts';
 import type { Package, Tree } from './tree/tree.ts';
@@ -18,6 +19,8 @@ export interface Visibility {
  */
 export function visibleVersions(tree: Tree, pkg: Package, visibility: Visibility): readonly string[] {
   return [...pkg.versions.keys()].filter((version) => {
+    const lowest = tierOf(tree, pkg.name, version);
+    if (lowest === null || !tierCovers(visibility.tier, lowest)) return false;
     const level = yankOf(tree.revocations, pkg.name, version)?.level;
     return visibility.view === null
       ? level === undefined || level === 'warn'

@@ -140,8 +140,14 @@ function neededBy(tree: Tree, resource: Resource, name: string | null): Needed {
     case 'attestations':
     case 'unknown':
       if (name === METADATA_PACKAGE) return 'core';
-      return name === null ? null : tierOf(tree, name);
+      return name === null ? null : tierOf(tree, name, fileVersion(resource, name));
   }
+}
+
+/** Returns the version whose file a resource is. Other resources list only the versions that the caller may see. */
+function fileVersion(resource: Resource, name: string): string | null {
+  if (resource.kind === 'tarball') return versionIn(resource.file, name, '.tgz');
+  return resource.kind === 'bundle' || resource.kind === 'attestations' ? resource.version : null;
 }
 
 function refuse(): never {

@@ -24,6 +24,7 @@ const NAME = `@[a-z0-9][a-z0-9-]{0,63}/${BASE}`;
 const VERSION = String.raw`(?:\d{1,10}\.\d{1,10}\.\d{1,10}(?:-[0-9A-Za-z.-]{1,48})?)`;
 const FILE = '[a-z0-9][A-Za-z0-9.-]{0,200}';
 const HEX = '[0-9a-f]{128}';
+const TIER_FILE = '(?:manifest|notes|releases|releases-\\d{1,8})';
 
 type Capture = (parts: readonly string[]) => Resource;
 
@@ -60,7 +61,7 @@ const ROUTES: readonly (readonly [RegExp, Capture])[] = [
     ([file = '']) => ({ kind: 'tuf-target', tier: null, file }),
   ],
   [
-    new RegExp(`^-/hypersync/tuf/targets/(${TIERS.join('|')})/(${HEX}\\.manifest\\.json)$`),
+    new RegExp(`^-/hypersync/tuf/targets/(${TIERS.join('|')})/(${HEX}\\.${TIER_FILE}\\.json)$`),
     ([tier = '', file = '']) => ({ kind: 'tuf-target', tier: tier as TierId, file }),
   ],
 ];

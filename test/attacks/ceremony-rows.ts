@@ -9,7 +9,7 @@ import { finishCeremony } from '../../packages/delivery/publisher/src/ceremony/f
 import { dutiesOf, signCeremony } from '../../packages/delivery/publisher/src/ceremony/sign.ts';
 import { renewOfflineRoles, startCeremony } from '../../packages/delivery/publisher/src/ceremony/start.ts';
 import { openKeyring } from '../../packages/delivery/publisher/src/keyring.ts';
-import { yank } from '../../packages/delivery/publisher/src/publication/publish.ts';
+import { yank } from '../../packages/delivery/publisher/src/publication/yank.ts';
 import { rotateKeys } from '../../packages/delivery/publisher/src/rotate-keys.ts';
 import { removeTemplates, vendorThat, type VendorBox } from '../../packages/delivery/publisher/test/test-vendor.ts';
 import { asRun, type AttackCase, type AttackRow } from './fixture.ts';

@@ -7,6 +7,7 @@ import { mendInstallation, runningLauncher } from '../launchers.ts';
 import type { Origin } from '../sources/origin.ts';
 import { makePlan, type Plan, type Planned } from '../planning/plan.ts';
 import { planText } from '../planning/plan-text.ts';
+import { isSaved, withChoice } from '../releases/choice.ts';
 import { refuseOldCatalog } from '../sources/revocations.ts';
 import { runSelfTest, type SelfTestReport } from './self-test.ts';
 import { mechanismsToTest } from './self-test-scope.ts';
@@ -50,7 +51,8 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
       const { plan, lock } = isStillValid(first, session) ? first : await makePlan(context, origin);
       options.require?.(plan);
       for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
-      if (!plan.pending && lock !== null) return nothingToDo(context, session, origin, plan, lock);
+      if (!plan.pending && lock !== null)
+        return withChoice(context, origin.selection.choice, () => nothingToDo(context, session, origin, plan, lock));
       context.report.progress({ event: 'note', message: planText(plan, 'will') });
       await confirmLoss(context, plan, options.yes);
       const artifacts = await fetchAll(context, origin, plan, session);
@@ -61,12 +63,20 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
       const base = generations.find(({ id }) => id === previous);
       const mechanisms = mechanismsToTest(context, plan, origin.manifest.manifest, base);
       context.report.progress({ event: 'phase', phase: 'write', message: 'Writing and activating the new generation' });
-      const generation = await session.commit(contentOf(origin, plan, artifacts), (event) =>
-        reportSwitch(context, event),
-      );
-      const entry = runtimeEntry(origin);
-      const selfTest = await selfTestOrRollBack(context, session, { generation, previous, license, entry, mechanisms });
-      return { plan, changed: true, generation, previous, selfTest };
+      return withChoice(context, origin.selection.choice, async () => {
+        const generation = await session.commit(contentOf(origin, plan, artifacts), (event) =>
+          reportSwitch(context, event),
+        );
+        const entry = runtimeEntry(origin);
+        const selfTest = await selfTestOrRollBack(context, session, {
+          generation,
+          previous,
+          license,
+          entry,
+          mechanisms,
+        });
+        return { plan, changed: true, generation, previous, selfTest };
+      });
     },
     { waitMs: settings.waitMs },
   );
@@ -84,6 +94,7 @@ function alreadyDone(context: Context, origin: Origin, { plan, lock }: Planned):
   const current = generations.find((generation) => generation.current);
   if (plan.pending || pending !== null || lock === null || current?.health !== 'healthy') return null;
   if (settings.license !== null && origin.token !== null && store.readLicense() !== origin.token.trim()) return null;
+  if (!isSaved(context, origin.selection.choice)) return null;
   for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
   return { plan, changed: false, generation: lock.generation, previous: lock.generation, selfTest: null };
 }

@@ -1,12 +1,28 @@
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
 
+/** The release that a command asks for. Without any of these, it follows the installation's saved choice. */
+export interface Wanted {
+  /** The name or number of a release to stay on. */
+  readonly release?: string;
+  readonly channel?: string;
+  /** Whether the operator asks for the channel's release even if this host has rolled it back. */
+  readonly isAsked?: boolean;
+  /** The release of a saved plan that is being applied. */
+  readonly planned?: number;
+}
+
 /** A parsed command. */
 export type Request =
-  | { readonly command: 'install'; readonly yes: boolean }
-  | { readonly command: 'plan'; readonly out: string | null; readonly detailedExitcode: boolean }
-  | { readonly command: 'apply'; readonly file: string | null; readonly yes: boolean }
-  | { readonly command: 'upgrade'; readonly yes: boolean }
+  | { readonly command: 'install'; readonly yes: boolean; readonly wanted?: Wanted }
+  | {
+      readonly command: 'plan';
+      readonly out: string | null;
+      readonly detailedExitcode: boolean;
+      readonly wanted?: Wanted;
+    }
+  | { readonly command: 'apply'; readonly file: string | null; readonly yes: boolean; readonly wanted?: Wanted }
+  | { readonly command: 'upgrade'; readonly yes: boolean; readonly wanted?: Wanted }
   | { readonly command: 'validate' }
   | { readonly command: 'rollback'; readonly to: string | null }
   | { readonly command: 'generations' }
@@ -16,7 +32,7 @@ export type Request =
   | { readonly command: 'status' }
   | { readonly command: 'uninstall'; readonly yes: boolean }
   | { readonly command: 'completion'; readonly shell: string; readonly program: Command }
-  | { readonly command: 'bundle'; readonly out: string | null }
+  | { readonly command: 'bundle'; readonly out: string | null; readonly wanted?: Wanted }
   /** A command that loads its own code. `name` is the command as typed. */
   | { readonly command: 'deferred'; readonly name: string; readonly run: (context: Context) => Promise<number> };
 

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { parseTier, tierName, type TierId } from '@hypersync/manifest';
+import type { Wanted } from '../command-line/request.ts';
 import type { Context } from '../context.ts';
 import { fetchRelease } from '../activation/fetch-artifacts.ts';
 import { packOfflineBundle } from '../sources/offline-bundle.ts';
@@ -8,14 +9,20 @@ import { writeOutput } from '../output-file.ts';
 import { size } from '../report.ts';
 
 /** `hyper-install bundle`: writes an offline bundle from which another host can install or upgrade a tier. */
-export async function bundle(context: Context, out: string | null): Promise<number> {
+export async function bundle(context: Context, out: string | null, wanted: Wanted = {}): Promise<number> {
   const { environment, report } = context;
   const tier = tierOf(context);
   const metadata = new Map<string, Uint8Array>();
-  const origin = await openOrigin(context, tier, 'fetch', (path, bytes) => metadata.set(path, bytes));
+  const origin = await openOrigin(context, tier, 'fetch', {
+    wanted,
+    record: (path, bytes) => metadata.set(path, bytes),
+  });
   try {
     report.progress({ event: 'phase', phase: 'download', message: 'Downloading and verifying' });
     const artifacts = await fetchRelease(context, origin);
+    // The host needs the notes, and every page of the index to look the release up by its name.
+    await origin.selection.notes();
+    if (origin.selection.name !== null) await (await origin.catalog.releases?.(tier))?.all();
     // Include the whole root chain, because an older installer starts from an older root.
     for (const [name, bytes] of origin.catalog.files()) {
       if (name.endsWith('.root.json')) metadata.set(`metadata/${name}`, bytes);
@@ -49,11 +56,12 @@ export async function bundle(context: Context, out: string | null): Promise<numb
   }
 }
 
-function tierOf({ settings, store }: Context): TierId {
+/** Returns the tier of `--tier`, or else the installed one. */
+export function tierOf({ settings, store }: Context): TierId {
   if (settings.tier !== null) return parseTier(settings.tier);
   const installed = store.state().generations.find((generation) => generation.current)?.lock?.tier;
   if (installed !== undefined) return installed;
   throw new HyperSyncError(codes.invalidUsage, 'No tier was given, and there is no installation to take it from.', {
-    hint: 'Pass --tier, for example hyper-install bundle --tier CORE, which needs no license.',
+    hint: 'Pass --tier, for example --tier CORE, which needs no license.',
   });
 }

@@ -1,27 +1,29 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { parseTier, tierName, type TierId } from '@hypersync/manifest';
 import { apply, type Applied } from '../activation/apply.ts';
+import type { Wanted } from '../command-line/request.ts';
 import { notePending, type Context } from '../context.ts';
 import { installedTier, licenseAction } from '../installed.ts';
 import { noexecProblem } from '../launchers.ts';
 import { openOrigin } from '../sources/origin.ts';
 import { makePlan } from '../planning/plan.ts';
-import { planText } from '../planning/plan-text.ts';
+import { choiceLines, planText } from '../planning/plan-text.ts';
 import { loadPlan, savePlan } from '../planning/plan-file.ts';
 import { size } from '../report.ts';
 import { describeWithdrawal } from '../planning/withdrawals.ts';
 
 export interface InstallFlags {
   readonly yes: boolean;
+  readonly wanted?: Wanted;
 }
 
 /** `hyper-install --tier T`, and `hyper-install apply` without a plan file. */
 export async function install(context: Context, flags: InstallFlags): Promise<number> {
   const tier = wantedTier(context);
-  return applyTier(context, tier, { action: 'install', yes: flags.yes });
+  return applyTier(context, tier, flags.wanted, { action: 'install', yes: flags.yes });
 }
 
-/** `hyper-install upgrade`: installs the latest release of the installed tier. */
+/** `hyper-install upgrade`: installs the release that the host's channel has for the installed tier. */
 export async function upgrade(context: Context, flags: InstallFlags): Promise<number> {
   const installed = installedTier(context);
   if (installed === null) {
@@ -30,7 +32,7 @@ export async function upgrade(context: Context, flags: InstallFlags): Promise<nu
       `Nothing is installed in ${context.settings.root}, so there is nothing to upgrade.`,
     );
   }
-  return applyTier(context, installed, { action: 'upgrade', yes: flags.yes });
+  return applyTier(context, installed, flags.wanted, { action: 'upgrade', yes: flags.yes });
 }
 
 /**
@@ -39,18 +41,23 @@ export async function upgrade(context: Context, flags: InstallFlags): Promise<nu
  */
 export async function applySaved(context: Context, file: string): Promise<number> {
   const saved = loadPlan(context, file);
-  return applyTier(context, parseTier(saved.tier), { action: 'apply', yes: true, require: saved.require });
+  return applyTier(context, parseTier(saved.tier), saved.wanted, {
+    action: 'apply',
+    yes: true,
+    require: saved.require,
+  });
 }
 
 export interface PlanFlags {
   readonly out: string | null;
   readonly detailedExitcode: boolean;
+  readonly wanted?: Wanted;
 }
 
 export async function plan(context: Context, flags: PlanFlags): Promise<number> {
   notePending(context);
   const tier = context.settings.tier === null ? (installedTier(context) ?? wantedTier(context)) : wantedTier(context);
-  const origin = await openOrigin(context, tier, licenseAction(context, tier));
+  const origin = await openOrigin(context, tier, licenseAction(context, tier), { wanted: flags.wanted ?? {} });
   try {
     const { plan: made } = await makePlan(context, origin);
     // The text of the plan shows the withdrawals itself.
@@ -67,8 +74,13 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
   }
 }
 
-async function applyTier(context: Context, tier: TierId, options: Parameters<typeof apply>[2]): Promise<number> {
-  const origin = await openOrigin(context, tier, licenseAction(context, tier));
+async function applyTier(
+  context: Context,
+  tier: TierId,
+  wanted: Wanted | undefined,
+  options: Parameters<typeof apply>[2],
+): Promise<number> {
+  const origin = await openOrigin(context, tier, licenseAction(context, tier), { wanted: wanted ?? {} });
   try {
     const applied = await apply(context, origin, options);
     if (context.settings.allowWeakerEvidence === true) {
@@ -79,9 +91,22 @@ async function applyTier(context: Context, tier: TierId, options: Parameters<typ
     const noexec = noexecProblem(context);
     if (noexec !== null) context.report.progress({ event: 'warning', message: noexec });
     const { plan, changed, generation, previous, selfTest } = applied;
-    const { changes, withdrawn, release } = plan;
+    const { changes, withdrawn, release, channel, pinned } = plan;
     context.report.result(
-      { schemaVersion: 1, kind: 'apply', tier, release, changed, generation, previous, changes, withdrawn, selfTest },
+      {
+        schemaVersion: 1,
+        kind: 'apply',
+        tier,
+        release,
+        changed,
+        generation,
+        previous,
+        changes,
+        withdrawn,
+        selfTest,
+        channel,
+        pinned,
+      },
       appliedText(context, tier, applied),
     );
     return 0;
@@ -94,7 +119,8 @@ function appliedText({ report, settings }: Context, tier: TierId, applied: Appli
   const { plan, changed, generation, previous, selfTest } = applied;
   if (!changed) {
     const tested = selfTest === null ? '' : ' Its self-test passed.';
-    return `Nothing to do: ${tierName(tier)} release ${plan.release} is installed as generation ${generation}.${tested}`;
+    const installed = `Nothing to do: ${tierName(tier)} release ${plan.release} is installed as generation ${generation}.${tested}`;
+    return [installed, ...choiceLines(plan)].join('\n');
   }
   const plugins = plan.changes.filter(({ id, action }) => id !== 'runtime' && action !== 'remove').length;
   const test = selfTest === null ? '' : ` Self-test passed in ${selfTest.milliseconds} ms.`;
@@ -106,6 +132,7 @@ function appliedText({ report, settings }: Context, tier: TierId, applied: Appli
       : `\nTo roll back to generation ${previous}: hyper-install rollback${target}`;
   return [
     `${report.style.green('Installed')} ${tierName(tier)} release ${plan.release}: ${plugins} plugins and the runtime, generation ${generation} in ${settings.root}.${test}`,
+    ...choiceLines(plan),
     `To see each package's signing key and provenance: hyper-install verify${back}`,
     `To start a demo cluster: ${settings.root}/bin/hypersync demo`,
   ].join('\n');

@@ -2,8 +2,10 @@ import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { tierName } from '@hypersync/manifest';
 import type { StoreState, VerifiedGeneration } from '@hypersync/store';
 import { selfTestOrRollBack } from '../activation/apply.ts';
+import type { SelfTestReport } from '../activation/self-test.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
 import { featureVersionWarning } from '../planning/runtime-downgrade.ts';
+import { afterRollback, intactChoice, withChoice } from '../releases/choice.ts';
 import { verifyGeneration } from './verify.ts';
 
 /**
@@ -23,20 +25,30 @@ export async function rollback(context: Context, to: number | null): Promise<num
       const before = session.state;
       const verified = await verifyFirst(context, targetsIn(before));
       const target = verified.id;
-      const active = before.generations.find(({ current }) => current)?.lock?.runtime.version ?? null;
-      const warning = featureVersionWarning(active, verified.lock.runtime.version);
+      const active = before.generations.find(({ current }) => current)?.lock ?? null;
+      const warning = featureVersionWarning(active?.runtime.version ?? null, verified.lock.runtime.version);
       if (warning !== null) report.progress({ event: 'warning', message: warning });
       checkInterrupted(context);
       const changed = before.current !== target;
-      if (changed) await session.switchTo(target);
-      const { entry } = verified.manifest.runtime;
-      const selfTest = await selfTestOrRollBack(context, session, {
-        generation: target,
-        previous: before.current,
-        entry,
-      });
       const { tier, manifest } = verified.lock;
       const { release } = manifest;
+      const { entry } = verified.manifest.runtime;
+      const activate = async (): Promise<SelfTestReport> => {
+        if (changed) await session.switchTo(target);
+        return selfTestOrRollBack(context, session, { generation: target, previous: before.current, entry });
+      };
+      // A damaged choice must not block a rollback. It stays as it is, so that the next upgrade asks for a new one.
+      const saved = intactChoice(context);
+      const from = active !== null && active.generation > target ? active.manifest.release : null;
+      const choice = saved && afterRollback(saved, { from, to: release });
+      const selfTest = await (choice === null ? activate() : withChoice(context, choice, activate));
+      if (choice !== null && from !== null && from !== release) {
+        const message =
+          choice.pin === null
+            ? `upgrade will not offer release ${from} again`
+            : `this host now stays on release ${release}`;
+        report.progress({ event: 'note', message: `note: ${message}` });
+      }
       report.result(
         {
           schemaVersion: 1,

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { graceEnd, parseLicenseKeys, verifyLicense, type License } from '@hypersync/entitlement';
-import { tierName, TIERS, type LockFile } from '@hypersync/manifest';
+import { STABLE, tierName, TIERS, type LockFile } from '@hypersync/manifest';
 import { newestCatalog } from '@hypersync/store';
 import type { TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
@@ -8,6 +8,7 @@ import { licenseFinding, metadataFinding } from '../diagnosis/expiry.ts';
 import { exitCodeOf, failure, findingsText, pass, type Finding } from '../diagnosis/findings.ts';
 import { installationFindings, rootFindings, withdrawnIn } from '../diagnosis/health.ts';
 import { withRepairHint } from '../diagnosis/repair-hint.ts';
+import { intactChoice, readChoice } from '../releases/choice.ts';
 
 /**
  * `hyper-install status`: shows what is installed, its health, withdrawn versions and expiry dates, from what is stored
@@ -29,6 +30,7 @@ export async function status(context: Context): Promise<number> {
   const saved = lock === null || catalog === null ? null : await savedLicense(context, lock, catalog);
   const findings = [
     ...rootFindings(context),
+    ...choiceFindings(context),
     ...(await installationFindings(context, revocations)),
     ...(saved === null ? [] : [saved.finding]),
     ...(catalog === null ? [] : [metadataFinding(catalog, 'host', now)]),
@@ -37,6 +39,7 @@ export async function status(context: Context): Promise<number> {
     name,
     version,
   }));
+  const choice = intactChoice(context);
   const result = {
     schemaVersion: 1,
     kind: 'installation-status',
@@ -45,6 +48,9 @@ export async function status(context: Context): Promise<number> {
     generation: current,
     tier: lock?.tier ?? null,
     release: lock?.manifest.release ?? null,
+    channel: choice?.channel ?? null,
+    pin: choice?.pin ?? null,
+    declined: choice?.declined ?? [],
     created: lock?.created ?? null,
     health: active?.health ?? null,
     packages,
@@ -58,6 +64,20 @@ export async function status(context: Context): Promise<number> {
   const lines = [...head, ...packages.map(({ name, version }) => `  ${name} ${version}`), findingsText(findings)];
   context.report.result(result, lines.join('\n'));
   return exitCodeOf(findings);
+}
+
+/** Reports a choice of release that is not the default, or that cannot be read. */
+function choiceFindings(context: Context): readonly Finding[] {
+  try {
+    const { channel, pin, declined } = readChoice(context);
+    if (pin !== null) return [pass('release', `release: pinned to ${pin}`)];
+    const skipped = declined.length === 0 ? '' : `, except ${declined.join(', ')}, which this host rolled back`;
+    return channel === STABLE && skipped === ''
+      ? []
+      : [pass('release', `release: follows the channel ${channel}${skipped}`)];
+  } catch (thrown) {
+    return [failure('release', thrown)];
+  }
 }
 
 /** Verifies the saved license, if the installed tier needs one. */

@@ -1,4 +1,5 @@
 import { canonicalJson, codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import type { Wanted } from '../command-line/request.ts';
 import type { Context } from '../context.ts';
 import { readInputText } from '../input-file.ts';
 import { writeOutput } from '../output-file.ts';
@@ -16,7 +17,7 @@ export function savePlan(context: Context, path: string, plan: Plan): void {
 export function loadPlan(
   { environment, settings }: Context,
   path: string,
-): { readonly tier: string; readonly require: (plan: Plan) => void } {
+): { readonly tier: string; readonly wanted: Wanted; readonly require: (plan: Plan) => void } {
   // The output of `plan --output json` names no root. Its other fields still tie it to the installation's state.
   const saved: Saved = { root: settings.root, ...readSaved(environment, path) };
   if (saved['root'] !== settings.root) {
@@ -27,6 +28,7 @@ export function loadPlan(
   }
   return {
     tier: saved.tier,
+    wanted: wantedBy(saved),
     require: (plan) => {
       const differs = differences(saved, { ...plan, root: settings.root });
       if (differs.length === 0) return;
@@ -39,6 +41,13 @@ export function loadPlan(
       );
     },
   };
+}
+
+/** Returns the choice that a plan was made with. Plans of releases 0.1.0 and 0.2.0 have none. */
+function wantedBy({ release, channel, pinned }: Saved): Wanted {
+  if (typeof release !== 'number') return {};
+  if (pinned === true) return { release: String(release) };
+  return { planned: release, ...(typeof channel === 'string' && { channel }) };
 }
 
 function readSaved(environment: Context['environment'], path: string): Saved {
@@ -57,8 +66,8 @@ function readSaved(environment: Context['environment'], path: string): Saved {
 function differences(saved: Saved, now: Readonly<Record<string, unknown>>): readonly string[] {
   const keys = new Set([...Object.keys(saved), ...Object.keys(now)]);
   keys.delete('warnings');
-  // Plans saved by release 0.1.0 lack this field.
-  if (!('withdrawn' in saved)) keys.delete('withdrawn');
+  // Plans saved by earlier releases lack these fields.
+  for (const key of ['withdrawn', 'channel', 'pinned', 'name', 'notes']) if (!(key in saved)) keys.delete(key);
   const text = (value: unknown): string => (value === undefined ? '' : canonicalJson(value as JsonValue));
   return [...keys].filter((key) => text(saved[key]) !== text(now[key]));
 }

@@ -1,4 +1,4 @@
-import { tierName } from '@hypersync/manifest';
+import { releaseLabel, STABLE, tierName } from '@hypersync/manifest';
 import type { Change, Plan } from './plan.ts';
 import { describeWithdrawal } from './withdrawals.ts';
 
@@ -18,7 +18,9 @@ export function planText(plan: Plan, verbs: 'would' | 'will'): string {
     const { length } = plan.changes.filter((change) => change.action === action);
     return length === 0 ? [] : [`${length} to ${action}`];
   });
-  const lines = [`Tier ${tierName(plan.tier)}, release ${plan.release}: ${counts.join(', ')}.`];
+  const lines = [
+    `Tier ${tierName(plan.tier)}, release ${releaseLabel({ number: plan.release, name: plan.name })}: ${counts.join(', ')}.`,
+  ];
   for (const { action, name, from, to } of plan.changes) {
     if (action === 'keep') continue;
     const versions = from === null ? to : to === null || from === to ? from : `${from} -> ${to}`;
@@ -26,12 +28,38 @@ export function planText(plan: Plan, verbs: 'would' | 'will'): string {
   }
   lines.push(...describeRecords(plan).map((text) => `  ~ ${text}`));
   if (plan.damage !== undefined) lines.push(`  ! write the generation again: ${plan.damage}`);
+  if (plan.notes !== null) lines.push('Release notes:', notesText(plan.notes));
   // A plan that is being applied has already printed these as warnings.
-  if (verbs === 'would') lines.push(...plan.withdrawn.map(describeWithdrawal));
+  if (verbs === 'would') lines.push(...plan.withdrawn.map(describeWithdrawal), ...choiceLines(plan));
   if (!plan.pending) lines.push('Nothing to do: this release is already installed.');
   else if (verbs === 'would')
-    lines.push('Nothing was changed. To make these changes, run hyper-install apply with the same --tier.');
+    lines.push(
+      `Nothing was changed. To make these changes, run hyper-install apply with the same --tier${sameChoice(plan)}.`,
+    );
   return lines.join('\n');
+}
+
+function sameChoice({ pinned, release, channel }: Plan): string {
+  if (pinned) return ` and --release ${release}`;
+  return channel === STABLE ? '' : ` and --channel ${channel}`;
+}
+
+/** Says that a host is pinned or follows another channel than the default. */
+export function choiceLines({
+  channel,
+  pinned,
+  release,
+}: Pick<Plan, 'channel' | 'pinned' | 'release'>): readonly string[] {
+  if (pinned)
+    return [
+      `This host stays on release ${release}. To follow its channel again: hyper-install upgrade --channel ${channel}`,
+    ];
+  return channel === STABLE ? [] : [`This host follows the channel ${channel}.`];
+}
+
+/** Indents the vendor's notes, and removes what a terminal would interpret. */
+export function notesText(notes: string): string {
+  return notes.replaceAll(/[^\P{Cc}\n\t]/gu, '').replaceAll(/^(?=.)/gm, '  ');
 }
 
 function describeRecords({ records, changes }: Plan): readonly string[] {

@@ -28,6 +28,14 @@ export interface Plan {
   /** The installed generation that the plan starts from, or null on a new host. */
   readonly base: { readonly generation: number; readonly release: number } | null;
   readonly release: number;
+  /** The name of the release. */
+  readonly name: string | null;
+  /** The vendor's notes, unless the release is already installed. */
+  readonly notes: string | null;
+  /** The channel that the host follows while it is not pinned. */
+  readonly channel: string;
+  /** Whether the host stays on this release. */
+  readonly pinned: boolean;
   readonly manifestSha512: string;
   readonly changes: readonly Change[];
   readonly withdrawn: readonly Withdrawal[];
@@ -52,6 +60,7 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
   const state = context.store.state();
   const current = state.generations.find((generation) => generation.current) ?? null;
   const lock = current?.lock ?? null;
+  const { selection } = origin;
   const withdrawn = findWithdrawals(lock, origin.manifest.manifest, origin.catalog.revocations);
   const manifest = withoutLeftOut(origin.manifest.manifest, withdrawn);
   const changes = planChanges(lock, manifest).map((change) => repairIfDamaged(context, manifest, change));
@@ -64,10 +73,11 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
     latestSignedTime: origin.catalog.latestSignedTime,
   });
   throwFirstFailure(checks);
-  const records = lock === null ? [] : changedRecords(context, lock.generation, origin);
+  const records = lock === null || selection.isFrozen ? [] : changedRecords(context, lock, origin);
   const differs = lock === null || records.length > 0 || changes.some((change) => change.action !== 'keep');
   const damage = differs ? null : await damageOf(context);
   const pending = differs || damage !== null;
+  if (pending && selection.isFrozen) throw cannotRewrite(manifest.release, damage);
   const untested = !pending && current?.health !== 'healthy';
   const downgrade = featureVersionWarning(lock?.runtime.version ?? null, manifest.runtime.version);
   return {
@@ -79,6 +89,10 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
       registry: origin.registry,
       base: lock === null ? null : { generation: lock.generation, release: lock.manifest.release },
       release: manifest.release,
+      name: selection.name,
+      notes: lock?.manifest.release === manifest.release ? null : await selection.notes(),
+      channel: selection.choice.channel,
+      pinned: selection.choice.pin !== null,
       manifestSha512: origin.manifest.sha512,
       changes,
       withdrawn,
@@ -86,6 +100,7 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
       ...(damage === null ? {} : { damage: damage.message }),
       downloadBytes: changes.reduce((sum, change) => sum + change.bytes, 0),
       warnings: [
+        ...selection.warnings,
         ...withdrawn.filter((one) => isNoteworthy(one, changes)).map(describeWithdrawal),
         ...checks.filter((check) => check.status === 'warn').map((check) => check.message),
         ...(downgrade === null ? [] : [downgrade]),
@@ -95,6 +110,15 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
       pending,
     },
   };
+}
+
+function cannotRewrite(release: number, damage: HyperSyncError | null): HyperSyncError {
+  const why = damage?.message ?? 'One of its packages is recalled or damaged.';
+  return new HyperSyncError(
+    codes.releaseUnavailable,
+    `Release ${release} is no longer offered, so its generation cannot be written again. ${why}`,
+    { hint: 'Move to another release with hyper-install upgrade --channel or --release.' },
+  );
 }
 
 /** Verifies the active generation as the runtime does, so that an installation repairs whatever the runtime rejects. */
@@ -152,18 +176,25 @@ function neededBytes(changes: readonly Change[], manifest: TierManifest): number
   return sum;
 }
 
-/** Metadata files that change with every renewal and do not warrant a new generation. */
-const FRESHNESS = new Set(['timestamp.json', 'snapshot.json']);
+/** Metadata files that change with every renewal or with other releases, and do not warrant a new generation. */
+const FRESHNESS = /^(timestamp|snapshot|[a-z-]+\.releases(-\d+)?)\.json$/;
 
 /**
  * Lists the signed metadata files that differ from the generation's. Any difference causes a new generation even if no
  * package changed, which is how yanks and license revocations reach the disk.
  */
-function changedRecords({ environment, store }: Context, generation: number, origin: Origin): readonly string[] {
-  const folder = `${store.root}/generations/${generation}/metadata`;
+function changedRecords({ environment, store }: Context, lock: LockFile, origin: Origin): readonly string[] {
+  const folder = `${store.root}/generations/${lock.generation}/metadata`;
+  const files = origin.catalog.files();
+  const { tier } = lock;
+  // The tier's role describes only the release of `stable`. A release's manifest is the same however it is listed.
+  const viaRole = `${tier}.manifest.json`;
+  const isRoleRelevant = files.has(viaRole) && environment.fs.stat(`${folder}/${viaRole}`) !== null;
+  const isSameManifest = lock.manifest.sha512 === origin.manifest.sha512;
+  const ignored = isSameManifest && !isRoleRelevant ? [`tier-${tier}.json`, viaRole, `${tier}.release.json`] : [];
   const changed: string[] = [];
-  for (const [name, bytes] of origin.catalog.files()) {
-    if (FRESHNESS.has(name)) continue;
+  for (const [name, bytes] of files) {
+    if (FRESHNESS.test(name) || ignored.includes(name)) continue;
     let kept: Uint8Array | null = null;
     try {
       kept = environment.fs.readFile(`${folder}/${name}`, bytes.length);

@@ -32,14 +32,19 @@ function archived(path: string, bytes: Uint8Array): readonly Uint8Array[] {
   return [block, bytes, new Uint8Array((BLOCK - (bytes.length % BLOCK)) % BLOCK)];
 }
 
+export interface OfflineBundle extends Registry {
+  /** The release that the bundle's unsigned label names, or 0. */
+  readonly release: number;
+}
+
 /**
  * Opens an offline bundle as a `Registry`, so that its contents go through the same verification as downloads.
  * @param address The URL of the registry that the bundle replaces.
  * @throws HS-1004, HS-1604 or HS-1615.
  */
-export function openOfflineBundle({ environment }: Context, path: string, address: string): Registry {
+export function openOfflineBundle({ environment }: Context, path: string, address: string): OfflineBundle {
   const files = unpackTarball(readInput(environment, path, LIMITS.tarballBytes), path);
-  const label = labelOf(files.get(OFFLINE_PATHS.label), path);
+  const { tier: label, release } = labelOf(files.get(OFFLINE_PATHS.label), path);
   const have = (name: string): Uint8Array => {
     const bytes = files.get(name);
     if (bytes !== undefined) return bytes;
@@ -48,6 +53,7 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
     });
   };
   return {
+    release,
     address,
     kind: 'hypersync',
     metadata: async (wanted, maxBytes) => {
@@ -87,12 +93,13 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
   };
 }
 
-/** Returns the tier in the bundle's label, quoted for use in a message. */
-function labelOf(bytes: Uint8Array | undefined, path: string): string {
+/** Returns the tier in the bundle's label, quoted for use in a message, and its release. */
+function labelOf(bytes: Uint8Array | undefined, path: string): { tier: string; release: number } {
   const limits = { maxBytes: LIMITS.configBytes, maxDepth: 4, source: `${OFFLINE_PATHS.label} in ${path}` };
   const label = (bytes === undefined ? null : parseJson(bytes, limits)) as Readonly<Record<string, unknown>> | null;
   if (label?.['kind'] === 'offline-bundle' && label['schemaVersion'] === 1) {
-    return JSON.stringify(label['tier'] ?? null).slice(0, 40);
+    const release = Number.isSafeInteger(label['release']) ? Number(label['release']) : 0;
+    return { tier: JSON.stringify(label['tier'] ?? null).slice(0, 40), release };
   }
   throw new HyperSyncError(codes.invalidOfflineBundle, `${path} is not a version 1 offline bundle.`);
 }

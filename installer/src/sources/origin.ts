@@ -21,18 +21,21 @@ import {
   type TrustedCatalog,
   type VerifiedTierManifest,
 } from '@hypersync/trust';
+import type { Wanted } from '../command-line/request.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
+import { selectRelease, type Selection } from '../releases/select.ts';
 import { explainOutdatedBundle } from './outdated-bundle.ts';
 import { closeRegistries, openRegistries, registryFor, type Registries, type RegistryKind } from './registries.ts';
 import { noteRefresh } from './revocations.ts';
 
 /** A session with the vendor's registry: the verified catalog, the license decision and the source of artifacts. */
-export interface Origin {
+export interface Session {
   readonly registry: string;
   readonly catalog: TrustedCatalog;
-  readonly manifest: VerifiedTierManifest;
-  /** What the tier demands beyond its manifest, if the vendor publishes an evidence policy. */
-  readonly additional?: AdditionalRules | undefined;
+  /** Where the trust metadata is kept. */
+  readonly metadata: MetadataStore;
+  /** The release that the offline bundle in use says it holds. */
+  readonly bundled: number | null;
   readonly license: License | null;
   readonly decision: Decision;
   /** The license token in use, if any. */
@@ -45,21 +48,64 @@ export interface Origin {
   close(): Promise<void>;
 }
 
+/** A session, and the release that it has selected. */
+export interface Origin extends Session {
+  readonly manifest: VerifiedTierManifest;
+  /** Why this release is the one to install. */
+  readonly selection: Selection;
+  /** What the tier demands beyond its manifest, if the vendor publishes an evidence policy. */
+  readonly additional?: AdditionalRules | undefined;
+}
+
 /** Receives each trust metadata file that is fetched, with its path in the TUF repository. */
 export type Recorder = (path: string, bytes: Uint8Array) => void;
 
 /**
- * Connects to the registry and verifies, in order: that a license is present if required; the TUF metadata; that the
- * license is authentic, is not superseded and covers the tier; the tier manifest; and the evidence policy. On a
- * host without an installation, a failure leaves nothing on disk.
- * @param record If set, this host's stored trust metadata is neither read nor updated.
+ * Opens a session, and verifies the manifest of the wanted release and the evidence policy.
+ * If `record` is set, this host's trust metadata and its choice of release are neither read nor updated.
  */
 export async function openOrigin(
   context: Context,
   tier: TierId,
   action: LicenseAction,
-  record: Recorder | null = null,
+  { record = null, wanted = {} }: { readonly record?: Recorder | null; readonly wanted?: Wanted } = {},
 ): Promise<Origin> {
+  const { settings } = context;
+  const session = await openSession(context, tier, action, record);
+  try {
+    const { catalog, license, bundled, metadata } = session;
+    const selection = await selectRelease(context, {
+      catalog,
+      tier,
+      license,
+      wanted,
+      bundled,
+      metadata: record === null ? metadata : null,
+    });
+    const { manifest } = selection;
+    if (context.attempt !== undefined) context.attempt.release = manifest.manifest.release;
+    const weaker = settings.allowWeakerEvidence === true ? 'allow' : 'refuse';
+    const additional = await catalog.additionalRules?.(tier, { weaker });
+    checkInterrupted(context);
+    return { ...session, manifest, selection, additional };
+  } catch (thrown) {
+    await session.close();
+    checkInterrupted(context);
+    throw explainOutdatedBundle(thrown, settings.offline, tier);
+  }
+}
+
+/**
+ * Connects to the registry and verifies, in order: that a license is present if required; the TUF metadata; and that
+ * the license is authentic, is not superseded and covers the tier. On a host without an installation, a failure leaves
+ * nothing on disk.
+ */
+export async function openSession(
+  context: Context,
+  tier: TierId,
+  action: LicenseAction,
+  record: Recorder | null = null,
+): Promise<Session> {
   const { environment, settings, report } = context;
   const anchor = anchorOf(context);
   // The lowest tier needs no license. Do not send one, so that an expired license cannot block it.
@@ -87,15 +133,12 @@ export async function openOrigin(
     const { latestSignedTime } = catalog;
     const now = environment.clock.now();
     const decision = decideOrRefuse({ license, tier, action, now, latestSignedTime, hasToken: false });
-    const manifest = await catalog.tierManifest(tier, { floor: license?.floor ?? 0 });
-    const weaker = settings.allowWeakerEvidence === true ? 'allow' : 'refuse';
-    const additional = await catalog.additionalRules?.(tier, { weaker });
     checkInterrupted(context);
     return {
       registry: registries.open.address,
       catalog,
-      manifest,
-      additional,
+      metadata,
+      bundled: registries.bundled ?? null,
       license,
       decision,
       token,

@@ -16,6 +16,8 @@ export interface Registries {
   /** The client for public metadata. The license is sent only where it is required. */
   readonly open: Registry;
   readonly entitled: Registry;
+  /** The release that an offline bundle says it holds. */
+  readonly bundled?: number;
 }
 
 export type RegistryKind = 'auto' | 'hypersync' | 'npm';
@@ -33,7 +35,7 @@ export async function openRegistries(
   if (context.settings.offline !== null) {
     const { openOfflineBundle } = await import('./offline-bundle.ts');
     const bundle = openOfflineBundle(context, context.settings.offline, at.address);
-    return { open: bundle, entitled: bundle };
+    return { open: bundle, entitled: bundle, bundled: bundle.release };
   }
   const { address, token } = at;
   const { environment, settings, store, report } = context;

@@ -1,4 +1,5 @@
-import { LIMITS, parseJson } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { filesOfRelease, indexesIn, listReleases, type ReleaseFile } from '@hypersync/manifest';
 import { commitChange, findGarbage, inParallel, readObject, readVersion } from '@hypersync/object-store';
 import type { ObjectStore, TreeIndex } from '@hypersync/object-store';
 
@@ -29,11 +30,20 @@ export async function prune(store: ObjectStore, options: { keep: number; dryRun:
   const version = await readVersion(store);
   const { kept, old } = sortVersions(version.files, options.keep);
   const listed = new Set<string>();
+  const read = async (path: string): Promise<Uint8Array> => {
+    const object = version.files.get(path);
+    if (object !== undefined) return readObject(store, object, path);
+    throw new HyperSyncError(
+      codes.treeFileDamaged,
+      `${path} is missing from ${store.location}, so nothing was removed.`,
+    );
+  };
   await inParallel(kept, async (path) => {
-    const bytes = await readObject(store, version.files.get(path)!, path);
+    const bytes = await read(path);
     const limits = { maxBytes: LIMITS.tufTargetsBytes, maxDepth: LIMITS.manifestDepth, source: path };
     const { targets = {} } = (parseJson(bytes, limits) as unknown as TargetsDocument).signed;
     for (const { hashes } of Object.values(targets)) listed.add(hashes.sha512);
+    if (path.endsWith('.snapshot.json')) for (const sha512 of await releaseDigests(bytes, read)) listed.add(sha512);
   });
   const unlisted = [...version.files].filter(
     ([path, { sha512 }]) => path.startsWith('tuf/targets/') && !listed.has(sha512),
@@ -45,6 +55,16 @@ export async function prune(store: ObjectStore, options: { keep: number; dryRun:
   if (!dryRun) await inParallel(garbage, ({ key }) => store.delete(key));
   const bytes = garbage.reduce((sum, { size }) => sum + size, 0);
   return { schemaVersion: 1, kind: 'tree-prune', tree: store.location, dryRun, files, objects: garbage.length, bytes };
+}
+
+/** Lists the digests of the indexes that a snapshot lists, and of the files of all their releases, retired ones too. */
+async function releaseDigests(snapshot: Uint8Array, read: (path: string) => Promise<Uint8Array>): Promise<string[]> {
+  const files: ReleaseFile[] = [];
+  for (const [tier, sha512] of indexesIn(snapshot)) {
+    const { lists, releases } = await listReleases(tier, sha512, ({ path }) => read(`tuf/${path}`));
+    files.push(...lists, ...releases.flatMap((release) => filesOfRelease(tier, release)));
+  }
+  return files.map(({ sha512 }) => sha512);
 }
 
 /** Divides the numbered metadata files of all roles but the root into the newest ones and the others. */

@@ -12,11 +12,13 @@ import {
   parseAccessTable,
   parseRegistryInfo,
   parseTierView,
+  parseVersionAccess,
   TIERS,
   type AccessTable,
   type RegistryInfo,
   type RevocationList,
   type TierId,
+  type VersionAccess,
 } from '@hypersync/manifest';
 import { join } from 'node:path';
 import { isObject } from '../json.ts';
@@ -37,6 +39,8 @@ export interface Tree {
   readonly directory: string;
   readonly info: RegistryInfo;
   readonly access: AccessTable['packages'];
+  /** The lowest tier of the versions that differ from their package. */
+  readonly versionAccess: VersionAccess['packages'];
   /** The versions of each package that are promoted to each tier. */
   readonly views: ReadonlyMap<TierId, ReadonlyMap<string, ReadonlySet<string>>>;
   readonly packages: ReadonlyMap<string, Package>;
@@ -89,6 +93,7 @@ async function readChecked(directory: string, clock: Clock | null): Promise<Tree
     directory,
     info,
     access,
+    versionAccess: await readVersionAccess(directory),
     views,
     packages,
     bundles: await readBundles(directory, packages, signed.revocations),
@@ -100,6 +105,13 @@ async function readChecked(directory: string, clock: Clock | null): Promise<Tree
     timestamp,
     roles: await readSignedRoles(directory, signed.files(), signed.rootVersion),
   };
+}
+
+/** Reads the tiers of single versions. A tree that release 0.1.0 or 0.2.0 wrote has none. */
+async function readVersionAccess(directory: string): Promise<Tree['versionAccess']> {
+  const path = 'version-access.json';
+  const bytes = await readFileOf(directory, path, LIMITS.manifestBytes);
+  return bytes === null ? {} : parseVersionAccess(bytes, join(directory, path)).packages;
 }
 
 /**

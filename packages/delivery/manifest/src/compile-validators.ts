@@ -18,6 +18,8 @@ const SUFFIX = '.schema.json';
 const INSTALLATION = new Set([
   'evidence-policy',
   'lock',
+  'release-index',
+  'release-page',
   'revocations',
   'signed-evidence',
   'signer-policy',

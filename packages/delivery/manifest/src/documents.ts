@@ -6,6 +6,7 @@ import type { NodeConfigurationFile, Config } from '@hypersync/settings';
 import type { RevocationList } from './revocations.ts';
 import type { SignerPolicy } from './signer-policy.ts';
 import type { MechanismFacts, ResourceProfile, TierManifest } from './tier-manifest.ts';
+import type { ReleaseIndex, ReleasePage } from './releases/release-index.ts';
 import type { TierId } from './tier.ts';
 
 interface Head<K extends string> {
@@ -22,6 +23,8 @@ interface LicenseKeys extends Head<'license-keys'> {
 
 /** The documents in an installation. The installer and host read no others. */
 export interface InstallationDocuments {
+  readonly 'release-index': ReleaseIndex;
+  readonly 'release-page': ReleasePage;
   readonly 'tier-manifest': TierManifest;
   readonly 'evidence-policy': EvidencePolicy;
   readonly 'signed-evidence': SignedEvidence;
@@ -68,6 +71,7 @@ export interface Documents extends InstallationDocuments, NodeDocuments {
   readonly 'registry-info': RegistryInfo;
   readonly 'access-table': AccessTable;
   readonly 'tier-view': TierView;
+  readonly 'version-access': VersionAccess;
 }
 
 /** Names of the schemas in `schemas/`, without `.schema.json`. */
@@ -94,6 +98,16 @@ export interface AccessTable {
   readonly schemaVersion: 1;
   readonly kind: 'access';
   readonly packages: Readonly<Record<string, TierId>>;
+}
+
+/**
+ * The contents of `version-access.json`: the lowest tier of each version that is not in the tier that `access.json`
+ * gives for its package.
+ */
+export interface VersionAccess {
+  readonly schemaVersion: 1;
+  readonly kind: 'version-access';
+  readonly packages: Readonly<Record<string, Readonly<Record<string, TierId>>>>;
 }
 
 /** The contents of `views/<slug>.json`: the versions of each npm package that have been promoted to the tier. */

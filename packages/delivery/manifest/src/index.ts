@@ -36,7 +36,7 @@ export { effectiveConfig, mechanismOf } from './mechanism.ts';
 export { canonicalSettings } from '@hypersync/settings';
 export type { CatalogRule, Rules } from './catalog-types.ts';
 export type { ConfigurationRule } from '@hypersync/settings';
-export { parseAccessTable, parseRegistryInfo, parseTierView } from './registry-tree.ts';
+export { parseAccessTable, parseRegistryInfo, parseTierView, parseVersionAccess } from './registry-tree.ts';
 export type { AccessTable, RegistryInfo, TierView } from './documents.ts';
 export {
   messagesPerDecision,
@@ -78,3 +78,29 @@ export {
   type SignedEvidence,
 } from './evidence/signed.ts';
 export { configurationProblems, readNodeConfiguration, type MechanismOffer } from './settings/released-signatures.ts';
+export type { VersionAccess } from './documents.ts';
+export {
+  checkReleaseIndex,
+  MAX_NOTES_BYTES,
+  pageOf,
+  parseReleasePage,
+  RELEASE_PATHS,
+  releaseLabel,
+  releaseNumberIn,
+  STABLE,
+  withShortDigest,
+  type Channel,
+  type FileDigest,
+  type ReleaseEntry,
+  type ReleaseIndex,
+  type ReleasePage,
+  type Rollout,
+} from './releases/release-index.ts';
+export { customerHash, releaseFor, type RolloutHost } from './releases/rollout.ts';
+export {
+  filesOfRelease,
+  indexesIn,
+  listReleases,
+  MIRRORED_RELEASES,
+  type ReleaseFile,
+} from './releases/release-files.ts';

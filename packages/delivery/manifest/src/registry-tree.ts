@@ -1,5 +1,5 @@
 import { readDocument } from './read-document.ts';
-import type { RegistryInfo, AccessTable, TierView } from './documents.ts';
+import type { RegistryInfo, AccessTable, TierView, VersionAccess } from './documents.ts';
 
 export function parseRegistryInfo(bytes: Uint8Array, source: string): RegistryInfo {
   return readDocument('registry-info', bytes, source);
@@ -7,6 +7,10 @@ export function parseRegistryInfo(bytes: Uint8Array, source: string): RegistryIn
 
 export function parseAccessTable(bytes: Uint8Array, source: string): AccessTable {
   return readDocument('access-table', bytes, source);
+}
+
+export function parseVersionAccess(bytes: Uint8Array, source: string): VersionAccess {
+  return readDocument('version-access', bytes, source);
 }
 
 export function parseTierView(bytes: Uint8Array, source: string): TierView {

@@ -2,9 +2,25 @@
 export { initWorkspace, type InitOptions } from './init.ts';
 export { openWorkspace, type ProgressEvent, type VendorFacts, type Workspace } from './workspace.ts';
 export { buildable, buildPackages, readBuilds, type BuildOptions, type StoredBuild } from './builds.ts';
-export { promote, publish, renew, yank, type PublishOptions, type YankRequest } from './publication/publish.ts';
+export { promote, publish, renew, type PublishOptions } from './publication/publish.ts';
+export { yank, type YankRequest } from './publication/yank.ts';
 export type { ChangeOptions, ChangeResult } from './publication/change-catalog.ts';
-export { formatPlan, type PublicationPlan, type TierChange, type TierOutlook } from './publication/publication-plan.ts';
+export {
+  formatPlan,
+  type ChannelOutlook,
+  type PublicationPlan,
+  type TierChange,
+  type TierOutlook,
+} from './publication/publication-plan.ts';
+export {
+  changeRollout,
+  removeChannel,
+  setChannel,
+  type ChannelRequest,
+  type RolloutRequest,
+} from './releases/channels.ts';
+export { readHistory, type ChannelStatus, type ReleaseHistory } from './releases/history.ts';
+export { retireReleases, type RetireRequest } from './releases/retire.ts';
 export { rotateKeys, type RotateRequest, type RotateResult } from './rotate-keys.ts';
 export { exportPublicKey, KEY_ROLES, readKeys, type KeyRecord, type KeyRole, type KeyState } from './keyring.ts';
 export type { Signer, SignatureAlgorithm } from './signer.ts';

@@ -17,6 +17,7 @@ import {
 import { issueLicense, type LicenseTerms } from '@hypersync/entitlement';
 import type { TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
+import { stableNumber } from './releases/history.ts';
 import { readState } from './tree/catalog-state.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from './publication/change-catalog.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
@@ -86,7 +87,7 @@ export async function issueWorkspaceLicense(
     expires: seconds(notBefore + request.days * DAY),
     graceDays: request.graceDays ?? 14,
     sequence: Math.max(0, ...earlier.map((license) => license.terms.sequence)) + 1,
-    floor: request.floor ?? state.release,
+    floor: request.floor ?? stableNumber(state),
   };
   const token = await issueLicense(terms, { kid: signer.id, sign: (message) => signer.sign(message) });
   const file = tokenPath(workspace, serial);

@@ -1,14 +1,32 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
-import { BUNDLE_KINDS, bundleExtension } from '@hypersync/manifest';
+import {
+  BUNDLE_KINDS,
+  bundleExtension,
+  filesOfRelease,
+  listReleases,
+  TIERS,
+  withShortDigest,
+  type ReleaseFile,
+} from '@hypersync/manifest';
 import { METADATA_PACKAGE, publishPackage, type Secret } from '@hypersync/registry-client';
 import { bundlesIn } from './additional-evidence/bundle-files.ts';
 import { packTarball } from './build/tarball.ts';
-import { readState, selectedVersion, type PublishedArtifact } from './tree/catalog-state.ts';
+import { readListed } from './releases/draft.ts';
+import { releaseIn } from './releases/history.ts';
+import {
+  compareVersions,
+  isQuarantined,
+  readState,
+  selectedVersion,
+  yankLevel,
+  type CatalogState,
+  type PublishedArtifact,
+} from './tree/catalog-state.ts';
 import { readBounded } from './durable-files.ts';
-import { fileBase, packagePath, visibleVersions } from './tree/npm-metadata.ts';
+import { fileBase, packagePath } from './tree/npm-metadata.ts';
 import { namesIn } from './tree/tree-transaction.ts';
-import { readHeads, type TufHeads } from './tree/tuf-author.ts';
+import { indexDigestsIn, readHeads, type TufHeads } from './tree/tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 /** A standard npm registry to mirror a release to. */
@@ -26,7 +44,7 @@ export interface NpmResult {
 }
 
 /**
- * Mirrors the published release to a standard npm registry: every visible version, and `@hypersync/metadata` with the
+ * Mirrors the published releases to a standard npm registry: their versions, and `@hypersync/metadata` with the
  * TUF repository and signature bundles. It is idempotent.
  * @throws HS-1409 if that registry has a version with different content.
  */
@@ -42,26 +60,63 @@ export async function publishToNpm(workspace: Workspace, target: NpmTarget): Pro
   };
   const bundles = new Map<string, Uint8Array>();
   const readBundle = bundlesIn(workspace.paths.tree);
-  for (const name of Object.keys(state.packages).sort()) {
-    for (const version of visibleVersions(state, name)) {
-      const artifact = state.packages[name]?.[version];
-      if (artifact === undefined) continue;
-      bundles.set(
-        `bundles/${fileBase(name, version)}.sigstore.json`,
-        read(workspace, packagePath(name, version, 'sigstore.json')),
-      );
-      for (const kind of BUNDLE_KINDS) {
-        const bytes = readBundle(artifact.entry, kind);
-        if (bytes !== null) bundles.set(`bundles/${fileBase(name, version)}.${bundleExtension(kind)}`, bytes);
-      }
-      const tag = selectedVersion(state, name) === artifact ? 'latest' : 'earlier';
-      await put(manifestOf(artifact), read(workspace, packagePath(name, version, 'tgz')), tag);
+  const mirrored = await mirroredContent(workspace, state, heads);
+  for (const artifact of mirrored.artifacts) {
+    const { name, version } = artifact.entry;
+    bundles.set(
+      `bundles/${fileBase(name, version)}.sigstore.json`,
+      read(workspace, packagePath(name, version, 'sigstore.json')),
+    );
+    for (const kind of BUNDLE_KINDS) {
+      const bytes = readBundle(artifact.entry, kind);
+      if (bytes !== null) bundles.set(`bundles/${fileBase(name, version)}.${bundleExtension(kind)}`, bytes);
     }
+    const tag = selectedVersion(state, name) === artifact ? 'latest' : TAGS[artifact.stage];
+    await put(manifestOf(artifact), read(workspace, packagePath(name, version, 'tgz')), tag);
   }
   // Publish the metadata last, so that clients see the previous release until all packages exist.
-  const metadata = await metadataPackage(workspace, state.release, heads, bundles);
+  const metadata = await metadataPackage(workspace, state.release, heads, new Map([...bundles, ...mirrored.files]));
   await put(metadata.manifest, metadata.tarball, 'latest');
   return { published, existing };
+}
+
+const TAGS = { stable: 'earlier', candidate: 'candidate' } as const;
+
+/** Returns the versions that a mirror gets, and the files of the releases that it carries. */
+export async function mirroredContent(
+  workspace: Workspace,
+  state: CatalogState,
+  { snapshot }: TufHeads,
+): Promise<{ artifacts: readonly PublishedArtifact[]; files: ReadonlyMap<string, Uint8Array> }> {
+  const source = { tree: workspace.paths.tree, artifacts: [] };
+  const files = new Map<string, Uint8Array>();
+  const carry = async ({ path, sha512 }: ReleaseFile): Promise<Uint8Array> => {
+    const bytes = readListed(source, `tuf/${path}`, sha512);
+    files.set(`tuf/${withShortDigest(path)}`, bytes);
+    return bytes;
+  };
+  const released = new Set<string>();
+  for (const tier of TIERS) {
+    const index = indexDigestsIn(snapshot)[tier];
+    if (index === undefined) continue;
+    for (const entry of (await listReleases(tier, index.sha512, carry)).mirrored) {
+      for (const file of filesOfRelease(tier, entry)) await carry(file);
+      for (const [name, [version]] of Object.entries(releaseIn(state, entry.number).packages))
+        released.add(`${name}@${version}`);
+    }
+  }
+  const isMirrored = ({ stage, entry: { name, version } }: PublishedArtifact): boolean =>
+    released.has(`${name}@${version}`)
+      ? !isQuarantined(state, name, version)
+      : stage === 'stable' && yankLevel(state, name, version) === 0;
+  const artifacts = Object.keys(state.packages)
+    .sort()
+    .flatMap((name) =>
+      Object.values(state.packages[name] ?? {})
+        .filter(isMirrored)
+        .sort((a, b) => compareVersions(a.entry.version, b.entry.version)),
+    );
+  return { artifacts, files };
 }
 
 function manifestOf({ manifest, npmSignature }: PublishedArtifact): Readonly<Record<string, unknown>> {
@@ -73,7 +128,7 @@ async function metadataPackage(
   workspace: Workspace,
   release: number,
   heads: TufHeads,
-  bundles: ReadonlyMap<string, Uint8Array>,
+  carried: ReadonlyMap<string, Uint8Array>,
 ): Promise<{ manifest: Readonly<Record<string, unknown>>; tarball: Uint8Array }> {
   const { timestamp } = heads;
   if (timestamp === null)
@@ -84,7 +139,7 @@ async function metadataPackage(
     description: `TUF metadata and signature bundles of ${workspace.vendor}.`,
     license: 'Apache-2.0',
   };
-  const files = new Map<string, Uint8Array>(bundles);
+  const files = new Map<string, Uint8Array>(carried);
   for (const [name, path] of currentMetadata(workspace, heads)) files.set(name, read(workspace, path));
   files.set('package.json', toUtf8(`${JSON.stringify(manifest, null, 2)}\n`));
   return { manifest, tarball: (await packTarball(files)).bytes };

@@ -3,7 +3,7 @@ import { readBuilds } from './builds.ts';
 import { readState, type CatalogState } from './tree/catalog-state.ts';
 import { daysUntil, expiryPhrase, expiryWarnings, roleExpiries, type RoleExpiry } from './expiry.ts';
 import { listLicenses, type IssuedLicense } from './licenses.ts';
-import { tierContents } from './tree/tier-manifests.ts';
+import { tierContents } from './tree/tier-contents.ts';
 import { isInterrupted } from './tree/tree-transaction.ts';
 import { readHeads } from './tree/tuf-author.ts';
 import { catalogOf } from './workspace-catalog.ts';

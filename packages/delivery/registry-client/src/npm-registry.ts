@@ -18,6 +18,7 @@ export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8A
 export const METADATA_PACKAGE = '@hypersync/metadata';
 
 const ABBREVIATED = 'application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8, */*; q=0.1';
+const DIGEST = /\/([0-9a-f]{32})[0-9a-f]{96}\.([^/]+)$/;
 const TIER_MANIFEST = /^targets\/([a-z-]+)\/[0-9a-f]{128}\.manifest\.json$/;
 const MIRROR_HINT = `If this is a mirror, check that it forwards the @hypersync scope to the vendor's registry with a current license for this tier, and that its cache is fresh.`;
 
@@ -42,9 +43,10 @@ export function npmRegistry(connection: Connection, partials: string | null, unp
     async metadata(path, maxBytes) {
       const carried = await files();
       const name = `tuf/${checkMetadataPath(path)}`;
-      // Targets are stored without their digest prefix, which is too long for a ustar header. The caller checks the
-      // digest.
-      const bytes = carried.get(name) ?? carried.get(name.replace(/\/[0-9a-f]{128}\.([^/]+)$/, '/$1')) ?? null;
+      // A whole digest is too long for a ustar header. The files of releases have a short one, and other targets have
+      // none. The caller checks the digest.
+      const names = [name, name.replace(DIGEST, '/$1.$2'), name.replace(DIGEST, '/$2')];
+      const bytes = names.map((one) => carried.get(one)).find((found) => found !== undefined) ?? null;
       const tier = bytes === null ? TIER_MANIFEST.exec(path)?.[1] : undefined;
       if (tier !== undefined)
         throw missing(`${METADATA_PACKAGE} on ${base.host} has no manifest for the tier ${tier}.`);

@@ -14,6 +14,7 @@ import {
 } from '@hypersync/manifest';
 import {
   openStoredCatalog,
+  storedManifest,
   verifyBundles,
   type AdditionalEvidence,
   type AdmittedEvidence,
@@ -89,8 +90,13 @@ export async function loadGeneration(options: {
   const kept = readChecksummedFiles(fs, layout.generation(id));
   const lock = readLock(kept, layout, id);
   const { bundles, metadata } = split(kept);
-  const catalog = await openStoredCatalog({ anchor, files: metadata, store: fileMetadataStore(layout.trust, fs) });
-  const verified = await catalog.tierManifest(lock.tier);
+  // The anchor's floor limits what a registry may offer. A newer installer still verifies what is installed.
+  const catalog = await openStoredCatalog({
+    anchor: { ...anchor, floor: 0 },
+    files: metadata,
+    store: fileMetadataStore(layout.trust, fs),
+  });
+  const verified = await storedManifest(catalog, metadata, { tier: lock.tier, release: lock.manifest.release });
   checkLock(lock, verified, kept.get('manifest.json'), layout.generation(id));
   const { manifest } = verified;
   const installed = installedPlugins(lock, manifest, catalog.revocations, layout.generation(id));

@@ -11,7 +11,10 @@ export interface HighWaterMarks {
   readonly onlineKeys: readonly string[];
   /** The latest signed time seen, in ms since the Unix epoch. */
   readonly signedTime: number;
-  /** For each tier, the highest release number seen and the keys that signed it. */
+  /**
+   * For each tier, the highest release number seen in its role, and the keys that signed it. The entry `<tier>/index`
+   * holds the highest version of the tier's release index.
+   */
   readonly releases: Readonly<Record<string, { readonly release: number; readonly keys: readonly string[] }>>;
 }
 
@@ -51,4 +54,8 @@ export function isCounter(value: unknown): value is number {
 
 export function isStrings(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((item) => typeof item === 'string');
+}
+
+export function sameKeys(a: readonly string[], b: readonly string[]): boolean {
+  return [...a].sort().join() === [...b].sort().join();
 }

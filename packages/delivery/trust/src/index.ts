@@ -37,3 +37,6 @@ export {
   type VerifiedBundle,
 } from './sigstore/verify-bundle.ts';
 export type { AdditionalBundles, AdditionalEvidence, AdditionalRules, Witnesses } from './additional-bundles.ts';
+export { signable } from './signed-document.ts';
+export type { TierReleases } from './tiers/tier-releases.ts';
+export { storedManifest } from './tiers/stored-manifest.ts';

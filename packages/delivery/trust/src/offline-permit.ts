@@ -5,11 +5,12 @@
  * from a bundle that the operator names and is never stored, so it cannot make a registry's stale metadata acceptable.
  * The offline targets keys sign it, because it outlasts everything that the online keys may sign.
  */
-import { codes, HyperSyncError, isSha512Hex, LIMITS, parseJson, sha512Hex, type JsonObject } from '@hypersync/base';
+import { codes, HyperSyncError, isSha512Hex, LIMITS, sha512Hex, type JsonObject } from '@hypersync/base';
 import { TIERS, type TierId } from '@hypersync/manifest';
-import { Metadata, Signature, type Root, type Targets } from '@tufjs/models';
+import type { Metadata, Root, Targets } from '@tufjs/models';
 import type { Accepted } from './client-workflow.ts';
 import type { MetadataFetcher } from './metadata-fetcher.ts';
+import { parseSignedDocument, signable } from './signed-document.ts';
 import { withTrustError } from './trust-error.ts';
 import { checkFresh, checkSignatures, malformed, parseRole } from './tuf-documents.ts';
 
@@ -35,9 +36,9 @@ export interface OfflinePermit {
   readonly expires: string;
 }
 
-/** Wraps a permit's signed part for @tufjs/models, which signs and verifies anything that has a `toJSON` method. */
+/** Wraps a permit's signed part for @tufjs/models. */
 export function signablePermit(signed: OfflinePermit | JsonObject): Targets {
-  return { toJSON: () => signed } as unknown as Targets;
+  return signable(signed);
 }
 
 /**
@@ -46,7 +47,8 @@ export function signablePermit(signed: OfflinePermit | JsonObject): Targets {
  * @throws HS-1204, HS-1205, HS-1207 or HS-1210.
  */
 export function verifyPermit(root: Metadata<Root>, bytes: Uint8Array, now: number): OfflinePermit {
-  const document = withTrustError(codes.malformedMetadata, OFFLINE_PERMIT, () => parseEnvelope(bytes));
+  const limits = { maxBytes: LIMITS.tufTimestampBytes, maxDepth: 4, source: OFFLINE_PERMIT };
+  const document = withTrustError(codes.malformedMetadata, OFFLINE_PERMIT, () => parseSignedDocument(bytes, limits));
   checkSignatures(root, 'targets', document, OFFLINE_PERMIT);
   const permit: unknown = document.signed.toJSON();
   if (!isPermit(permit)) throw malformed(OFFLINE_PERMIT, 'is not an offline permit');
@@ -101,15 +103,6 @@ export function checkPermittedManifest(permit: OfflinePermit, tier: TierId, sha5
 function superseded(file: string, cause?: unknown): HyperSyncError {
   const message = `The metadata that this host has already accepted lists another ${file}.`;
   return new HyperSyncError(codes.metadataRollback, message, { cause, details: { file } });
-}
-
-function parseEnvelope(bytes: Uint8Array): Metadata<Targets> {
-  const limits = { maxBytes: LIMITS.tufTimestampBytes, maxDepth: 4, source: OFFLINE_PERMIT };
-  const { signed, signatures } = parseJson(bytes, limits) as JsonObject;
-  if (typeof signed !== 'object' || signed === null || !Array.isArray(signatures))
-    throw malformed(OFFLINE_PERMIT, 'is not a signed document');
-  const parsed = signatures.map((signature: Parameters<typeof Signature.fromJSON>[0]) => Signature.fromJSON(signature));
-  return new Metadata(signablePermit(signed as JsonObject), Object.fromEntries(parsed.map((one) => [one.keyID, one])));
 }
 
 function isPermit(value: unknown): value is OfflinePermit {

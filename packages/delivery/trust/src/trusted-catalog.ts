@@ -1,42 +1,29 @@
-import { codes, HyperSyncError, LIMITS, sha512Hex, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
 import {
   EVIDENCE_TARGET,
   parseRevocationList,
   parseSignerPolicy,
-  parseTierManifest,
-  tierName,
   TIERS,
   type RevocationList,
   type SignerPolicy,
   type TierId,
-  type TierManifest,
 } from '@hypersync/manifest';
-import type { Metadata, Root, Targets } from '@tufjs/models';
+import type { Metadata, Root } from '@tufjs/models';
 import type { AdditionalRules } from './additional-bundles.ts';
 import type { TrustAnchor } from './anchor.ts';
-import { loadTargets, runWorkflow, type Accepted, type TrustedState } from './client-workflow.ts';
+import { runWorkflow, type Accepted, type TrustedState } from './client-workflow.ts';
 import { refreshedRules, storedRules, type TopTargets, type WeakerEvidence } from './evidence/tier-rules.ts';
-import { readHighWaterMarks, writeHighWaterMarks, type HighWaterMarks } from './high-water-marks.ts';
+import { readHighWaterMarks, sameKeys, writeHighWaterMarks, type HighWaterMarks } from './high-water-marks.ts';
 import type { MetadataSource, MetadataStore } from './metadata-store.ts';
-import { checkPermittedManifest, permittedFetcher, verifyPermit, type OfflinePermit } from './offline-permit.ts';
+import { permittedFetcher, verifyPermit } from './offline-permit.ts';
+import { loadTarget, loadTierManifest, type TierDeps, type VerifiedTierManifest } from './tiers/tier-manifest.ts';
+import { loadReleases, type TierReleases } from './tiers/tier-releases.ts';
 import { withTrustError } from './trust-error.ts';
 import { replayRoots, rootsBefore } from './root-chain.ts';
-import { storedFetcher, remoteFetcher, type MetadataFetcher } from './metadata-fetcher.ts';
-import { checkSignatures, listingOf, malformed, parseRole, type RoleKind } from './tuf-documents.ts';
+import { storedFetcher, remoteFetcher } from './metadata-fetcher.ts';
+import { checkSignatures, parseRole, type RoleKind } from './tuf-documents.ts';
 
-declare const verifiedManifest: unique symbol;
-
-/** A tier manifest that has been verified from the trust anchor. */
-export interface VerifiedTierManifest {
-  readonly [verifiedManifest]: true;
-  readonly manifest: TierManifest;
-  readonly bytes: Uint8Array;
-  readonly sha512: string;
-  /** The delegated TUF role that signed the manifest. `roleVersion` and `rootVersion` are the versions in effect. */
-  readonly role: string;
-  readonly roleVersion: number;
-  readonly rootVersion: number;
-}
+export type { VerifiedTierManifest };
 
 /** A consistent, verified snapshot of the vendor's signed catalog. */
 export interface TrustedCatalog {
@@ -55,6 +42,12 @@ export interface TrustedCatalog {
    * @throws HS-1209 if the tier is not published, HS-1219 if the release is too old, or another HS-12xx code.
    */
   tierManifest(tier: TierId, options?: { readonly floor?: number }): Promise<VerifiedTierManifest>;
+  /**
+   * Fetches and verifies a tier's channels and releases. Returns null if the vendor publishes no index. Floors apply to
+   * the vendor's highest release, so that the current metadata can vouch for an older one.
+   * @throws HS-1209 if the tier is not published, HS-1219 if the metadata is too old, or another HS-12xx code.
+   */
+  releases?(tier: TierId, options?: { readonly floor?: number }): Promise<TierReleases | null>;
   /**
    * Fetches and verifies `evidence.json`, and returns what a tier demands beyond its manifest. Returns undefined if the
    * vendor has never published the file, or if a stored catalog does not include it.
@@ -118,7 +111,7 @@ export async function openTrustedCatalog(options: {
   };
   await writeHighWaterMarks(store, marks);
   return catalogOf({
-    anchor,
+    floor: anchor.floor,
     state,
     fetcher,
     reference,
@@ -146,7 +139,7 @@ export async function openStoredCatalog(options: {
   const state = await runWorkflow(chain, fetcher, async () => ({ timestamp: null, snapshot: null }), null);
   const signedTime = signedTimeOf(state);
   return catalogOf({
-    anchor,
+    floor: anchor.floor,
     state,
     fetcher,
     reference: null,
@@ -160,20 +153,13 @@ export async function openStoredCatalog(options: {
   });
 }
 
-interface CatalogDeps {
-  readonly anchor: TrustAnchor;
-  readonly state: TrustedState;
-  readonly fetcher: MetadataFetcher;
-  readonly reference: number | null;
-  readonly permit: OfflinePermit | null;
+interface CatalogDeps extends TierDeps {
   readonly signedTime: number;
-  readonly marks: () => HighWaterMarks | null;
   readonly additionalRules: (
     targets: TopTargets,
     tier: TierId,
     weaker: WeakerEvidence,
   ) => Promise<AdditionalRules | undefined>;
-  readonly recordRelease: (tier: TierId, release: number, keys: readonly string[]) => Promise<void>;
 }
 
 async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
@@ -203,6 +189,7 @@ async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
     latestSignedTime: signedTime,
     tiers: TIERS.filter((tier) => Object.hasOwn(roles, `tier-${tier}`)),
     tierManifest: (tier, options) => loadTierManifest(deps, tier, options?.floor ?? 0),
+    releases: (tier, options) => loadReleases(deps, tier, options?.floor ?? 0),
     additionalRules: (tier, options) => deps.additionalRules(top, tier, options?.weaker ?? 'refuse'),
     target: async (name, maxBytes) =>
       top.has(name) ? loadTarget(targets, name, name, maxBytes, { ...fetcher, keep: async () => {} }, new Map()) : null,
@@ -219,76 +206,6 @@ function expiriesOf({ state, permit }: CatalogDeps): readonly RoleExpiry[] {
     .map(([name, bytes]) => [name.replace(/\.json$/, ''), parseRole('targets', bytes, name)] as const);
   const roles = [...Object.entries({ root: chain.root, targets, snapshot, timestamp }), ...tiers];
   return roles.map(([role, { signed }]) => ({ role, expires: signed.expires }));
-}
-
-async function loadTierManifest(deps: CatalogDeps, tier: TierId, floor: number): Promise<VerifiedTierManifest> {
-  const { state, fetcher, reference } = deps;
-  const role = `tier-${tier}`;
-  const roles = state.targets.signed.delegations?.roles ?? {};
-  const delegation = Object.hasOwn(roles, role) ? roles[role] : undefined;
-  if (delegation === undefined) {
-    const published = TIERS.filter((known) => Object.hasOwn(roles, `tier-${known}`)).map(tierName);
-    throw new HyperSyncError(codes.tierNotPublished, `The vendor does not publish the tier ${tierName(tier)}.`, {
-      hint: `Published tiers: ${published.join(', ') || 'none'}.`,
-      details: { tier, published },
-    });
-  }
-  const document = await loadTargets(state.targets, state.snapshot, role, fetcher, reference, state.files);
-  const path = `${tier}/manifest.json`;
-  const foreignTargets = Object.keys(document.signed.targets).filter((listed) => listed !== path);
-  if (foreignTargets.length > 0)
-    throw malformed(`${role}.json`, `lists ${foreignTargets[0]}, but may list only ${path}`);
-  if (document.signed.delegations !== undefined) throw malformed(`${role}.json`, 'must not delegate to other roles');
-  const bytes = await loadTarget(document, path, `${tier}.manifest.json`, LIMITS.manifestBytes, fetcher, state.files);
-  const manifest = withTrustError(codes.malformedMetadata, path, () => parseTierManifest(bytes, path));
-  if (manifest.tier !== tier) throw malformed(path, `is the manifest of ${manifest.tier}`);
-  const sha512 = sha512Hex(bytes);
-  if (deps.permit !== null) checkPermittedManifest(deps.permit, tier, sha512);
-  const storedMarks = deps.marks()?.releases[tier];
-  const known = storedMarks !== undefined && sameKeys(storedMarks.keys, delegation.keyIDs) ? storedMarks.release : 0;
-  checkFloor(manifest, Math.max(deps.anchor.floor, floor, known));
-  if (manifest.release > known) await deps.recordRelease(tier, manifest.release, delegation.keyIDs);
-  return brandManifest({
-    manifest,
-    bytes,
-    sha512,
-    role,
-    roleVersion: document.signed.version,
-    rootVersion: state.chain.root.signed.version,
-  });
-}
-
-/** Rejects an old but validly signed release, even on a host that has no record of a newer one (attack T33). */
-function checkFloor(manifest: TierManifest, floor: number): void {
-  if (manifest.release >= floor) return;
-  throw new HyperSyncError(
-    codes.releaseTooOld,
-    `The manifest of ${tierName(manifest.tier)} is release ${manifest.release}, but release ${floor} or newer is required.`,
-    {
-      details: { tier: manifest.tier, release: manifest.release, floor },
-    },
-  );
-}
-
-/** Fetches a target by its consistent-snapshot name (TUF 5.7). */
-async function loadTarget(
-  role: Metadata<Targets>,
-  path: string,
-  localName: string,
-  maxBytes: number,
-  fetcher: MetadataFetcher,
-  files: Map<string, Uint8Array>,
-): Promise<Uint8Array> {
-  const target = Object.hasOwn(role.signed.targets, path) ? role.signed.targets[path] : undefined;
-  if (target === undefined)
-    throw new HyperSyncError(codes.metadataMismatch, `No signed role lists the target ${path}.`);
-  const listing = listingOf(target, path);
-  const cut = path.lastIndexOf('/') + 1;
-  const consistent = `targets/${path.slice(0, cut)}${listing.sha512}.${path.slice(cut)}`;
-  const bytes = await fetcher.listed({ localName, path: consistent, listing, maxBytes });
-  await fetcher.keep(localName, bytes);
-  files.set(localName, bytes);
-  return bytes;
 }
 
 /**
@@ -332,10 +249,6 @@ function onlineKeysOf(root: Metadata<Root>): readonly string[] {
   return [...new Set([...(timestamp?.keyIDs ?? []), ...(snapshot?.keyIDs ?? [])])].sort();
 }
 
-function sameKeys(a: readonly string[], b: readonly string[]): boolean {
-  return [...a].sort().join() === [...b].sort().join();
-}
-
 /**
  * Returns the timestamp's `issued` time, capped at its expiry so that a compromised key cannot push it further ahead.
  */
@@ -344,8 +257,4 @@ function signedTimeOf(state: TrustedState): number {
   const issued = unrecognizedFields['issued'];
   const time = typeof issued === 'string' ? Date.parse(issued) : Number.NaN;
   return Number.isSafeInteger(time) && time > 0 ? Math.min(time, Date.parse(expires)) : 0;
-}
-
-function brandManifest(value: Omit<VerifiedTierManifest, typeof verifiedManifest>): VerifiedTierManifest {
-  return Object.freeze(value) as VerifiedTierManifest;
 }

@@ -2,7 +2,14 @@ import type { ValidateFunction } from 'ajv';
 
 export declare const INSTALLATION_VALIDATORS: Readonly<
   Record<
-    'evidence-policy' | 'lock' | 'revocations' | 'signed-evidence' | 'signer-policy' | 'tier-manifest',
+    | 'evidence-policy'
+    | 'lock'
+    | 'release-index'
+    | 'release-page'
+    | 'revocations'
+    | 'signed-evidence'
+    | 'signer-policy'
+    | 'tier-manifest',
     ValidateFunction
   >
 >;

@@ -1,10 +1,11 @@
-import { codes, HyperSyncError } from '@hypersync/base';
-import type { YankLevel } from '@hypersync/manifest';
+import { codes, HyperSyncError, readUserText } from '@hypersync/base';
+import { MAX_NOTES_BYTES, type YankLevel } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.ts';
 import { expiryWarnings, summarizeExpiries } from '../expiry.ts';
 import { KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { formatPlan } from '../publication/publication-plan.ts';
+import type { PublishOptions } from '../publication/publish.ts';
 import type { AddCommand, CommandContext } from './command.ts';
 
 interface ChangeFlags {
@@ -69,7 +70,10 @@ function addInit(program: Command, add: AddCommand): void {
 }
 
 interface PublishFlags extends ChangeFlags {
-  readonly stage: 'stable' | 'candidate';
+  readonly stage?: 'stable' | 'candidate';
+  readonly channel?: string;
+  readonly name?: string;
+  readonly notes?: string;
   readonly renew?: boolean;
   readonly toNpm?: string;
   readonly tokenFile?: string;
@@ -79,10 +83,11 @@ function addPublish(program: Command, add: AddCommand): void {
   const command = add<PublishFlags>(
     program,
     'publish [packages...]',
-    'sign and publish the builds, and renew expiring metadata',
+    'sign and publish the builds as a release, and renew expiring metadata',
     [
       'hyper-publish publish --dry-run',
       'hyper-publish publish --passphrase-file ~/passphrase',
+      'hyper-publish publish --channel beta --name 2027.1 --notes NOTES.md --passphrase-file ~/passphrase',
       'hyper-publish publish raft@1.1.0 --stage candidate --passphrase-file ~/passphrase',
       'hyper-publish publish --renew --passphrase-file ~/passphrase',
       'hyper-publish publish --to-npm https://npm.corp.example --token-file ~/npm-token',
@@ -101,21 +106,46 @@ function addPublish(program: Command, add: AddCommand): void {
       const result =
         flags.renew === true
           ? await renew(workspace, passphrase, options)
-          : await publish(workspace, passphrase, { ...options, only, stage: flags.stage });
+          : await publish(workspace, passphrase, { ...options, only, ...releaseOptions(flags) });
       report(context, result, flags);
     },
   )
     .addOption(
-      new Option('--stage <stage>', 'a candidate is served, but tiers do not install it until it is promoted')
-        .choices(['stable', 'candidate'])
-        .default('stable'),
+      new Option('--stage <stage>', 'a candidate is served, but tiers do not install it until it is promoted').choices([
+        'stable',
+        'candidate',
+      ]),
+    )
+    .option('--channel <name>', 'channel that gets the release (default: stable, which takes no pre-release versions)')
+    .option('--name <name>', 'name of the release')
+    .option('--notes <file>', 'text file with the release notes, which hosts show in their plans')
+    .addOption(
+      new Option('--renew', 'only renew expiring metadata; intended for scheduled jobs').conflicts([
+        'toNpm',
+        ...RELEASE_FLAGS,
+      ]),
     )
     .addOption(
-      new Option('--renew', 'only renew expiring metadata; intended for scheduled jobs').conflicts(['toNpm', 'stage']),
+      new Option('--to-npm <url>', 'mirror the published releases to a standard npm registry').conflicts([
+        'channel',
+        'name',
+        'notes',
+      ]),
     )
-    .option('--to-npm <url>', 'mirror the published release to a standard npm registry')
     .option('--token-file <file>', 'file with the access token for that registry');
   withDryRun(command);
+}
+
+const RELEASE_FLAGS = ['stage', 'channel', 'name', 'notes'];
+
+function releaseOptions({ stage, channel, name, notes }: PublishFlags): PublishOptions {
+  return {
+    ...(stage !== undefined && { stage }),
+    ...(channel !== undefined && { channel }),
+    ...(name !== undefined && { name }),
+    // A file in UTF-16 or with CRLF is longer than its text, whose length is checked later.
+    ...(notes !== undefined && { notes: readUserText(notes, 4 * MAX_NOTES_BYTES) }),
+  };
 }
 
 function addPromote(program: Command, add: AddCommand): void {
@@ -147,7 +177,7 @@ function addYank(program: Command, add: AddCommand): void {
       'hyper-publish yank raft@1.1.0 --level quarantine --reason "loses writes" --use 1.0.0 --passphrase-file ~/passphrase',
     ],
     async (context, flags, [id = '']) => {
-      const { yank } = await import('../publication/publish.ts');
+      const { yank } = await import('../publication/yank.ts');
       const request = { package: id, level: flags.level, reason: flags.reason, replacement: flags.use ?? null };
       const options = changeOptions(context, flags);
       report(context, await yank(await context.workspace(), await context.passphrase(), request, options), flags);
@@ -166,11 +196,11 @@ function addYank(program: Command, add: AddCommand): void {
   withDryRun(command);
 }
 
-function withDryRun(command: Command): void {
+export function withDryRun(command: Command): void {
   command.option('--dry-run', 'show what each tier would contain, without writing anything');
 }
 
-function changeOptions(context: CommandContext, flags: ChangeFlags): ChangeOptions {
+export function changeOptions(context: CommandContext, flags: ChangeFlags): ChangeOptions {
   // The plan goes to stderr before anything is written, even with JSON output.
   return { dryRun: flags.dryRun ?? false, onPlan: (plan) => context.console.note(formatPlan(plan)) };
 }
@@ -193,7 +223,9 @@ export function report(
 
 function outcomeOf({ plan, written, files, expiries }: ChangeResult): string {
   if (written && plan.release.to === 0) return 'The keys are changed. Nothing is published yet.';
-  if (written) return `Release ${plan.release.to} is published (${files} files).`;
+  if (written && plan.release.to > plan.release.from)
+    return `Release ${plan.release.to} is published (${files} files).`;
+  if (written) return `The change is published (${files} files). It makes no new release.`;
   if (expiries.some(({ state }) => state !== 'valid')) return 'Nothing was written, but metadata is due for renewal.';
   return 'Nothing to do: everything is published and no metadata needs renewal.';
 }

@@ -4,6 +4,7 @@ import { addTreeCommands } from '../bucket/commands.ts';
 import { addSdkCommands } from '../sdk/commands.ts';
 import { addFleetCommands } from '../fleet/commands.ts';
 import { addTierCommands } from '../tiers/commands.ts';
+import { addReleaseCommands } from '../releases/commands.ts';
 import { addBuildCommands } from './build-commands.ts';
 import { addBundleCommand } from './bundle-command.ts';
 import { addCatalogCommands } from './catalog-commands.ts';
@@ -17,6 +18,7 @@ import { addStatusCommand } from './status-command.ts';
 export function addCommands(program: Command, add: AddCommand): void {
   addCatalogCommands(program, add);
   addBuildCommands(program, add);
+  addReleaseCommands(program, add);
   addSdkCommands(program, add);
   addFleetCommands(program, add);
   addTierCommands(program, add);

@@ -1,8 +1,7 @@
 import { codes, redact } from '@hypersync/base';
 import { METADATA_PACKAGE, readCredentialFile } from '@hypersync/registry-client';
 import { readState } from '../tree/catalog-state.ts';
-import { visibleVersions } from '../tree/npm-metadata.ts';
-import { publishToNpm } from '../publish-to-npm.ts';
+import { mirroredContent, publishToNpm } from '../publish-to-npm.ts';
 import { requirePublished } from '../publication/publish.ts';
 import { readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
@@ -20,7 +19,7 @@ export async function mirrorToNpm(
   const workspace = await context.workspace();
   const body = { kind: 'npm-publication', registry: withoutCredentials(address), dryRun };
   if (dryRun) {
-    const planned = mirroredPackages(workspace);
+    const planned = await mirroredPackages(workspace);
     const heading = `Dry run: nothing was sent. These would be published to ${body.registry} unless it has them:`;
     return context.console.result(
       { ...body, published: [], existing: [], planned },
@@ -32,13 +31,12 @@ export async function mirrorToNpm(
   context.console.result({ ...body, published, existing }, text);
 }
 
-function mirroredPackages({ paths, vendor }: Workspace): readonly string[] {
-  requirePublished(readHeads(paths.tree));
-  const state = readState(paths.tree, vendor);
-  const versions = Object.keys(state.packages)
-    .sort()
-    .flatMap((name) => visibleVersions(state, name).map((version) => `${name}@${version}`));
-  return [...versions, METADATA_PACKAGE];
+async function mirroredPackages(workspace: Workspace): Promise<readonly string[]> {
+  const { paths, vendor } = workspace;
+  const heads = readHeads(paths.tree);
+  requirePublished(heads);
+  const { artifacts } = await mirroredContent(workspace, readState(paths.tree, vendor), heads);
+  return [...artifacts.map(({ entry }) => `${entry.name}@${entry.version}`), METADATA_PACKAGE];
 }
 
 /** Removes everything before the last `@` of an address, because a password may contain any character. */

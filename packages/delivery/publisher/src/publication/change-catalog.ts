@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { bytesEqual, codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import type { Catalog } from '@hypersync/manifest';
+import { bytesEqual, codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
+import { loadCatalog, RELEASE_PATHS, TIERS, type Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { readBucketLocation } from '../bucket/location.ts';
 import type { Bucket } from '../bucket/working-copy.ts';
@@ -12,21 +12,29 @@ import { readBounded } from '../durable-files.ts';
 import { roleExpiries, type RoleExpiry } from '../expiry.ts';
 import { adoptKeys, keyListDigest, openKeyring, writeKeys, type KeyRole, type Keyring } from '../keyring.ts';
 import { npmMetadataFiles, packagePath } from '../tree/npm-metadata.ts';
-import { planPublication, type PublicationPlan } from './publication-plan.ts';
-import { isRenewed, makeRelease, nextRelease } from './release.ts';
+import { ownCheckout } from '../own-checkout.ts';
+import { withPublishedRelease } from '../releases/adopt.ts';
+import { digestOf, type Draft } from '../releases/draft.ts';
+import { stableRelease } from '../releases/history.ts';
+import { withReplacedSignatures } from '../releases/re-signed.ts';
+import { planPublication } from './compare-trees.ts';
+import type { PublicationPlan } from './publication-plan.ts';
+import { isRenewed, signMetadata } from './release.ts';
 import { verifyAsClient } from './self-check.ts';
 import type { Signer } from '../signer.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { commitFiles, isInterrupted, recoverTree, type TreeFile } from '../tree/tree-transaction.ts';
-import { readHeads, rootDocument, signDocument, type TufHeads } from '../tree/tuf-author.ts';
+import { listedManifests, readHeads, rootDocument, signDocument, type TufHeads } from '../tree/tuf-author.ts';
 import { catalogOf } from '../workspace-catalog.ts';
 import type { Workspace } from '../workspace.ts';
 
 /** A requested change to the catalog: the next state and the files that it needs. */
 export interface CatalogChange {
   readonly state: CatalogState;
-  /** New tarballs and bundles, by path. */
+  /** New tarballs, bundles, manifests and notes, by path. */
   readonly artifacts: readonly TreeFile[];
+  /** The catalog, if the change has read it. The plan then says what each tier lacks of it. */
+  readonly catalog?: Catalog;
   /** See `ReleaseRequest.resign`. */
   readonly resign?: ReadonlyMap<KeyRole, readonly Signer[]>;
   /** The version of a new root to sign with the new keys. It is written after all other files. */
@@ -42,7 +50,8 @@ export interface CatalogChange {
 /** The inputs of a change, all read under the tree lock. */
 export interface ChangeContext {
   readonly heads: TufHeads;
-  readonly catalog: Catalog;
+  /** The unchanged state, for the functions that add releases and channels. */
+  readonly draft: Draft;
   readonly keyring: Keyring;
   readonly now: number;
   /** If true, nothing will be written, so nothing needs to be signed. */
@@ -61,7 +70,7 @@ export interface ChangeOptions {
    * @default 60000
    */
   readonly waitMs?: number;
-  /** The tier and mechanism catalog. Defaults to the workspace's catalog. */
+  /** The tiers and mechanisms for `publish` to apply. Defaults to the workspace's catalog. */
   readonly catalog?: Catalog;
   /** Called with the plan before anything is written. */
   readonly onPlan?: (plan: PublicationPlan) => void;
@@ -105,18 +114,51 @@ export async function changeCatalog(
     if (dryRun && isInterrupted(tree)) {
       workspace.onProgress({ step: 'note', detail: 'an interrupted publication will be completed first' });
     }
-    const before = readState(tree, workspace.vendor);
-    if (!dryRun) adoptKeys(workspace, before.keys);
+    const stored = readState(tree, workspace.vendor);
+    if (!dryRun) adoptKeys(workspace, stored.keys);
     const keyring = openKeyring(workspace, passphrase);
     const now = workspace.clock.now();
-    const context = { heads: readHeads(tree), catalog: options.catalog ?? catalogOf(workspace), keyring, now, dryRun };
-    const changed = await withEvidence(workspace, passphrase, await change(before, context), context);
-    const wanted = withRootRenewal(workspace, changed, context);
-    const result = await writeChange(workspace, wanted, before, context, { ...options, bucket });
+    const heads = readHeads(tree);
+    const catalog = (): Catalog => options.catalog ?? usableCatalog(workspace);
+    const draft = withPublishedRelease({ tree, now, state: stored, artifacts: [] }, listedManifests(heads), catalog);
+    const context = { heads, draft, keyring, now, dryRun };
+    const changed = await withEvidence(workspace, passphrase, await change(draft.state, context), context);
+    const { state, artifacts } =
+      changed.signed === undefined ? withReplacedSignatures({ ...draft, ...changed }, draft.state) : changed;
+    const complete = { ...changed, state, artifacts };
+    const plan = planPublication(draft, outlookOf(draft, complete, catalog), changed.catalog ?? catalog);
+    options.onPlan?.(plan);
+    // A renewal does not start the history of an older tree, because it signs no index.
+    const isRenewal = changed.renewal === true && state === draft.state;
+    const wanted = withRootRenewal(workspace, isRenewal ? { ...complete, state: stored } : complete, context);
+    const files = dryRun ? 0 : await writeChange(workspace, wanted, context, { ...options, bucket });
+    const result = { plan, written: files > 0, files };
     return { ...result, recovered, expiries: roleExpiries(readHeads(tree), now) };
   } finally {
     unlock();
   }
+}
+
+/** Returns the workspace's catalog, or ours if it is invalid. An unfinished edit must not block a recall. */
+function usableCatalog(workspace: Workspace): Catalog {
+  try {
+    return catalogOf(workspace);
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    return loadCatalog(join(ownCheckout(), 'manifests'));
+  }
+}
+
+/** Returns the tree as it will be. A ceremony that release 0.2.0 started has manifests, but no record of them. */
+function outlookOf(before: Draft, { state, artifacts, signed }: CatalogChange, catalog: () => Catalog): Draft {
+  const after = { ...before, state, artifacts: signed ?? artifacts };
+  if (signed === undefined || state.releases !== undefined) return after;
+  const manifests = { ...stableRelease(before.state)?.manifests };
+  for (const { path, bytes } of signed) {
+    const tier = TIERS.find((slug) => path === `tuf/${RELEASE_PATHS.manifest(slug, sha512Hex(bytes))}`);
+    if (tier !== undefined) manifests[tier] = digestOf(bytes);
+  }
+  return withPublishedRelease(after, manifests, catalog);
 }
 
 async function bucketOf(workspace: Workspace, { onStep }: ChangeOptions): Promise<Bucket | null> {
@@ -124,34 +166,29 @@ async function bucketOf(workspace: Workspace, { onStep }: ChangeOptions): Promis
   return location && (await import('../bucket/working-copy.ts')).openBucket(workspace, location, onStep);
 }
 
+/** Signs, verifies and writes a change. Returns the number of files written. */
 async function writeChange(
   workspace: Workspace,
   wanted: CatalogChange,
-  before: CatalogState,
-  { heads, catalog, keyring, now, dryRun }: ChangeContext,
+  { heads, keyring, now }: ChangeContext,
   { bucket, ...options }: ChangeOptions & { readonly bucket: Bucket | null },
-): Promise<Omit<ChangeResult, 'recovered' | 'expiries'>> {
+): Promise<number> {
   const { tree } = workspace.paths;
   const ring = wanted.keyring ?? keyring;
   const resign = wanted.resign ?? new Map<KeyRole, readonly Signer[]>();
   const state = { ...wanted.state, keys: keyListDigest(ring.records) };
   const renewal = wanted.renewal ?? false;
-  const request = { workspace, catalog, keyring: ring, heads, state, now, resign, renewal };
-  const release = nextRelease(request);
-  const plan = planPublication(before, { ...state, release }, catalog, new Set(heads.tiers.keys()));
-  options.onPlan?.(plan);
-  if (dryRun) return { plan, written: false, files: 0 };
+  const request = { workspace, keyring: ring, heads, state, artifacts: wanted.artifacts, now, resign, renewal };
   const { rootVersion } = wanted;
   const last = rootVersion === undefined ? [] : [await signedRoot(rootVersion, ring, resign.get('root') ?? [], now)];
   // A rotation before the first publication changes only the keys and the root.
   const isKeysOnly = heads.timestamp === null && wanted.keyring !== undefined && wanted.artifacts.length === 0;
-  const made = isKeysOnly || wanted.signed !== undefined ? { state, files: [] } : await makeRelease(request);
-  const all =
-    wanted.signed ?? filesToWrite(workspace, ring, catalog, { ...wanted, renewal: renewal || isKeysOnly }, made, last);
+  const made = { state, files: isKeysOnly || wanted.signed !== undefined ? [] : await signMetadata(request) };
+  const all = wanted.signed ?? filesToWrite(workspace, ring, { ...wanted, renewal: renewal || isKeysOnly }, made, last);
   const files = all.filter((file) => bucket?.has(file.path) === false || !hasContent(tree, file));
   const deferral = deferralOf(workspace);
   deferral?.stage(files, ring.records);
-  if (files.length === 0 || deferral !== undefined) return { plan, written: false, files: 0 };
+  if (files.length === 0 || deferral !== undefined) return 0;
   if (!isKeysOnly) {
     workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
     await verifyAsClient(tree, workspace, files, { records: ring.records, now });
@@ -161,7 +198,7 @@ async function writeChange(
   if (bucket === null) commitFiles(tree, files, options.onStep);
   else await bucket.commit(files);
   adoptKeys(workspace, made.state.keys);
-  return { plan, written: true, files: files.length };
+  return files.length;
 }
 
 /** Adds a new root version to the change if the current root is due for renewal. */
@@ -188,7 +225,6 @@ async function signedRoot(
 function filesToWrite(
   workspace: Workspace,
   keyring: Keyring,
-  catalog: Catalog,
   { artifacts, renewal = false }: CatalogChange,
   made: { readonly state: CatalogState; readonly files: readonly TreeFile[] },
   last: readonly TreeFile[],
@@ -201,11 +237,13 @@ function filesToWrite(
     if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${join(tree, path)} is missing.`);
     return bytes;
   };
-  const npmFiles = renewal ? [] : npmMetadataFiles(made.state, catalog, workspace, keyring.records, tarballOf);
+  const npmFiles = renewal ? [] : npmMetadataFiles(made.state, workspace, keyring.records, tarballOf);
   const state = { path: STATE_PATH, bytes: stateBytes(made.state) };
   const metadata = made.files.filter((file) => file.path !== 'tuf/metadata/timestamp.json');
   const timestamp = made.files.filter((file) => file.path === 'tuf/metadata/timestamp.json');
-  return [...artifacts, ...npmFiles, ...metadata, state, ...timestamp, ...last];
+  // Releases can share a file, such as their notes.
+  const distinct = [...fresh].map(([path, bytes]) => ({ path, bytes }));
+  return [...distinct, ...npmFiles, ...metadata, state, ...timestamp, ...last];
 }
 
 function hasContent(tree: string, file: TreeFile): boolean {

@@ -1,8 +1,6 @@
-import type { TierId } from '@hypersync/manifest';
-import type { CatalogState } from '../tree/catalog-state.ts';
-import { yankLevel } from '../tree/catalog-state.ts';
-import { tierContents, type TierContent } from '../tree/tier-manifests.ts';
-import type { Catalog } from '@hypersync/manifest';
+/** @file The plan of a change, and its text for people. */
+import { STABLE, type TierId } from '@hypersync/manifest';
+import type { ChannelStatus } from '../releases/history.ts';
 
 /** A package's version in one tier, before and after a publication. */
 export interface TierChange {
@@ -21,85 +19,76 @@ export interface TierOutlook {
   readonly status: 'new' | 'changed' | 'unchanged' | 'unclaimed';
   readonly missing: readonly string[];
   readonly packages: readonly TierChange[];
+  /** The removed packages and the changed limits and settings, one line each. */
+  readonly details?: readonly string[];
 }
 
-/** What each tier will contain after a change. It is reported before anything is written. */
+/** A channel before and after a change. Null means that it does not exist. */
+export interface ChannelOutlook {
+  readonly channel: string;
+  readonly from: ChannelStatus | null;
+  readonly to: ChannelStatus | null;
+  /** The tiers that change for the hosts that the channel's release or its rollout reaches. */
+  readonly moves: readonly { readonly from: number; readonly to: number; readonly tiers: readonly TierOutlook[] }[];
+}
+
+/** What a change does. It is reported before anything is written. */
 export interface PublicationPlan {
+  /** The highest release number. */
   readonly release: { readonly from: number; readonly to: number };
   /** The newly published versions, as `name@version`. */
   readonly added: readonly string[];
+  /** What each tier will contain for all of `stable`. */
   readonly tiers: readonly TierOutlook[];
+  /** The channels that change. */
+  readonly channels?: readonly ChannelOutlook[];
+  /** All other changes, such as yanks and revoked licenses, one line each. */
+  readonly details?: readonly string[];
 }
 
-export function planPublication(
-  before: CatalogState,
-  after: CatalogState,
-  catalog: Catalog,
-  published: ReadonlySet<string>,
-): PublicationPlan {
-  const earlier = new Map(tierContents(before, catalog).map((content) => [content.tier.id, content]));
-  const tiers = tierContents(after, catalog).map((content) =>
-    outlook(content, earlier.get(content.tier.id), after, published),
-  );
-  const added = namesOf(after).filter((id) => !namesOf(before).includes(id));
-  return { release: { from: before.release, to: after.release }, added, tiers };
-}
-
-function outlook(
-  content: TierContent,
-  earlier: TierContent | undefined,
-  after: CatalogState,
-  published: ReadonlySet<string>,
-): TierOutlook {
-  const { id, title } = content.tier;
-  const was = published.has(id);
-  if (content.missing.length > 0 && !was)
-    return { tier: id, title, status: 'unclaimed', missing: content.missing, packages: [] };
-  const old = was && earlier !== undefined ? versionsOf(earlier) : new Map<string, string>();
-  const packages = [...versionsOf(content)].map(([name, to]) => {
-    const withdrawn = yankLevel(after, name, to) > 0;
-    return { package: name, from: old.get(name) ?? null, to, withdrawn };
-  });
-  const changed = packages.some((change) => change.from !== change.to) || packages.length !== old.size;
-  return {
-    tier: id,
-    title,
-    status: !was ? 'new' : changed ? 'changed' : 'unchanged',
-    missing: content.missing,
-    packages,
-  };
-}
-
-function versionsOf(content: TierContent): Map<string, string> {
-  const artifacts = [...(content.runtime === null ? [] : [content.runtime]), ...content.plugins.values()];
-  return new Map(artifacts.map(({ entry }) => [entry.name, entry.version]));
-}
-
-function namesOf(state: CatalogState): readonly string[] {
-  return Object.entries(state.packages)
-    .flatMap(([name, versions]) => Object.keys(versions).map((version) => `${name}@${version}`))
-    .sort();
-}
-
-/** Formats a plan as a human-readable table. The packages of new tiers are listed once, because tiers share them. */
+/** Formats a plan as a table. The packages of new tiers are listed once, because tiers share them. */
 export function formatPlan(plan: PublicationPlan): string {
-  const lines = [`Release ${plan.release.from} -> ${plan.release.to}`];
-  const width = Math.max(...plan.tiers.flatMap((tier) => tier.packages.map((change) => change.package.length)));
-  for (const tier of plan.tiers) {
-    if (tier.status === 'unclaimed') {
-      lines.push(`  ${tier.title.padEnd(12)} not published: lacks ${tier.missing.join(', ')}`);
+  const { release, tiers, channels = [], details = [] } = plan;
+  const lines = [`Release ${release.from} -> ${release.to}`, ...tiers.flatMap(tierLines), ...summarizeNewTiers(plan)];
+  return [...lines, ...channels.flatMap(channelLines), ...details].join('\n');
+}
+
+/** Describes what the hosts of a channel get. */
+export function describeChannel({ release, rollout }: ChannelStatus): string {
+  if (rollout === null) return `release ${release}`;
+  const { percent, customers, paused, reason } = rollout;
+  const names = customers.length > 5 ? `${customers.length} named customers` : customers.join(', ');
+  const reach = [...(percent > 0 || names === '' ? [`${percent} %`] : []), ...(names === '' ? [] : [names])].join(
+    ' and ',
+  );
+  const pause = reason === null ? ', paused' : `, paused: ${reason}`;
+  return `release ${release}, and release ${rollout.release} for ${reach}${paused ? pause : ''}`;
+}
+
+function tierLines(tier: TierOutlook): readonly string[] {
+  if (tier.status === 'unclaimed')
+    return [`  ${tier.title.padEnd(12)} not published: lacks ${tier.missing.join(', ')}`];
+  const listed = tier.packages.filter(({ withdrawn, from, to }) => withdrawn || (tier.status !== 'new' && from !== to));
+  const width = Math.max(...listed.map((change) => change.package.length));
+  const changes = listed.map((change) => {
+    const move = change.from === null ? `+ ${change.to}` : `${change.from} -> ${change.to}`;
+    const end = change.withdrawn ? '  (yanked, and no other version is available)' : '';
+    return `${change.package.padEnd(width)} ${move}${end}`;
+  });
+  const heading = `  ${tier.title.padEnd(12)} ${tier.status}, ${tier.packages.length} packages`;
+  return [heading, ...[...changes, ...(tier.details ?? [])].map((line) => `      ${line}`)];
+}
+
+function channelLines({ channel, from, to, moves }: ChannelOutlook): readonly string[] {
+  if (to === null) return [`The channel ${channel} is removed.`];
+  const lines = [`Channel ${channel}: ${describeChannel(to)}${from === null ? '' : ` (was ${describeChannel(from)})`}`];
+  for (const move of moves) {
+    // The table above already shows what changes for all of stable.
+    if (move.tiers.length === 0 || (channel === STABLE && move.from === from?.release && move.to === to.release))
       continue;
-    }
-    lines.push(`  ${tier.title.padEnd(12)} ${tier.status}, ${tier.packages.length} packages`);
-    for (const change of tier.packages) {
-      const isListed = change.withdrawn || (tier.status !== 'new' && change.from !== change.to);
-      if (!isListed) continue;
-      const move = change.from === null ? `+ ${change.to}` : `${change.from} -> ${change.to}`;
-      const end = change.withdrawn ? '  (yanked, and no other version is available)' : '';
-      lines.push(`      ${change.package.padEnd(width)} ${move}${end}`);
-    }
+    lines.push(`From release ${move.from} to release ${move.to} in ${channel}`, ...move.tiers.flatMap(tierLines));
   }
-  return [...lines, ...summarizeNewTiers(plan)].join('\n');
+  return lines;
 }
 
 /** Names the packages of all new tiers, with one line for each version. */

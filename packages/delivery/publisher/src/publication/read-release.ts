@@ -1,6 +1,14 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { demandedBundles, yankOf, type ArtifactEntry, type TierId } from '@hypersync/manifest';
+import {
+  demandedBundles,
+  releaseLabel,
+  STABLE,
+  tierName,
+  yankOf,
+  type ArtifactEntry,
+  type TierId,
+} from '@hypersync/manifest';
 import {
   memoryMetadataStore,
   openTrustedCatalog,
@@ -22,6 +30,12 @@ import type { Workspace } from '../workspace.ts';
 
 const RENEW_FIRST = 'Run hyper-publish publish --renew, then make the bundle again.';
 
+/** Selects a release by its name or number, or the release of a whole channel. The default is `stable`. */
+export interface WantedRelease {
+  readonly release?: string | undefined;
+  readonly channel?: string | undefined;
+}
+
 /** One tier of a release, with everything that a host needs to install it. */
 export interface VerifiedRelease extends Pick<OfflineContents, 'metadata' | 'artifacts'> {
   readonly catalog: TrustedCatalog;
@@ -29,7 +43,11 @@ export interface VerifiedRelease extends Pick<OfflineContents, 'metadata' | 'art
 }
 
 /** Reads a tier from the tree and verifies it as a new host would, recording the metadata that such a host needs. */
-export async function readRelease(workspace: Workspace, tier: TierId): Promise<VerifiedRelease> {
+export async function readRelease(
+  workspace: Workspace,
+  tier: TierId,
+  wanted: WantedRelease = {},
+): Promise<VerifiedRelease> {
   const { tree } = workspace.paths;
   const unlock = await lockTree(tree);
   try {
@@ -49,7 +67,7 @@ export async function readRelease(workspace: Workspace, tier: TierId): Promise<V
     await fetch('metadata/1.root.json', LIMITS.tufRootBytes);
     const { clock } = workspace;
     const catalog = await openTrustedCatalog({ anchor, source: { fetch }, store: memoryMetadataStore(), clock });
-    const manifest = await catalog.tierManifest(tier);
+    const manifest = await wantedManifest(catalog, tier, wanted);
     const additional = await catalog.additionalRules?.(tier);
     return { catalog, manifest, metadata, artifacts: readArtifacts(workspace, catalog, manifest, additional) };
   } catch (cause) {
@@ -58,6 +76,32 @@ export async function readRelease(workspace: Workspace, tier: TierId): Promise<V
   } finally {
     unlock();
   }
+}
+
+async function wantedManifest(
+  catalog: TrustedCatalog,
+  tier: TierId,
+  { release, channel }: WantedRelease,
+): Promise<VerifiedTierManifest> {
+  const releases = await catalog.releases?.(tier);
+  if (releases == null && release === undefined && (channel ?? STABLE) === STABLE) return catalog.tierManifest(tier);
+  const channels = new Map(Object.entries(releases?.index.channels ?? {}));
+  const entry = await releases?.find(release ?? channels.get(channel ?? STABLE)?.release ?? 0);
+  if (releases == null || entry == null) {
+    const what = release === undefined ? 'channel' : 'release';
+    throw new HyperSyncError(
+      codes.releaseNotFound,
+      `${tierName(tier)} has no ${what} ${JSON.stringify((release ?? channel)?.slice(0, 80))}.`,
+    );
+  }
+  if (entry.state !== 'available' && entry.number !== channels.get(STABLE)?.release) {
+    const why = entry.state === 'retired' ? 'is retired' : 'has a runtime that runs only as the release of stable';
+    throw new HyperSyncError(codes.releaseRefused, `Release ${releaseLabel(entry)} ${why}.`);
+  }
+  // The bundle needs the notes, and every page, so that a host can look the release up by its name.
+  await releases.all();
+  await releases.notes(entry);
+  return releases.manifest(entry);
 }
 
 /** Reads and verifies a tier's packages. Quarantined plugins are left out, as they are by the registry. */

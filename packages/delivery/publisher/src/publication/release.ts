@@ -1,32 +1,30 @@
-import { join } from 'node:path';
+import { canonicalJsonBytes, sha512Hex, toUtf8, type JsonObject, type JsonValue } from '@hypersync/base';
 import {
-  canonicalJson,
-  canonicalJsonBytes,
-  codes,
-  fromUtf8,
-  HyperSyncError,
-  LIMITS,
-  sha512Hex,
-  toUtf8,
-  type JsonObject,
-  type JsonValue,
-} from '@hypersync/base';
-import { EVIDENCE_TARGET, SIGSTORE_ROOT_TARGET, type Catalog, type SignerPolicy } from '@hypersync/manifest';
-import type { MetaFile, Targets } from '@tufjs/models';
+  EVIDENCE_TARGET,
+  SIGSTORE_ROOT_TARGET,
+  type FileDigest,
+  type SignerPolicy,
+  type TierId,
+} from '@hypersync/manifest';
+import type { MetaFile } from '@tufjs/models';
 import type { CatalogState } from '../tree/catalog-state.ts';
-import { readBounded } from '../durable-files.ts';
 import type { KeyRecord, KeyRole, Keyring } from '../keyring.ts';
 import type { Signer } from '../signer.ts';
-import { tierContents, tierManifest } from '../tree/tier-manifests.ts';
+import { manifestBytes, tiersOf } from '../releases/draft.ts';
+import { stableRelease } from '../releases/history.ts';
+import { indexFiles } from '../releases/index-files.ts';
 import {
   delegationsTo,
+  indexDigestsIn,
   isFutureDated,
+  listedManifests,
   metaOf,
   needsRenewal,
   signDocument,
   snapshotDocument,
   targetsDocument,
   timestampDocument,
+  type IndexDigests,
   type TufHeads,
 } from '../tree/tuf-author.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
@@ -34,11 +32,11 @@ import type { VendorFacts, Workspace } from '../workspace.ts';
 
 export interface ReleaseRequest {
   readonly workspace: Workspace;
-  readonly catalog: Catalog;
   readonly keyring: Keyring;
   readonly heads: TufHeads;
-  /** The new state, with the old release number. `makeRelease` increments it if needed. */
   readonly state: CatalogState;
+  /** The files that the state needs and the tree does not have yet. */
+  readonly artifacts: readonly TreeFile[];
   readonly now: number;
   /** Roles to re-sign even if unchanged, with any outgoing keys that must sign in addition to the active ones. */
   readonly resign: ReadonlyMap<KeyRole, readonly Signer[]>;
@@ -46,77 +44,44 @@ export interface ReleaseRequest {
   readonly renewal: boolean;
 }
 
-export interface Release {
-  readonly state: CatalogState;
-  /** The new TUF targets and metadata, with the timestamp last. Empty if nothing changed. */
-  readonly files: readonly TreeFile[];
-}
-
 /**
- * Derives signed TUF metadata from the state. A role gets a new version only if it changed, is expiring or is in
- * `resign`.
+ * Derives signed TUF metadata and the release indexes from the state. A role gets a new version only if it changed, is
+ * expiring or is in `resign`.
+ * @returns The new files, with the timestamp last. It is empty if nothing changed.
  */
-export async function makeRelease(request: ReleaseRequest): Promise<Release> {
-  const manifests = nextManifests(request);
-  const state = { ...request.state, release: manifests.release };
+export async function signMetadata(request: ReleaseRequest): Promise<readonly TreeFile[]> {
+  const { workspace, heads, state, artifacts, renewal } = request;
+  const manifests = (renewal ? null : stableRelease(state))?.manifests ?? listedManifests(heads);
+  const tiers = tiersOf({ manifests });
   const files: TreeFile[] = [];
-  const meta: Record<string, MetaFile> = { ...request.heads.snapshot?.meta };
-  for (const [slug, bytes] of manifests.byTier) await addTier(request, slug, bytes, files, meta);
-  await addTargets(request, state, [...manifests.byTier.keys()], files, meta);
-  await addOnline(request, files, meta);
-  return { state, files };
-}
-
-/** Returns the release number that `makeRelease` would produce. It needs no keys. */
-export function nextRelease(request: ReleaseRequest): number {
-  return nextManifests(request).release;
-}
-
-interface Manifests {
-  readonly release: number;
-  /** Manifest bytes by tier slug. They are the published bytes if nothing changed. */
-  readonly byTier: ReadonlyMap<string, Uint8Array>;
-}
-
-/** Computes the tier manifests. Tiers share one release number, so a change to any tier reissues all of them. */
-function nextManifests(request: ReleaseRequest): Manifests {
-  const { heads, state, catalog, now, workspace, renewal } = request;
-  const contents = tierContents(state, catalog).filter(
-    ({ tier, missing }) => missing.length === 0 || heads.tiers.has(tier.id),
-  );
-  const old = new Map<string, Uint8Array>();
-  let changed = false;
-  for (const content of contents) {
-    const next = tierManifest(content, catalog, state.release, now);
-    const bytes = publishedManifest(workspace.paths.tree, content.tier.id, heads.tiers.get(content.tier.id));
-    if (next === null)
-      throw new HyperSyncError(
-        codes.treeInconsistent,
-        `The published tier ${content.tier.id} no longer has a runtime.`,
-      );
-    if (bytes !== null) old.set(content.tier.id, bytes);
-    if (bytes === null || comparableForm(JSON.parse(fromUtf8(bytes))) !== comparableForm(next)) changed = true;
+  const meta: Record<string, MetaFile> = { ...heads.snapshot?.meta };
+  for (const tier of tiers) {
+    const bytes = manifestBytes({ tree: workspace.paths.tree, artifacts }, tier, manifests[tier]?.sha512 ?? '');
+    await addTier(request, tier, bytes, files, meta);
   }
-  if (!changed || renewal) return { release: state.release, byTier: old };
-  const release = state.release + 1;
-  const made = contents.map(
-    (content) => [content.tier.id, toUtf8(JSON.stringify(tierManifest(content, catalog, release, now)))] as const,
-  );
-  return { release, byTier: new Map(made) };
+  const indexes = renewal ? indexDigestsIn(heads.snapshot) : await addIndexes(request, tiers, files);
+  await addTargets(request, state, tiers, files, meta);
+  await addOnline(request, files, meta, indexes);
+  return files;
 }
 
-/** Returns a canonical form of a manifest for comparison, ignoring its release number and issue time. */
-function comparableForm(manifest: object): string {
-  return canonicalJson({ ...manifest, release: 0, issued: '' });
-}
-
-function publishedManifest(tree: string, slug: string, role: Targets | undefined): Uint8Array | null {
-  const listed = role?.targets[`${slug}/manifest.json`];
-  if (listed === undefined) return null;
-  const path = join(tree, 'tuf', 'targets', slug, `${listed.hashes['sha512']}.manifest.json`);
-  const bytes = readBounded(path, LIMITS.manifestBytes);
-  if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${path} is missing.`);
-  return bytes;
+async function addIndexes(request: ReleaseRequest, tiers: readonly TierId[], files: TreeFile[]): Promise<IndexDigests> {
+  const { workspace, heads, state, keyring, resign } = request;
+  const digests: Partial<Record<TierId, FileDigest>> = {};
+  for (const tier of tiers) {
+    const role = `tier-${tier}` as KeyRole;
+    const made = await indexFiles({
+      tree: workspace.paths.tree,
+      state,
+      tier,
+      version: (heads.snapshot?.version ?? 0) + 1,
+      published: resign.has(role) ? undefined : indexDigestsIn(heads.snapshot)[tier],
+      signers: () => [...keyring.signersOf(role), ...(resign.get(role) ?? [])],
+    });
+    digests[tier] = made.digest;
+    files.push(...made.files);
+  }
+  return digests;
 }
 
 async function addTier(
@@ -135,7 +100,6 @@ async function addTier(
   const version = (old?.version ?? 0) + 1;
   const document = targetsDocument(version, new Map([[`${slug}/manifest.json`, bytes]]), 'tier', now);
   const signed = await signDocument(document, [...keyring.signersOf(role), ...(resign.get(role) ?? [])]);
-  files.push({ path: `tuf/targets/${slug}/${sha512Hex(bytes)}.manifest.json`, bytes });
   files.push({ path: `tuf/metadata/${version}.${role}.json`, bytes: signed });
   meta[`${role}.json`] = metaOf(version, signed);
 }
@@ -166,7 +130,12 @@ async function addTargets(
   meta['targets.json'] = metaOf(version, signed);
 }
 
-async function addOnline(request: ReleaseRequest, files: TreeFile[], meta: Record<string, MetaFile>): Promise<void> {
+async function addOnline(
+  request: ReleaseRequest,
+  files: TreeFile[],
+  meta: Record<string, MetaFile>,
+  indexes: IndexDigests,
+): Promise<void> {
   const { workspace, heads, keyring, now, resign } = request;
   const oldSnapshot = heads.snapshot;
   let snapshotMeta = heads.timestamp?.snapshotMeta;
@@ -174,7 +143,7 @@ async function addOnline(request: ReleaseRequest, files: TreeFile[], meta: Recor
   if (files.length > 0 || renewSnapshot) {
     const version = (oldSnapshot?.version ?? 0) + 1;
     const signers = [...keyring.signersOf('snapshot'), ...(resign.get('snapshot') ?? [])];
-    const bytes = await signDocument(snapshotDocument(version, meta, now), signers);
+    const bytes = await signDocument(snapshotDocument(version, meta, now, indexes), signers);
     files.push({ path: `tuf/metadata/${version}.snapshot.json`, bytes });
     snapshotMeta = metaOf(version, bytes);
   }

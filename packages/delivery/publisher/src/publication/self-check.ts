@@ -1,12 +1,13 @@
 import { join } from 'node:path';
 import { codes, fixedClock, fromUtf8, HyperSyncError } from '@hypersync/base';
-import { yankOf } from '@hypersync/manifest';
+import { yankOf, type TierManifest } from '@hypersync/manifest';
 import {
   memoryMetadataStore,
   openTrustedCatalog,
   verifyArtifact,
   type MetadataSource,
   type TrustAnchor,
+  type TrustedCatalog,
 } from '@hypersync/trust';
 import { additionalBundlesOf, bundlesIn } from '../additional-evidence/bundle-files.ts';
 import { readBounded } from '../durable-files.ts';
@@ -51,8 +52,9 @@ export async function verifyAsClient(
   try {
     const catalog = await openTrustedCatalog({ ...options, source: sourceOf(tree, overlay) });
     const { policy, revocations } = catalog;
-    for (const tier of catalog.tiers) {
-      const { manifest } = await catalog.tierManifest(tier);
+    const verified = new Set<string>();
+    for await (const manifest of currentManifests(catalog)) {
+      const { tier } = manifest;
       const rules = {
         policy,
         evidence: manifest.evidence,
@@ -63,6 +65,9 @@ export async function verifyAsClient(
         // A manifest lists a quarantined version if there is no other. Installers leave it out, and its key may be
         // revoked.
         if (yankOf(revocations, entry.name, entry.version)?.level === 'quarantine') continue;
+        const key = JSON.stringify([tier, entry, manifest.evidence]);
+        if (verified.has(key)) continue;
+        verified.add(key);
         const [tarball, bundle] = (['tgz', 'sigstore.json'] as const).map((extension) => {
           const path = packagePath(entry.name, entry.version, extension);
           return overlay.get(path) ?? readBounded(join(tree, path), 64 * 1024 * 1024) ?? new Uint8Array();
@@ -79,6 +84,18 @@ export async function verifyAsClient(
         cause,
       },
     );
+  }
+}
+
+/** Yields the manifest that each tier's role lists, and those of the releases that its channels point to. */
+async function* currentManifests(catalog: TrustedCatalog): AsyncGenerator<TierManifest> {
+  for (const tier of catalog.tiers) {
+    const { manifest } = await catalog.tierManifest(tier);
+    yield manifest;
+    const releases = await catalog.releases?.(tier);
+    if (releases == null) continue;
+    for (const entry of releases.index.current)
+      if (entry.number !== manifest.release) yield (await releases.manifest(entry)).manifest;
   }
 }
 

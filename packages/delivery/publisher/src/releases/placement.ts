@@ -7,6 +7,7 @@ import {
   type PluginEntry,
   type ResourceProfile,
   type TierId,
+  type TierManifest,
 } from '@hypersync/manifest';
 
 type Settings = PluginEntry['config'];
@@ -35,4 +36,23 @@ export function placementIn(catalog: Catalog, id: string): Placement | null {
     defaults,
     overrides: Object.fromEntries(overrides),
   };
+}
+
+/** Returns the settings that a plugin has in a tier. */
+export function settingsIn({ defaults, overrides }: Placement, tier: TierId): Settings {
+  return overrides[tier] ?? defaults;
+}
+
+/** Recovers the placement of each plugin in the manifests of one release, lowest tier first, by package name. */
+export function placementsIn(manifests: readonly TierManifest[]): ReadonlyMap<string, Placement> {
+  const placements = new Map<string, Placement>();
+  for (const { tier, plugins } of manifests) {
+    for (const { name, mechanism, profile, config } of plugins) {
+      const known = placements.get(name);
+      if (known === undefined) placements.set(name, { mechanism, profile, defaults: config, overrides: {} });
+      else if (!isDeepStrictEqual(config, known.defaults))
+        placements.set(name, { ...known, overrides: { ...known.overrides, [tier]: config } });
+    }
+  }
+  return placements;
 }

@@ -2,13 +2,17 @@ import { join } from 'node:path';
 import { canonicalJsonBytes, codes, HyperSyncError, parseJson, type JsonObject, type JsonValue } from '@hypersync/base';
 import type { ArtifactEntry, Revocation, SignedEvidence } from '@hypersync/manifest';
 import { readBounded } from '../durable-files.ts';
+import type { Placement } from '../releases/placement.ts';
+import type { ChannelRecord, ReleaseRecord } from '../releases/records.ts';
 
 /** The properties of a package that a tier manifest lists in addition to its digests. */
 export type PackageFacts =
   | { readonly kind: 'plugin'; readonly mechanism: string; readonly interfaceVersion: string }
-  | { readonly kind: 'runtime'; readonly entry: string; readonly interfaceRange: string; readonly node: string };
+  | { readonly kind: 'runtime'; readonly entry: string; readonly interfaceRange: string; readonly node: string }
+  /** A package that npm installs and no tier manifest lists. */
+  | { readonly kind: 'library' };
 
-/** A version's stage. A `candidate` is served but is in no tier manifest. A `stable` version is installed by tiers. */
+/** A version's stage. A `stable` version may be in every channel, and a `candidate` only in those that it names. */
 export type Stage = 'candidate' | 'stable';
 
 /** One published version. */
@@ -16,6 +20,12 @@ export interface PublishedArtifact {
   readonly entry: ArtifactEntry;
   readonly facts: PackageFacts;
   readonly stage: Stage;
+  /** The other channels that a candidate is released to. Absent if it has never been in a release. */
+  readonly channels?: readonly string[];
+  /** A plugin's catalog entry, as it was built or as it last reached all of `stable`. Absent if it is in no tier. */
+  readonly placement?: Placement;
+  /** Set for a runtime that can load only the manifest in the tier's TUF role. */
+  readonly stableOnly?: true;
   readonly published: string;
   /** The ID of the key that signed the Sigstore bundle. */
   readonly signedBy: string;
@@ -29,7 +39,11 @@ export interface CatalogState {
   readonly schemaVersion: 1;
   readonly kind: 'publisher-state';
   readonly vendor: string;
+  /** The highest release number. */
   readonly release: number;
+  /** All releases, oldest first. Like `channels`, it is absent in a tree that release 0.1.0 or 0.2.0 wrote. */
+  readonly releases?: readonly ReleaseRecord[];
+  readonly channels?: Readonly<Record<string, ChannelRecord>>;
   /** Artifacts by package name and then by version. */
   readonly packages: Readonly<Record<string, Readonly<Record<string, PublishedArtifact>>>>;
   readonly yanked: readonly Revocation[];
@@ -110,13 +124,37 @@ export function isQuarantined(state: CatalogState, name: string, version: string
  * the least severely yanked one, because a TUF role cannot be removed; installers then apply the revocation.
  */
 export function selectedVersion(state: CatalogState, name: string): PublishedArtifact | null {
-  const stable = Object.values(state.packages[name] ?? {}).filter((artifact) => artifact.stage === 'stable');
-  const ranked = stable.sort(
-    (a, b) =>
-      yankLevel(state, name, a.entry.version) - yankLevel(state, name, b.entry.version) ||
-      compareVersions(b.entry.version, a.entry.version),
-  );
+  return bestVersion(state, name, ({ stage }) => stage === 'stable');
+}
+
+/** Selects the highest of the least severely yanked versions that are eligible. */
+export function bestVersion(
+  state: CatalogState,
+  name: string,
+  isEligible: (artifact: PublishedArtifact) => boolean,
+): PublishedArtifact | null {
+  const ranked = Object.values(state.packages[name] ?? {})
+    .filter(isEligible)
+    .sort(
+      (a, b) =>
+        yankLevel(state, name, a.entry.version) - yankLevel(state, name, b.entry.version) ||
+        compareVersions(b.entry.version, a.entry.version),
+    );
   return ranked[0] ?? null;
+}
+
+/** Checks whether the next release of a channel may contain a version. */
+export function isInChannel({ stage, channels = [] }: PublishedArtifact, channel: string): boolean {
+  return stage === 'stable' || channels.includes(channel);
+}
+
+export function isPreRelease(version: string): boolean {
+  return version.includes('-');
+}
+
+/** Lists every published version. */
+export function artifactsIn(state: CatalogState): readonly PublishedArtifact[] {
+  return Object.values(state.packages).flatMap((versions) => Object.values(versions));
 }
 
 /** Compares versions by semver 2.0 precedence, without build metadata. The result is negative if `a` is lower. */

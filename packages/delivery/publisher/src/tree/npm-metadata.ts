@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { sha512Integrity, toUtf8 } from '@hypersync/base';
-import type { bundleExtension, Catalog, TierId } from '@hypersync/manifest';
-import { tierCovers } from '@hypersync/manifest';
+import type { bundleExtension } from '@hypersync/manifest';
+import { tierCovers, TIERS } from '@hypersync/manifest';
 import {
   compareVersions,
   selectedVersion,
@@ -11,6 +11,7 @@ import {
 } from './catalog-state.ts';
 import { npmKeyId } from '../evidence.ts';
 import type { KeyRecord } from '../keyring.ts';
+import { accessOf } from '../releases/access.ts';
 import type { TreeFile } from './tree-transaction.ts';
 import type { VendorFacts } from '../workspace.ts';
 
@@ -27,34 +28,28 @@ export function packagePath(
   return `packages/${name}/-/${fileBase(name, version)}.${extension}`;
 }
 
-/** Returns the lowest tier that includes a package. Every tier includes the runtime. */
-export function firstTierOf(catalog: Catalog, artifact: PublishedArtifact): TierId {
-  const { facts } = artifact;
-  if (facts.kind === 'runtime') return 'core';
-  return catalog.mechanisms.find((mechanism) => mechanism.id === facts.mechanism)?.firstTier ?? 'qm-imperium';
-}
-
-/** Generates the unsigned files of the tree: the access table, npm keys, packuments, tier views and `registry.json`. */
+/** Generates the unsigned files: the access tables, npm keys, packuments, tier views and `registry.json`. */
 export function npmMetadataFiles(
   state: CatalogState,
-  catalog: Catalog,
   vendor: VendorFacts,
   keys: readonly KeyRecord[],
   tarballOf: (artifact: PublishedArtifact) => Uint8Array,
 ): readonly TreeFile[] {
-  const firstTiers = new Map<string, TierId>();
+  const { packages: firstTiers, versions: exceptions } = accessOf(state);
   const packuments: TreeFile[] = [];
   for (const name of Object.keys(state.packages).sort()) {
     const artifacts = Object.values(state.packages[name] ?? {});
-    const [first] = artifacts;
-    if (first === undefined) continue;
-    firstTiers.set(name, firstTierOf(catalog, first));
     const listed = artifacts.filter((artifact) => isListed(state, artifact));
     packuments.push(file(`packages/${name}/packument.json`, packument(state, name, listed, vendor, tarballOf)));
   }
-  const views = catalog.tiers.map(({ id }) => {
+  const views = TIERS.map((id) => {
     const packages = Object.fromEntries(
-      [...firstTiers].filter(([, tier]) => tierCovers(id, tier)).map(([name]) => [name, visibleVersions(state, name)]),
+      [...firstTiers]
+        .filter(([, tier]) => tierCovers(id, tier))
+        .map(([name]) => [
+          name,
+          visibleVersions(state, name).filter((version) => tierCovers(id, exceptions[name]?.[version] ?? id)),
+        ]),
     );
     return file(`views/${id}.json`, { schemaVersion: 1, kind: 'tier-view', tier: id, packages });
   });
@@ -67,6 +62,7 @@ export function npmMetadataFiles(
   };
   return [
     file('access.json', { schemaVersion: 1, kind: 'access', packages: Object.fromEntries(firstTiers) }),
+    file('version-access.json', { schemaVersion: 1, kind: 'version-access', packages: exceptions }),
     file('keys/npm-keys.json', { keys: npmKeys(keys) }),
     ...packuments,
     ...views,
@@ -75,7 +71,7 @@ export function npmMetadataFiles(
 }
 
 /** Lists a package's stable versions that are not yanked, in ascending order. */
-export function visibleVersions(state: CatalogState, name: string): readonly string[] {
+function visibleVersions(state: CatalogState, name: string): readonly string[] {
   return Object.values(state.packages[name] ?? {})
     .filter(({ entry, stage }) => stage === 'stable' && yankLevel(state, name, entry.version) === 0)
     .map(({ entry }) => entry.version)

@@ -10,6 +10,7 @@ import {
   toHex,
   toUtf8,
 } from '@hypersync/base';
+import type { FileDigest, TierId } from '@hypersync/manifest';
 import {
   Key,
   MetaFile,
@@ -156,8 +157,35 @@ export function targetsDocument(
   return new Targets(delegations === undefined ? common : { ...common, delegations });
 }
 
-export function snapshotDocument(version: number, meta: Record<string, MetaFile>, now: number): Snapshot {
-  return new Snapshot({ specVersion: SPEC, version, expires: expiry('snapshot', now), meta });
+/** The digest of each tier's release index. */
+export type IndexDigests = Readonly<Partial<Record<TierId, FileDigest>>>;
+
+/** Builds a snapshot. It lists the release indexes in a custom field, which released installers ignore. */
+export function snapshotDocument(
+  version: number,
+  meta: Record<string, MetaFile>,
+  now: number,
+  releases: IndexDigests = {},
+): Snapshot {
+  const listed = Object.entries(releases).map(([tier, { size, sha512 }]) => [tier, { size, sha512 }] as const);
+  const unrecognizedFields = listed.length === 0 ? {} : { releases: Object.fromEntries(listed) };
+  return new Snapshot({ specVersion: SPEC, version, expires: expiry('snapshot', now), meta, unrecognizedFields });
+}
+
+/** Returns the release indexes that a snapshot lists. */
+export function indexDigestsIn(snapshot: Snapshot | null): IndexDigests {
+  return (snapshot?.unrecognizedFields['releases'] ?? {}) as IndexDigests;
+}
+
+/** Returns the manifest that each tier's role lists. */
+export function listedManifests({ tiers }: TufHeads): Readonly<Partial<Record<TierId, FileDigest>>> {
+  const listed = [...tiers].flatMap(([slug, role]) => {
+    const target = role.targets[`${slug}/manifest.json`];
+    return target === undefined
+      ? []
+      : [[slug, { size: target.length, sha512: target.hashes['sha512'] ?? '' }] as const];
+  });
+  return Object.fromEntries(listed);
 }
 
 /** Builds a timestamp. Its custom `issued` field lets clients detect a clock that was set back. */

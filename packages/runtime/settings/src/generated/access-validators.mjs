@@ -3,18 +3,18 @@
 // oxfmt-ignore
 export const ACCESS_VALIDATORS = (() => {
 
-const schema34 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/access-policy.schema.json","title":"access-policy","description":"The roles, principals and rules that decide what clients may do.","type":"object","required":["version"],"properties":{"version":{"const":1,"description":"1, the version of the format"},"unlisted":{"enum":["credential-role","deny"],"default":"credential-role","description":"credential-role or deny: what applies to a client that is not among the principals"},"roles":{"type":"object","default":{},"maxProperties":256,"propertyNames":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"additionalProperties":{"type":"object","description":"a mapping, which may be empty: {}","properties":{"inherits":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":8,"description":"a list of up to 8 roles whose rules also apply to this role"}},"additionalProperties":false}},"principals":{"type":"object","default":{},"maxProperties":4096,"propertyNames":{"type":"string","minLength":1,"maxLength":128,"description":"the name of a token or certificate"},"additionalProperties":{"type":"object","description":"a mapping, which may be empty: {}","properties":{"tenant":{"type":"string","pattern":"^[a-z0-9][a-z0-9_-]{0,63}$","description":"a name of 1 to 64 lower-case letters, digits, dashes or underscores"},"roles":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":0,"maxItems":32,"description":"a list of up to 32 roles, which replace the role of the token or certificate"}},"additionalProperties":false}},"rules":{"type":"array","default":[],"maxItems":256,"items":{"type":"object","required":["name","effect","actions"],"properties":{"name":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"effect":{"enum":["allow","deny"]},"actions":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 actions, such as keys:read, keys:* or *"},"roles":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 roles"},"principals":{"type":"array","items":{"type":"string","minLength":1,"maxLength":128,"description":"the name of a token or certificate"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 principals"},"tenants":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 tenants, or * for any tenant"},"prefixes":{"type":"array","items":{"type":"string","minLength":1,"maxLength":1024},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 key prefixes, which may contain ${tenant}"},"networks":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 networks, one of which must contain the source address"},"except_networks":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 networks, none of which may contain the source address"},"time":{"type":"object","properties":{"days":{"type":"array","items":{"enum":["mon","tue","wed","thu","fri","sat","sun"]},"minItems":1,"maxItems":7,"description":"a list of days, such as [mon, tue]"},"from":{"type":"string","pattern":"^([01][0-9]|2[0-3]):[0-5][0-9]$","description":"a time of day from 00:00 to 23:59"},"to":{"type":"string","pattern":"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$","description":"a time of day from 00:00 to 24:00"},"zone":{"type":"string","minLength":1,"maxLength":64,"default":"UTC","description":"an IANA time zone"},"not_before":{"type":"string","maxLength":64,"description":"a time such as 2030-01-31T17:00:00Z"},"not_after":{"type":"string","maxLength":64,"description":"a time such as 2030-01-31T17:00:00Z"}},"additionalProperties":false}},"additionalProperties":false}}},"additionalProperties":false};
-const pattern58 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", "u");
-const pattern60 = new RegExp("^[a-z0-9][a-z0-9_-]{0,63}$", "u");
-const pattern64 = new RegExp("^([01][0-9]|2[0-3]):[0-5][0-9]$", "u");
-const pattern65 = new RegExp("^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$", "u");
+const schema36 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/access-policy.schema.json","title":"access-policy","description":"The roles, principals and rules that decide what clients may do.","type":"object","required":["version"],"properties":{"version":{"const":1,"description":"1, the version of the format"},"unlisted":{"enum":["credential-role","deny"],"default":"credential-role","description":"credential-role or deny: what applies to a client that is not among the principals"},"roles":{"type":"object","default":{},"maxProperties":256,"propertyNames":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"additionalProperties":{"type":"object","description":"a mapping, which may be empty: {}","properties":{"inherits":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":8,"description":"a list of up to 8 roles whose rules also apply to this role"}},"additionalProperties":false}},"principals":{"type":"object","default":{},"maxProperties":4096,"propertyNames":{"type":"string","minLength":1,"maxLength":128,"description":"the name of a token or certificate"},"additionalProperties":{"type":"object","description":"a mapping, which may be empty: {}","properties":{"tenant":{"type":"string","pattern":"^[a-z0-9][a-z0-9_-]{0,63}$","description":"a name of 1 to 64 lower-case letters, digits, dashes or underscores"},"roles":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":0,"maxItems":32,"description":"a list of up to 32 roles, which replace the role of the token or certificate"}},"additionalProperties":false}},"rules":{"type":"array","default":[],"maxItems":256,"items":{"type":"object","required":["name","effect","actions"],"properties":{"name":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"effect":{"enum":["allow","deny"]},"actions":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 actions, such as keys:read, keys:* or *"},"roles":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 roles"},"principals":{"type":"array","items":{"type":"string","minLength":1,"maxLength":128,"description":"the name of a token or certificate"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 principals"},"tenants":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 tenants, or * for any tenant"},"prefixes":{"type":"array","items":{"type":"string","minLength":1,"maxLength":1024},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 key prefixes, which may contain ${tenant}"},"networks":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 networks, one of which must contain the source address"},"except_networks":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 networks, none of which may contain the source address"},"time":{"type":"object","properties":{"days":{"type":"array","items":{"enum":["mon","tue","wed","thu","fri","sat","sun"]},"minItems":1,"maxItems":7,"description":"a list of days, such as [mon, tue]"},"from":{"type":"string","pattern":"^([01][0-9]|2[0-3]):[0-5][0-9]$","description":"a time of day from 00:00 to 23:59"},"to":{"type":"string","pattern":"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$","description":"a time of day from 00:00 to 24:00"},"zone":{"type":"string","minLength":1,"maxLength":64,"default":"UTC","description":"an IANA time zone"},"not_before":{"type":"string","maxLength":64,"description":"a time such as 2030-01-31T17:00:00Z"},"not_after":{"type":"string","maxLength":64,"description":"a time such as 2030-01-31T17:00:00Z"}},"additionalProperties":false}},"additionalProperties":false}}},"additionalProperties":false};
+const pattern70 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", "u");
+const pattern72 = new RegExp("^[a-z0-9][a-z0-9_-]{0,63}$", "u");
+const pattern76 = new RegExp("^([01][0-9]|2[0-3]):[0-5][0-9]$", "u");
+const pattern77 = new RegExp("^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$", "u");
 const func1 = Object.prototype.hasOwnProperty;
 
-function validate86(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
+function validate88(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/access-policy.schema.json" */;
 let vErrors = null;
 let errors = 0;
-const evaluated0 = validate86.evaluated;
+const evaluated0 = validate88.evaluated;
 if(evaluated0.dynamicProps){
 evaluated0.props = undefined;
 }
@@ -37,14 +37,14 @@ data.rules = [];
 }
 let missing0;
 if((data.version === undefined) && (missing0 = "version")){
-validate86.errors = [{instancePath,schemaPath:"#/required",keyword:"required",params:{missingProperty: missing0},message:"must have required property '"+missing0+"'",schema:schema34.required,parentSchema:schema34,data}];
+validate88.errors = [{instancePath,schemaPath:"#/required",keyword:"required",params:{missingProperty: missing0},message:"must have required property '"+missing0+"'",schema:schema36.required,parentSchema:schema36,data}];
 return false;
 }
 else {
 const _errs1 = errors;
 for(const key0 in data){
 if(!(((((key0 === "version") || (key0 === "unlisted")) || (key0 === "roles")) || (key0 === "principals")) || (key0 === "rules"))){
-validate86.errors = [{instancePath,schemaPath:"#/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key0},message:"must NOT have additional properties",schema:false,parentSchema:schema34,data}];
+validate88.errors = [{instancePath,schemaPath:"#/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key0},message:"must NOT have additional properties",schema:false,parentSchema:schema36,data}];
 return false;
 break;
 }
@@ -54,7 +54,7 @@ if(data.version !== undefined){
 let data0 = data.version;
 const _errs2 = errors;
 if(1 !== data0){
-validate86.errors = [{instancePath:instancePath+"/version",schemaPath:"#/properties/version/const",keyword:"const",params:{allowedValue: 1},message:"must be equal to constant",schema:1,parentSchema:schema34.properties.version,data:data0}];
+validate88.errors = [{instancePath:instancePath+"/version",schemaPath:"#/properties/version/const",keyword:"const",params:{allowedValue: 1},message:"must be equal to constant",schema:1,parentSchema:schema36.properties.version,data:data0}];
 return false;
 }
 var valid0 = _errs2 === errors;
@@ -66,7 +66,7 @@ if(valid0){
 let data1 = data.unlisted;
 const _errs3 = errors;
 if(!((data1 === "credential-role") || (data1 === "deny"))){
-validate86.errors = [{instancePath:instancePath+"/unlisted",schemaPath:"#/properties/unlisted/enum",keyword:"enum",params:{allowedValues: schema34.properties.unlisted.enum},message:"must be equal to one of the allowed values",schema:schema34.properties.unlisted.enum,parentSchema:schema34.properties.unlisted,data:data1}];
+validate88.errors = [{instancePath:instancePath+"/unlisted",schemaPath:"#/properties/unlisted/enum",keyword:"enum",params:{allowedValues: schema36.properties.unlisted.enum},message:"must be equal to one of the allowed values",schema:schema36.properties.unlisted.enum,parentSchema:schema36.properties.unlisted,data:data1}];
 return false;
 }
 var valid0 = _errs3 === errors;
@@ -76,7 +76,7 @@ const _errs4 = errors;
 if(errors === _errs4){
 if(data2 && typeof data2 == "object" && !Array.isArray(data2)){
 if(Object.keys(data2).length > 256){
-validate86.errors = [{instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/maxProperties",keyword:"maxProperties",params:{limit: 256},message:"must NOT have more than 256 properties",schema:256,parentSchema:schema34.properties.roles,data:data2}];
+validate88.errors = [{instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/maxProperties",keyword:"maxProperties",params:{limit: 256},message:"must NOT have more than 256 properties",schema:256,parentSchema:schema36.properties.roles,data:data2}];
 return false;
 }
 else {
@@ -84,8 +84,8 @@ for(const key1 in data2){
 const _errs6 = errors;
 if(errors === _errs6){
 if(typeof key1 === "string"){
-if(!pattern58.test(key1)){
-const err0 = {instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema34.properties.roles.propertyNames,data:key1,propertyName:key1};
+if(!pattern70.test(key1)){
+const err0 = {instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema36.properties.roles.propertyNames,data:key1,propertyName:key1};
 if(vErrors === null){
 vErrors = [err0];
 }
@@ -96,7 +96,7 @@ errors++;
 }
 }
 else {
-const err1 = {instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/propertyNames/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.roles.propertyNames.type,parentSchema:schema34.properties.roles.propertyNames,data:key1,propertyName:key1};
+const err1 = {instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/propertyNames/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.roles.propertyNames.type,parentSchema:schema36.properties.roles.propertyNames,data:key1,propertyName:key1};
 if(vErrors === null){
 vErrors = [err1];
 }
@@ -108,7 +108,7 @@ errors++;
 }
 var valid1 = _errs6 === errors;
 if(!valid1){
-const err2 = {instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/propertyNames",keyword:"propertyNames",params:{propertyName: key1},message:"property name must be valid",schema:schema34.properties.roles.propertyNames,parentSchema:schema34.properties.roles,data:data2};
+const err2 = {instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/propertyNames",keyword:"propertyNames",params:{propertyName: key1},message:"property name must be valid",schema:schema36.properties.roles.propertyNames,parentSchema:schema36.properties.roles,data:data2};
 if(vErrors === null){
 vErrors = [err2];
 }
@@ -116,7 +116,7 @@ else {
 vErrors.push(err2);
 }
 errors++;
-validate86.errors = vErrors;
+validate88.errors = vErrors;
 return false;
 break;
 }
@@ -130,7 +130,7 @@ if(data3 && typeof data3 == "object" && !Array.isArray(data3)){
 const _errs11 = errors;
 for(const key3 in data3){
 if(!(key3 === "inherits")){
-validate86.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/roles/additionalProperties/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key3},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.roles.additionalProperties,data:data3}];
+validate88.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/roles/additionalProperties/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key3},message:"must NOT have additional properties",schema:false,parentSchema:schema36.properties.roles.additionalProperties,data:data3}];
 return false;
 break;
 }
@@ -142,12 +142,12 @@ const _errs12 = errors;
 if(errors === _errs12){
 if(Array.isArray(data4)){
 if(data4.length > 8){
-validate86.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits",schemaPath:"#/properties/roles/additionalProperties/properties/inherits/maxItems",keyword:"maxItems",params:{limit: 8},message:"must NOT have more than 8 items",schema:8,parentSchema:schema34.properties.roles.additionalProperties.properties.inherits,data:data4}];
+validate88.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits",schemaPath:"#/properties/roles/additionalProperties/properties/inherits/maxItems",keyword:"maxItems",params:{limit: 8},message:"must NOT have more than 8 items",schema:8,parentSchema:schema36.properties.roles.additionalProperties.properties.inherits,data:data4}];
 return false;
 }
 else {
 if(data4.length < 1){
-validate86.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits",schemaPath:"#/properties/roles/additionalProperties/properties/inherits/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema34.properties.roles.additionalProperties.properties.inherits,data:data4}];
+validate88.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits",schemaPath:"#/properties/roles/additionalProperties/properties/inherits/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.roles.additionalProperties.properties.inherits,data:data4}];
 return false;
 }
 else {
@@ -158,13 +158,13 @@ let data5 = data4[i0];
 const _errs14 = errors;
 if(errors === _errs14){
 if(typeof data5 === "string"){
-if(!pattern58.test(data5)){
-validate86.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits/" + i0,schemaPath:"#/properties/roles/additionalProperties/properties/inherits/items/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema34.properties.roles.additionalProperties.properties.inherits.items,data:data5}];
+if(!pattern70.test(data5)){
+validate88.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits/" + i0,schemaPath:"#/properties/roles/additionalProperties/properties/inherits/items/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema36.properties.roles.additionalProperties.properties.inherits.items,data:data5}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits/" + i0,schemaPath:"#/properties/roles/additionalProperties/properties/inherits/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.roles.additionalProperties.properties.inherits.items.type,parentSchema:schema34.properties.roles.additionalProperties.properties.inherits.items,data:data5}];
+validate88.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits/" + i0,schemaPath:"#/properties/roles/additionalProperties/properties/inherits/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.roles.additionalProperties.properties.inherits.items.type,parentSchema:schema36.properties.roles.additionalProperties.properties.inherits.items,data:data5}];
 return false;
 }
 }
@@ -177,7 +177,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits",schemaPath:"#/properties/roles/additionalProperties/properties/inherits/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.roles.additionalProperties.properties.inherits.type,parentSchema:schema34.properties.roles.additionalProperties.properties.inherits,data:data4}];
+validate88.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits",schemaPath:"#/properties/roles/additionalProperties/properties/inherits/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.roles.additionalProperties.properties.inherits.type,parentSchema:schema36.properties.roles.additionalProperties.properties.inherits,data:data4}];
 return false;
 }
 }
@@ -185,7 +185,7 @@ return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/roles/additionalProperties/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.roles.additionalProperties.type,parentSchema:schema34.properties.roles.additionalProperties,data:data3}];
+validate88.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/roles/additionalProperties/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema36.properties.roles.additionalProperties.type,parentSchema:schema36.properties.roles.additionalProperties,data:data3}];
 return false;
 }
 }
@@ -198,7 +198,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.roles.type,parentSchema:schema34.properties.roles,data:data2}];
+validate88.errors = [{instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema36.properties.roles.type,parentSchema:schema36.properties.roles,data:data2}];
 return false;
 }
 }
@@ -209,7 +209,7 @@ const _errs16 = errors;
 if(errors === _errs16){
 if(data6 && typeof data6 == "object" && !Array.isArray(data6)){
 if(Object.keys(data6).length > 4096){
-validate86.errors = [{instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/maxProperties",keyword:"maxProperties",params:{limit: 4096},message:"must NOT have more than 4096 properties",schema:4096,parentSchema:schema34.properties.principals,data:data6}];
+validate88.errors = [{instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/maxProperties",keyword:"maxProperties",params:{limit: 4096},message:"must NOT have more than 4096 properties",schema:4096,parentSchema:schema36.properties.principals,data:data6}];
 return false;
 }
 else {
@@ -218,7 +218,7 @@ const _errs18 = errors;
 if(errors === _errs18){
 if(typeof key4 === "string"){
 if(key4.length > 128){
-const err3 = {instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/propertyNames/maxLength",keyword:"maxLength",params:{limit: 128},message:"must NOT have more than 128 characters",schema:128,parentSchema:schema34.properties.principals.propertyNames,data:key4,propertyName:key4};
+const err3 = {instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/propertyNames/maxLength",keyword:"maxLength",params:{limit: 128},message:"must NOT have more than 128 characters",schema:128,parentSchema:schema36.properties.principals.propertyNames,data:key4,propertyName:key4};
 if(vErrors === null){
 vErrors = [err3];
 }
@@ -229,7 +229,7 @@ errors++;
 }
 else {
 if(key4.length < 1){
-const err4 = {instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/propertyNames/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.principals.propertyNames,data:key4,propertyName:key4};
+const err4 = {instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/propertyNames/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.principals.propertyNames,data:key4,propertyName:key4};
 if(vErrors === null){
 vErrors = [err4];
 }
@@ -241,7 +241,7 @@ errors++;
 }
 }
 else {
-const err5 = {instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/propertyNames/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.principals.propertyNames.type,parentSchema:schema34.properties.principals.propertyNames,data:key4,propertyName:key4};
+const err5 = {instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/propertyNames/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.principals.propertyNames.type,parentSchema:schema36.properties.principals.propertyNames,data:key4,propertyName:key4};
 if(vErrors === null){
 vErrors = [err5];
 }
@@ -253,7 +253,7 @@ errors++;
 }
 var valid5 = _errs18 === errors;
 if(!valid5){
-const err6 = {instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/propertyNames",keyword:"propertyNames",params:{propertyName: key4},message:"property name must be valid",schema:schema34.properties.principals.propertyNames,parentSchema:schema34.properties.principals,data:data6};
+const err6 = {instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/propertyNames",keyword:"propertyNames",params:{propertyName: key4},message:"property name must be valid",schema:schema36.properties.principals.propertyNames,parentSchema:schema36.properties.principals,data:data6};
 if(vErrors === null){
 vErrors = [err6];
 }
@@ -261,7 +261,7 @@ else {
 vErrors.push(err6);
 }
 errors++;
-validate86.errors = vErrors;
+validate88.errors = vErrors;
 return false;
 break;
 }
@@ -275,7 +275,7 @@ if(data7 && typeof data7 == "object" && !Array.isArray(data7)){
 const _errs23 = errors;
 for(const key6 in data7){
 if(!((key6 === "tenant") || (key6 === "roles"))){
-validate86.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/principals/additionalProperties/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.principals.additionalProperties,data:data7}];
+validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/principals/additionalProperties/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema36.properties.principals.additionalProperties,data:data7}];
 return false;
 break;
 }
@@ -286,13 +286,13 @@ let data8 = data7.tenant;
 const _errs24 = errors;
 if(errors === _errs24){
 if(typeof data8 === "string"){
-if(!pattern60.test(data8)){
-validate86.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/tenant",schemaPath:"#/properties/principals/additionalProperties/properties/tenant/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9][a-z0-9_-]{0,63}$"},message:"must match pattern \""+"^[a-z0-9][a-z0-9_-]{0,63}$"+"\"",schema:"^[a-z0-9][a-z0-9_-]{0,63}$",parentSchema:schema34.properties.principals.additionalProperties.properties.tenant,data:data8}];
+if(!pattern72.test(data8)){
+validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/tenant",schemaPath:"#/properties/principals/additionalProperties/properties/tenant/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9][a-z0-9_-]{0,63}$"},message:"must match pattern \""+"^[a-z0-9][a-z0-9_-]{0,63}$"+"\"",schema:"^[a-z0-9][a-z0-9_-]{0,63}$",parentSchema:schema36.properties.principals.additionalProperties.properties.tenant,data:data8}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/tenant",schemaPath:"#/properties/principals/additionalProperties/properties/tenant/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.principals.additionalProperties.properties.tenant.type,parentSchema:schema34.properties.principals.additionalProperties.properties.tenant,data:data8}];
+validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/tenant",schemaPath:"#/properties/principals/additionalProperties/properties/tenant/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.principals.additionalProperties.properties.tenant.type,parentSchema:schema36.properties.principals.additionalProperties.properties.tenant,data:data8}];
 return false;
 }
 }
@@ -308,12 +308,12 @@ const _errs26 = errors;
 if(errors === _errs26){
 if(Array.isArray(data9)){
 if(data9.length > 32){
-validate86.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles",schemaPath:"#/properties/principals/additionalProperties/properties/roles/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.principals.additionalProperties.properties.roles,data:data9}];
+validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles",schemaPath:"#/properties/principals/additionalProperties/properties/roles/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.principals.additionalProperties.properties.roles,data:data9}];
 return false;
 }
 else {
 if(data9.length < 0){
-validate86.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles",schemaPath:"#/properties/principals/additionalProperties/properties/roles/minItems",keyword:"minItems",params:{limit: 0},message:"must NOT have fewer than 0 items",schema:0,parentSchema:schema34.properties.principals.additionalProperties.properties.roles,data:data9}];
+validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles",schemaPath:"#/properties/principals/additionalProperties/properties/roles/minItems",keyword:"minItems",params:{limit: 0},message:"must NOT have fewer than 0 items",schema:0,parentSchema:schema36.properties.principals.additionalProperties.properties.roles,data:data9}];
 return false;
 }
 else {
@@ -324,13 +324,13 @@ let data10 = data9[i1];
 const _errs28 = errors;
 if(errors === _errs28){
 if(typeof data10 === "string"){
-if(!pattern58.test(data10)){
-validate86.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles/" + i1,schemaPath:"#/properties/principals/additionalProperties/properties/roles/items/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema34.properties.principals.additionalProperties.properties.roles.items,data:data10}];
+if(!pattern70.test(data10)){
+validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles/" + i1,schemaPath:"#/properties/principals/additionalProperties/properties/roles/items/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema36.properties.principals.additionalProperties.properties.roles.items,data:data10}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles/" + i1,schemaPath:"#/properties/principals/additionalProperties/properties/roles/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.principals.additionalProperties.properties.roles.items.type,parentSchema:schema34.properties.principals.additionalProperties.properties.roles.items,data:data10}];
+validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles/" + i1,schemaPath:"#/properties/principals/additionalProperties/properties/roles/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.principals.additionalProperties.properties.roles.items.type,parentSchema:schema36.properties.principals.additionalProperties.properties.roles.items,data:data10}];
 return false;
 }
 }
@@ -343,7 +343,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles",schemaPath:"#/properties/principals/additionalProperties/properties/roles/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.principals.additionalProperties.properties.roles.type,parentSchema:schema34.properties.principals.additionalProperties.properties.roles,data:data9}];
+validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles",schemaPath:"#/properties/principals/additionalProperties/properties/roles/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.principals.additionalProperties.properties.roles.type,parentSchema:schema36.properties.principals.additionalProperties.properties.roles,data:data9}];
 return false;
 }
 }
@@ -356,7 +356,7 @@ var valid7 = true;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/principals/additionalProperties/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.principals.additionalProperties.type,parentSchema:schema34.properties.principals.additionalProperties,data:data7}];
+validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/principals/additionalProperties/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema36.properties.principals.additionalProperties.type,parentSchema:schema36.properties.principals.additionalProperties,data:data7}];
 return false;
 }
 }
@@ -369,7 +369,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.principals.type,parentSchema:schema34.properties.principals,data:data6}];
+validate88.errors = [{instancePath:instancePath+"/principals",schemaPath:"#/properties/principals/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema36.properties.principals.type,parentSchema:schema36.properties.principals,data:data6}];
 return false;
 }
 }
@@ -380,7 +380,7 @@ const _errs30 = errors;
 if(errors === _errs30){
 if(Array.isArray(data11)){
 if(data11.length > 256){
-validate86.errors = [{instancePath:instancePath+"/rules",schemaPath:"#/properties/rules/maxItems",keyword:"maxItems",params:{limit: 256},message:"must NOT have more than 256 items",schema:256,parentSchema:schema34.properties.rules,data:data11}];
+validate88.errors = [{instancePath:instancePath+"/rules",schemaPath:"#/properties/rules/maxItems",keyword:"maxItems",params:{limit: 256},message:"must NOT have more than 256 items",schema:256,parentSchema:schema36.properties.rules,data:data11}];
 return false;
 }
 else {
@@ -393,14 +393,14 @@ if(errors === _errs32){
 if(data12 && typeof data12 == "object" && !Array.isArray(data12)){
 let missing1;
 if((((data12.name === undefined) && (missing1 = "name")) || ((data12.effect === undefined) && (missing1 = "effect"))) || ((data12.actions === undefined) && (missing1 = "actions"))){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2,schemaPath:"#/properties/rules/items/required",keyword:"required",params:{missingProperty: missing1},message:"must have required property '"+missing1+"'",schema:schema34.properties.rules.items.required,parentSchema:schema34.properties.rules.items,data:data12}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2,schemaPath:"#/properties/rules/items/required",keyword:"required",params:{missingProperty: missing1},message:"must have required property '"+missing1+"'",schema:schema36.properties.rules.items.required,parentSchema:schema36.properties.rules.items,data:data12}];
 return false;
 }
 else {
 const _errs34 = errors;
 for(const key7 in data12){
-if(!(func1.call(schema34.properties.rules.items.properties, key7))){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2,schemaPath:"#/properties/rules/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key7},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.rules.items,data:data12}];
+if(!(func1.call(schema36.properties.rules.items.properties, key7))){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2,schemaPath:"#/properties/rules/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key7},message:"must NOT have additional properties",schema:false,parentSchema:schema36.properties.rules.items,data:data12}];
 return false;
 break;
 }
@@ -411,13 +411,13 @@ let data13 = data12.name;
 const _errs35 = errors;
 if(errors === _errs35){
 if(typeof data13 === "string"){
-if(!pattern58.test(data13)){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/name",schemaPath:"#/properties/rules/items/properties/name/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema34.properties.rules.items.properties.name,data:data13}];
+if(!pattern70.test(data13)){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/name",schemaPath:"#/properties/rules/items/properties/name/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema36.properties.rules.items.properties.name,data:data13}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/name",schemaPath:"#/properties/rules/items/properties/name/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.name.type,parentSchema:schema34.properties.rules.items.properties.name,data:data13}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/name",schemaPath:"#/properties/rules/items/properties/name/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.name.type,parentSchema:schema36.properties.rules.items.properties.name,data:data13}];
 return false;
 }
 }
@@ -431,7 +431,7 @@ if(data12.effect !== undefined){
 let data14 = data12.effect;
 const _errs37 = errors;
 if(!((data14 === "allow") || (data14 === "deny"))){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/effect",schemaPath:"#/properties/rules/items/properties/effect/enum",keyword:"enum",params:{allowedValues: schema34.properties.rules.items.properties.effect.enum},message:"must be equal to one of the allowed values",schema:schema34.properties.rules.items.properties.effect.enum,parentSchema:schema34.properties.rules.items.properties.effect,data:data14}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/effect",schemaPath:"#/properties/rules/items/properties/effect/enum",keyword:"enum",params:{allowedValues: schema36.properties.rules.items.properties.effect.enum},message:"must be equal to one of the allowed values",schema:schema36.properties.rules.items.properties.effect.enum,parentSchema:schema36.properties.rules.items.properties.effect,data:data14}];
 return false;
 }
 var valid10 = _errs37 === errors;
@@ -446,12 +446,12 @@ const _errs38 = errors;
 if(errors === _errs38){
 if(Array.isArray(data15)){
 if(data15.length > 32){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions",schemaPath:"#/properties/rules/items/properties/actions/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.rules.items.properties.actions,data:data15}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions",schemaPath:"#/properties/rules/items/properties/actions/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.actions,data:data15}];
 return false;
 }
 else {
 if(data15.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions",schemaPath:"#/properties/rules/items/properties/actions/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema34.properties.rules.items.properties.actions,data:data15}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions",schemaPath:"#/properties/rules/items/properties/actions/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.actions,data:data15}];
 return false;
 }
 else {
@@ -463,18 +463,18 @@ const _errs40 = errors;
 if(errors === _errs40){
 if(typeof data16 === "string"){
 if(data16.length > 64){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions/" + i3,schemaPath:"#/properties/rules/items/properties/actions/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema34.properties.rules.items.properties.actions.items,data:data16}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions/" + i3,schemaPath:"#/properties/rules/items/properties/actions/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.actions.items,data:data16}];
 return false;
 }
 else {
 if(data16.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions/" + i3,schemaPath:"#/properties/rules/items/properties/actions/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.rules.items.properties.actions.items,data:data16}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions/" + i3,schemaPath:"#/properties/rules/items/properties/actions/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.actions.items,data:data16}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions/" + i3,schemaPath:"#/properties/rules/items/properties/actions/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.actions.items.type,parentSchema:schema34.properties.rules.items.properties.actions.items,data:data16}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions/" + i3,schemaPath:"#/properties/rules/items/properties/actions/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.actions.items.type,parentSchema:schema36.properties.rules.items.properties.actions.items,data:data16}];
 return false;
 }
 }
@@ -487,7 +487,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions",schemaPath:"#/properties/rules/items/properties/actions/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.rules.items.properties.actions.type,parentSchema:schema34.properties.rules.items.properties.actions,data:data15}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/actions",schemaPath:"#/properties/rules/items/properties/actions/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.actions.type,parentSchema:schema36.properties.rules.items.properties.actions,data:data15}];
 return false;
 }
 }
@@ -503,12 +503,12 @@ const _errs42 = errors;
 if(errors === _errs42){
 if(Array.isArray(data17)){
 if(data17.length > 32){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles",schemaPath:"#/properties/rules/items/properties/roles/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.rules.items.properties.roles,data:data17}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles",schemaPath:"#/properties/rules/items/properties/roles/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.roles,data:data17}];
 return false;
 }
 else {
 if(data17.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles",schemaPath:"#/properties/rules/items/properties/roles/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema34.properties.rules.items.properties.roles,data:data17}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles",schemaPath:"#/properties/rules/items/properties/roles/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.roles,data:data17}];
 return false;
 }
 else {
@@ -519,13 +519,13 @@ let data18 = data17[i4];
 const _errs44 = errors;
 if(errors === _errs44){
 if(typeof data18 === "string"){
-if(!pattern58.test(data18)){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles/" + i4,schemaPath:"#/properties/rules/items/properties/roles/items/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema34.properties.rules.items.properties.roles.items,data:data18}];
+if(!pattern70.test(data18)){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles/" + i4,schemaPath:"#/properties/rules/items/properties/roles/items/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema36.properties.rules.items.properties.roles.items,data:data18}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles/" + i4,schemaPath:"#/properties/rules/items/properties/roles/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.roles.items.type,parentSchema:schema34.properties.rules.items.properties.roles.items,data:data18}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles/" + i4,schemaPath:"#/properties/rules/items/properties/roles/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.roles.items.type,parentSchema:schema36.properties.rules.items.properties.roles.items,data:data18}];
 return false;
 }
 }
@@ -538,7 +538,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles",schemaPath:"#/properties/rules/items/properties/roles/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.rules.items.properties.roles.type,parentSchema:schema34.properties.rules.items.properties.roles,data:data17}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles",schemaPath:"#/properties/rules/items/properties/roles/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.roles.type,parentSchema:schema36.properties.rules.items.properties.roles,data:data17}];
 return false;
 }
 }
@@ -554,12 +554,12 @@ const _errs46 = errors;
 if(errors === _errs46){
 if(Array.isArray(data19)){
 if(data19.length > 32){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals",schemaPath:"#/properties/rules/items/properties/principals/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.rules.items.properties.principals,data:data19}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals",schemaPath:"#/properties/rules/items/properties/principals/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.principals,data:data19}];
 return false;
 }
 else {
 if(data19.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals",schemaPath:"#/properties/rules/items/properties/principals/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema34.properties.rules.items.properties.principals,data:data19}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals",schemaPath:"#/properties/rules/items/properties/principals/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.principals,data:data19}];
 return false;
 }
 else {
@@ -571,18 +571,18 @@ const _errs48 = errors;
 if(errors === _errs48){
 if(typeof data20 === "string"){
 if(data20.length > 128){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals/" + i5,schemaPath:"#/properties/rules/items/properties/principals/items/maxLength",keyword:"maxLength",params:{limit: 128},message:"must NOT have more than 128 characters",schema:128,parentSchema:schema34.properties.rules.items.properties.principals.items,data:data20}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals/" + i5,schemaPath:"#/properties/rules/items/properties/principals/items/maxLength",keyword:"maxLength",params:{limit: 128},message:"must NOT have more than 128 characters",schema:128,parentSchema:schema36.properties.rules.items.properties.principals.items,data:data20}];
 return false;
 }
 else {
 if(data20.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals/" + i5,schemaPath:"#/properties/rules/items/properties/principals/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.rules.items.properties.principals.items,data:data20}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals/" + i5,schemaPath:"#/properties/rules/items/properties/principals/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.principals.items,data:data20}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals/" + i5,schemaPath:"#/properties/rules/items/properties/principals/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.principals.items.type,parentSchema:schema34.properties.rules.items.properties.principals.items,data:data20}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals/" + i5,schemaPath:"#/properties/rules/items/properties/principals/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.principals.items.type,parentSchema:schema36.properties.rules.items.properties.principals.items,data:data20}];
 return false;
 }
 }
@@ -595,7 +595,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals",schemaPath:"#/properties/rules/items/properties/principals/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.rules.items.properties.principals.type,parentSchema:schema34.properties.rules.items.properties.principals,data:data19}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/principals",schemaPath:"#/properties/rules/items/properties/principals/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.principals.type,parentSchema:schema36.properties.rules.items.properties.principals,data:data19}];
 return false;
 }
 }
@@ -611,12 +611,12 @@ const _errs50 = errors;
 if(errors === _errs50){
 if(Array.isArray(data21)){
 if(data21.length > 32){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants",schemaPath:"#/properties/rules/items/properties/tenants/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.rules.items.properties.tenants,data:data21}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants",schemaPath:"#/properties/rules/items/properties/tenants/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.tenants,data:data21}];
 return false;
 }
 else {
 if(data21.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants",schemaPath:"#/properties/rules/items/properties/tenants/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema34.properties.rules.items.properties.tenants,data:data21}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants",schemaPath:"#/properties/rules/items/properties/tenants/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.tenants,data:data21}];
 return false;
 }
 else {
@@ -628,18 +628,18 @@ const _errs52 = errors;
 if(errors === _errs52){
 if(typeof data22 === "string"){
 if(data22.length > 64){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants/" + i6,schemaPath:"#/properties/rules/items/properties/tenants/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema34.properties.rules.items.properties.tenants.items,data:data22}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants/" + i6,schemaPath:"#/properties/rules/items/properties/tenants/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.tenants.items,data:data22}];
 return false;
 }
 else {
 if(data22.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants/" + i6,schemaPath:"#/properties/rules/items/properties/tenants/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.rules.items.properties.tenants.items,data:data22}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants/" + i6,schemaPath:"#/properties/rules/items/properties/tenants/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.tenants.items,data:data22}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants/" + i6,schemaPath:"#/properties/rules/items/properties/tenants/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.tenants.items.type,parentSchema:schema34.properties.rules.items.properties.tenants.items,data:data22}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants/" + i6,schemaPath:"#/properties/rules/items/properties/tenants/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.tenants.items.type,parentSchema:schema36.properties.rules.items.properties.tenants.items,data:data22}];
 return false;
 }
 }
@@ -652,7 +652,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants",schemaPath:"#/properties/rules/items/properties/tenants/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.rules.items.properties.tenants.type,parentSchema:schema34.properties.rules.items.properties.tenants,data:data21}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/tenants",schemaPath:"#/properties/rules/items/properties/tenants/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.tenants.type,parentSchema:schema36.properties.rules.items.properties.tenants,data:data21}];
 return false;
 }
 }
@@ -668,12 +668,12 @@ const _errs54 = errors;
 if(errors === _errs54){
 if(Array.isArray(data23)){
 if(data23.length > 32){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes",schemaPath:"#/properties/rules/items/properties/prefixes/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.rules.items.properties.prefixes,data:data23}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes",schemaPath:"#/properties/rules/items/properties/prefixes/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.prefixes,data:data23}];
 return false;
 }
 else {
 if(data23.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes",schemaPath:"#/properties/rules/items/properties/prefixes/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema34.properties.rules.items.properties.prefixes,data:data23}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes",schemaPath:"#/properties/rules/items/properties/prefixes/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.prefixes,data:data23}];
 return false;
 }
 else {
@@ -685,18 +685,18 @@ const _errs56 = errors;
 if(errors === _errs56){
 if(typeof data24 === "string"){
 if(data24.length > 1024){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes/" + i7,schemaPath:"#/properties/rules/items/properties/prefixes/items/maxLength",keyword:"maxLength",params:{limit: 1024},message:"must NOT have more than 1024 characters",schema:1024,parentSchema:schema34.properties.rules.items.properties.prefixes.items,data:data24}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes/" + i7,schemaPath:"#/properties/rules/items/properties/prefixes/items/maxLength",keyword:"maxLength",params:{limit: 1024},message:"must NOT have more than 1024 characters",schema:1024,parentSchema:schema36.properties.rules.items.properties.prefixes.items,data:data24}];
 return false;
 }
 else {
 if(data24.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes/" + i7,schemaPath:"#/properties/rules/items/properties/prefixes/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.rules.items.properties.prefixes.items,data:data24}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes/" + i7,schemaPath:"#/properties/rules/items/properties/prefixes/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.prefixes.items,data:data24}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes/" + i7,schemaPath:"#/properties/rules/items/properties/prefixes/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.prefixes.items.type,parentSchema:schema34.properties.rules.items.properties.prefixes.items,data:data24}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes/" + i7,schemaPath:"#/properties/rules/items/properties/prefixes/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.prefixes.items.type,parentSchema:schema36.properties.rules.items.properties.prefixes.items,data:data24}];
 return false;
 }
 }
@@ -709,7 +709,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes",schemaPath:"#/properties/rules/items/properties/prefixes/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.rules.items.properties.prefixes.type,parentSchema:schema34.properties.rules.items.properties.prefixes,data:data23}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/prefixes",schemaPath:"#/properties/rules/items/properties/prefixes/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.prefixes.type,parentSchema:schema36.properties.rules.items.properties.prefixes,data:data23}];
 return false;
 }
 }
@@ -725,12 +725,12 @@ const _errs58 = errors;
 if(errors === _errs58){
 if(Array.isArray(data25)){
 if(data25.length > 32){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.rules.items.properties.networks,data:data25}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.networks,data:data25}];
 return false;
 }
 else {
 if(data25.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema34.properties.rules.items.properties.networks,data:data25}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.networks,data:data25}];
 return false;
 }
 else {
@@ -742,18 +742,18 @@ const _errs60 = errors;
 if(errors === _errs60){
 if(typeof data26 === "string"){
 if(data26.length > 64){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i8,schemaPath:"#/properties/rules/items/properties/networks/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema34.properties.rules.items.properties.networks.items,data:data26}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i8,schemaPath:"#/properties/rules/items/properties/networks/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.networks.items,data:data26}];
 return false;
 }
 else {
 if(data26.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i8,schemaPath:"#/properties/rules/items/properties/networks/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.rules.items.properties.networks.items,data:data26}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i8,schemaPath:"#/properties/rules/items/properties/networks/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.networks.items,data:data26}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i8,schemaPath:"#/properties/rules/items/properties/networks/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.networks.items.type,parentSchema:schema34.properties.rules.items.properties.networks.items,data:data26}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i8,schemaPath:"#/properties/rules/items/properties/networks/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.networks.items.type,parentSchema:schema36.properties.rules.items.properties.networks.items,data:data26}];
 return false;
 }
 }
@@ -766,7 +766,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.rules.items.properties.networks.type,parentSchema:schema34.properties.rules.items.properties.networks,data:data25}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.networks.type,parentSchema:schema36.properties.rules.items.properties.networks,data:data25}];
 return false;
 }
 }
@@ -782,12 +782,12 @@ const _errs62 = errors;
 if(errors === _errs62){
 if(Array.isArray(data27)){
 if(data27.length > 32){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.rules.items.properties.except_networks,data:data27}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.except_networks,data:data27}];
 return false;
 }
 else {
 if(data27.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema34.properties.rules.items.properties.except_networks,data:data27}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.except_networks,data:data27}];
 return false;
 }
 else {
@@ -799,18 +799,18 @@ const _errs64 = errors;
 if(errors === _errs64){
 if(typeof data28 === "string"){
 if(data28.length > 64){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i9,schemaPath:"#/properties/rules/items/properties/except_networks/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema34.properties.rules.items.properties.except_networks.items,data:data28}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i9,schemaPath:"#/properties/rules/items/properties/except_networks/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.except_networks.items,data:data28}];
 return false;
 }
 else {
 if(data28.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i9,schemaPath:"#/properties/rules/items/properties/except_networks/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.rules.items.properties.except_networks.items,data:data28}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i9,schemaPath:"#/properties/rules/items/properties/except_networks/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.except_networks.items,data:data28}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i9,schemaPath:"#/properties/rules/items/properties/except_networks/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.except_networks.items.type,parentSchema:schema34.properties.rules.items.properties.except_networks.items,data:data28}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i9,schemaPath:"#/properties/rules/items/properties/except_networks/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.except_networks.items.type,parentSchema:schema36.properties.rules.items.properties.except_networks.items,data:data28}];
 return false;
 }
 }
@@ -823,7 +823,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.rules.items.properties.except_networks.type,parentSchema:schema34.properties.rules.items.properties.except_networks,data:data27}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.except_networks.type,parentSchema:schema36.properties.rules.items.properties.except_networks,data:data27}];
 return false;
 }
 }
@@ -844,7 +844,7 @@ data29.zone = "UTC";
 const _errs68 = errors;
 for(const key8 in data29){
 if(!((((((key8 === "days") || (key8 === "from")) || (key8 === "to")) || (key8 === "zone")) || (key8 === "not_before")) || (key8 === "not_after"))){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time",schemaPath:"#/properties/rules/items/properties/time/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key8},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.rules.items.properties.time,data:data29}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time",schemaPath:"#/properties/rules/items/properties/time/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key8},message:"must NOT have additional properties",schema:false,parentSchema:schema36.properties.rules.items.properties.time,data:data29}];
 return false;
 break;
 }
@@ -856,12 +856,12 @@ const _errs69 = errors;
 if(errors === _errs69){
 if(Array.isArray(data30)){
 if(data30.length > 7){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/maxItems",keyword:"maxItems",params:{limit: 7},message:"must NOT have more than 7 items",schema:7,parentSchema:schema34.properties.rules.items.properties.time.properties.days,data:data30}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/maxItems",keyword:"maxItems",params:{limit: 7},message:"must NOT have more than 7 items",schema:7,parentSchema:schema36.properties.rules.items.properties.time.properties.days,data:data30}];
 return false;
 }
 else {
 if(data30.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema34.properties.rules.items.properties.time.properties.days,data:data30}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.time.properties.days,data:data30}];
 return false;
 }
 else {
@@ -871,7 +871,7 @@ for(let i10=0; i10<len10; i10++){
 let data31 = data30[i10];
 const _errs71 = errors;
 if(!(((((((data31 === "mon") || (data31 === "tue")) || (data31 === "wed")) || (data31 === "thu")) || (data31 === "fri")) || (data31 === "sat")) || (data31 === "sun"))){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days/" + i10,schemaPath:"#/properties/rules/items/properties/time/properties/days/items/enum",keyword:"enum",params:{allowedValues: schema34.properties.rules.items.properties.time.properties.days.items.enum},message:"must be equal to one of the allowed values",schema:schema34.properties.rules.items.properties.time.properties.days.items.enum,parentSchema:schema34.properties.rules.items.properties.time.properties.days.items,data:data31}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days/" + i10,schemaPath:"#/properties/rules/items/properties/time/properties/days/items/enum",keyword:"enum",params:{allowedValues: schema36.properties.rules.items.properties.time.properties.days.items.enum},message:"must be equal to one of the allowed values",schema:schema36.properties.rules.items.properties.time.properties.days.items.enum,parentSchema:schema36.properties.rules.items.properties.time.properties.days.items,data:data31}];
 return false;
 }
 var valid19 = _errs71 === errors;
@@ -883,7 +883,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.rules.items.properties.time.properties.days.type,parentSchema:schema34.properties.rules.items.properties.time.properties.days,data:data30}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.time.properties.days.type,parentSchema:schema36.properties.rules.items.properties.time.properties.days,data:data30}];
 return false;
 }
 }
@@ -898,13 +898,13 @@ let data32 = data29.from;
 const _errs72 = errors;
 if(errors === _errs72){
 if(typeof data32 === "string"){
-if(!pattern64.test(data32)){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/from",schemaPath:"#/properties/rules/items/properties/time/properties/from/pattern",keyword:"pattern",params:{pattern: "^([01][0-9]|2[0-3]):[0-5][0-9]$"},message:"must match pattern \""+"^([01][0-9]|2[0-3]):[0-5][0-9]$"+"\"",schema:"^([01][0-9]|2[0-3]):[0-5][0-9]$",parentSchema:schema34.properties.rules.items.properties.time.properties.from,data:data32}];
+if(!pattern76.test(data32)){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/from",schemaPath:"#/properties/rules/items/properties/time/properties/from/pattern",keyword:"pattern",params:{pattern: "^([01][0-9]|2[0-3]):[0-5][0-9]$"},message:"must match pattern \""+"^([01][0-9]|2[0-3]):[0-5][0-9]$"+"\"",schema:"^([01][0-9]|2[0-3]):[0-5][0-9]$",parentSchema:schema36.properties.rules.items.properties.time.properties.from,data:data32}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/from",schemaPath:"#/properties/rules/items/properties/time/properties/from/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.time.properties.from.type,parentSchema:schema34.properties.rules.items.properties.time.properties.from,data:data32}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/from",schemaPath:"#/properties/rules/items/properties/time/properties/from/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.from.type,parentSchema:schema36.properties.rules.items.properties.time.properties.from,data:data32}];
 return false;
 }
 }
@@ -919,13 +919,13 @@ let data33 = data29.to;
 const _errs74 = errors;
 if(errors === _errs74){
 if(typeof data33 === "string"){
-if(!pattern65.test(data33)){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/to",schemaPath:"#/properties/rules/items/properties/time/properties/to/pattern",keyword:"pattern",params:{pattern: "^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$"},message:"must match pattern \""+"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$"+"\"",schema:"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$",parentSchema:schema34.properties.rules.items.properties.time.properties.to,data:data33}];
+if(!pattern77.test(data33)){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/to",schemaPath:"#/properties/rules/items/properties/time/properties/to/pattern",keyword:"pattern",params:{pattern: "^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$"},message:"must match pattern \""+"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$"+"\"",schema:"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$",parentSchema:schema36.properties.rules.items.properties.time.properties.to,data:data33}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/to",schemaPath:"#/properties/rules/items/properties/time/properties/to/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.time.properties.to.type,parentSchema:schema34.properties.rules.items.properties.time.properties.to,data:data33}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/to",schemaPath:"#/properties/rules/items/properties/time/properties/to/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.to.type,parentSchema:schema36.properties.rules.items.properties.time.properties.to,data:data33}];
 return false;
 }
 }
@@ -940,18 +940,18 @@ const _errs76 = errors;
 if(errors === _errs76){
 if(typeof data34 === "string"){
 if(data34.length > 64){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema34.properties.rules.items.properties.time.properties.zone,data:data34}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.time.properties.zone,data:data34}];
 return false;
 }
 else {
 if(data34.length < 1){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.rules.items.properties.time.properties.zone,data:data34}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.time.properties.zone,data:data34}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.time.properties.zone.type,parentSchema:schema34.properties.rules.items.properties.time.properties.zone,data:data34}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.zone.type,parentSchema:schema36.properties.rules.items.properties.time.properties.zone,data:data34}];
 return false;
 }
 }
@@ -963,12 +963,12 @@ const _errs78 = errors;
 if(errors === _errs78){
 if(typeof data35 === "string"){
 if(data35.length > 64){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_before",schemaPath:"#/properties/rules/items/properties/time/properties/not_before/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema34.properties.rules.items.properties.time.properties.not_before,data:data35}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_before",schemaPath:"#/properties/rules/items/properties/time/properties/not_before/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.time.properties.not_before,data:data35}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_before",schemaPath:"#/properties/rules/items/properties/time/properties/not_before/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.time.properties.not_before.type,parentSchema:schema34.properties.rules.items.properties.time.properties.not_before,data:data35}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_before",schemaPath:"#/properties/rules/items/properties/time/properties/not_before/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.not_before.type,parentSchema:schema36.properties.rules.items.properties.time.properties.not_before,data:data35}];
 return false;
 }
 }
@@ -984,12 +984,12 @@ const _errs80 = errors;
 if(errors === _errs80){
 if(typeof data36 === "string"){
 if(data36.length > 64){
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_after",schemaPath:"#/properties/rules/items/properties/time/properties/not_after/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema34.properties.rules.items.properties.time.properties.not_after,data:data36}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_after",schemaPath:"#/properties/rules/items/properties/time/properties/not_after/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.time.properties.not_after,data:data36}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_after",schemaPath:"#/properties/rules/items/properties/time/properties/not_after/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.rules.items.properties.time.properties.not_after.type,parentSchema:schema34.properties.rules.items.properties.time.properties.not_after,data:data36}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_after",schemaPath:"#/properties/rules/items/properties/time/properties/not_after/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.not_after.type,parentSchema:schema36.properties.rules.items.properties.time.properties.not_after,data:data36}];
 return false;
 }
 }
@@ -1006,7 +1006,7 @@ var valid18 = true;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2+"/time",schemaPath:"#/properties/rules/items/properties/time/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.rules.items.properties.time.type,parentSchema:schema34.properties.rules.items.properties.time,data:data29}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time",schemaPath:"#/properties/rules/items/properties/time/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema36.properties.rules.items.properties.time.type,parentSchema:schema36.properties.rules.items.properties.time,data:data29}];
 return false;
 }
 }
@@ -1028,7 +1028,7 @@ var valid10 = true;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules/" + i2,schemaPath:"#/properties/rules/items/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.rules.items.type,parentSchema:schema34.properties.rules.items,data:data12}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2,schemaPath:"#/properties/rules/items/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema36.properties.rules.items.type,parentSchema:schema36.properties.rules.items,data:data12}];
 return false;
 }
 }
@@ -1040,7 +1040,7 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/rules",schemaPath:"#/properties/rules/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.rules.type,parentSchema:schema34.properties.rules,data:data11}];
+validate88.errors = [{instancePath:instancePath+"/rules",schemaPath:"#/properties/rules/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.type,parentSchema:schema36.properties.rules,data:data11}];
 return false;
 }
 }
@@ -1053,14 +1053,14 @@ var valid0 = _errs30 === errors;
 }
 }
 else {
-validate86.errors = [{instancePath,schemaPath:"#/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.type,parentSchema:schema34,data}];
+validate88.errors = [{instancePath,schemaPath:"#/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema36.type,parentSchema:schema36,data}];
 return false;
 }
 }
-validate86.errors = vErrors;
+validate88.errors = vErrors;
 return errors === 0;
 }
-validate86.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
+validate88.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
-return { 'access-policy': validate86 };
+return { 'access-policy': validate88 };
 })();

@@ -3,19 +3,19 @@
 // oxfmt-ignore
 export const FEDERATION_VALIDATORS = (() => {
 
-const schema33 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/federation-configuration.schema.json","title":"federation-configuration","description":"The file bridge.runtime.yaml of hypersync federation. Top-level sections other than consensus are ignored.","type":"object","properties":{"consensus":{"type":"object","description":"the settings of the agent and the forge","default":{},"properties":{"node_id":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the name of this agent, unique in its environment"},"environment":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the environment, whose agents elect one leader"},"enabled":{"type":"boolean","description":"whether this agent stands for election; if not, it stays a witness","default":true},"election_method":{"enum":["highest-epoch","consensus-lease","highest_epoch","consensus_lease"],"description":"the election method (default: consensus-lease if a cluster is configured, and otherwise highest-epoch)"},"interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between elections","default":180},"leader_poll_interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between two requests for the leader to the forge","default":10},"stale_threshold":{"type":"number","minimum":0.1,"maximum":86400,"description":"seconds of silence after which an agent is stale","default":300},"lease_ttl":{"type":"integer","minimum":1,"maximum":86400,"default":10,"description":"seconds for which a consensus-lease leadership outlives its agent"},"takeover_delay":{"type":"number","minimum":0,"maximum":86400,"description":"seconds that a better candidate waits before a consensus-lease leader resigns (default: twice its lease_ttl)"},"priority":{"type":"integer","minimum":-1000000,"maximum":1000000,"default":0,"description":"the weight of this agent; the higher one wins"},"preferred_leader":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the agent that wins whenever it is active"},"epoch":{"type":"integer","minimum":0,"maximum":9007199254740991,"description":"the epoch of this agent (default: its start time in Unix seconds)"},"seal_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one seal on each line; the first signs, and all are accepted"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the lowest level that is logged"},"heartbeat":{"type":"object","description":"the heartbeats","default":{},"properties":{"enabled":{"type":"boolean","description":"whether this agent sends heartbeats to the forge","default":true},"interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between heartbeats","default":60}},"additionalProperties":false},"api":{"type":"object","description":"the agent's HTTP server","default":{},"properties":{"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the agent serves HTTP (default: 127.0.0.1:7878, or a free port if that is taken)"},"advertise":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"an http or https URL without credentials or query, at which other hosts reach this agent"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the agent serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"},"deploy_token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one bearer token for POST /deploy on each line"}},"additionalProperties":false},"cluster":{"type":"object","description":"the cluster that grants the lease","default":{},"properties":{"clients":{"type":"string","minLength":1,"maxLength":4096,"description":"comma-separated host:port of client services"},"node_config":{"type":"string","minLength":1,"maxLength":4096,"description":"the configuration file of a local node, which supplies address and credentials"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the cluster"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM CA certificate of the cluster"},"cert":{"type":"string","minLength":1,"maxLength":4096,"description":"a PEM client certificate, as an alternative to a token"},"key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of the client certificate"}},"additionalProperties":false},"handover":{"type":"object","description":"the container handover","default":{},"properties":{"enabled":{"type":"boolean","description":"whether the agent uses the container engine","default":true},"on_demotion":{"enum":["release","drain"],"default":"release","description":"what a demoted leader does with its containers: leave them running, or stop them"},"drain_delay":{"type":"number","minimum":0,"maximum":86400,"description":"seconds before a drain stops the containers","default":10},"stop_timeout":{"type":"integer","minimum":0,"maximum":3600,"default":10,"description":"seconds between SIGTERM and SIGKILL for a container"},"startup_wait":{"type":"number","minimum":0,"maximum":86400,"description":"seconds for which a new container must stay up","default":1},"check_interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between checks of the container engine","default":5},"network":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the default network of deployed containers"}},"additionalProperties":false},"forge":{"type":"object","description":"the forge","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"a dominion://, https:// or http:// URL without credentials or query, at which agents reach the forge"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that agents trust for the forge, in addition to the usual ones"},"timeout":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds that a request to the forge may take","default":5},"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the forge serves HTTP","default":"127.0.0.1:7879"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory of the forge"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the forge serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"}},"additionalProperties":false},"ledger_forward":{"type":"boolean","description":"whether the forge forwards its history to the ledger (default: true if the ledger has a url)"},"ledger":{"type":"object","description":"the ledger","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$","description":"an http or https URL without credentials, to which the forge posts its history"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the ledger"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that the forge trusts for the ledger, in addition to the usual ones"}},"additionalProperties":false}},"additionalProperties":false}},"additionalProperties":true};
+const schema35 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/federation-configuration.schema.json","title":"federation-configuration","description":"The file bridge.runtime.yaml of hypersync federation. Top-level sections other than consensus are ignored.","type":"object","properties":{"consensus":{"type":"object","description":"the settings of the agent and the forge","default":{},"properties":{"node_id":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the name of this agent, unique in its environment"},"environment":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the environment, whose agents elect one leader"},"enabled":{"type":"boolean","description":"whether this agent stands for election; if not, it stays a witness","default":true},"election_method":{"enum":["highest-epoch","consensus-lease","highest_epoch","consensus_lease"],"description":"the election method (default: consensus-lease if a cluster is configured, and otherwise highest-epoch)"},"interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between elections","default":180},"leader_poll_interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between two requests for the leader to the forge","default":10},"stale_threshold":{"type":"number","minimum":0.1,"maximum":86400,"description":"seconds of silence after which an agent is stale","default":300},"lease_ttl":{"type":"integer","minimum":1,"maximum":86400,"default":10,"description":"seconds for which a consensus-lease leadership outlives its agent"},"takeover_delay":{"type":"number","minimum":0,"maximum":86400,"description":"seconds that a better candidate waits before a consensus-lease leader resigns (default: twice its lease_ttl)"},"priority":{"type":"integer","minimum":-1000000,"maximum":1000000,"default":0,"description":"the weight of this agent; the higher one wins"},"preferred_leader":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the agent that wins whenever it is active"},"epoch":{"type":"integer","minimum":0,"maximum":9007199254740991,"description":"the epoch of this agent (default: its start time in Unix seconds)"},"seal_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one seal on each line; the first signs, and all are accepted"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the lowest level that is logged"},"heartbeat":{"type":"object","description":"the heartbeats","default":{},"properties":{"enabled":{"type":"boolean","description":"whether this agent sends heartbeats to the forge","default":true},"interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between heartbeats","default":60}},"additionalProperties":false},"api":{"type":"object","description":"the agent's HTTP server","default":{},"properties":{"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the agent serves HTTP (default: 127.0.0.1:7878, or a free port if that is taken)"},"advertise":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"an http or https URL without credentials or query, at which other hosts reach this agent"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the agent serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"},"deploy_token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one bearer token for POST /deploy on each line"}},"additionalProperties":false},"cluster":{"type":"object","description":"the cluster that grants the lease","default":{},"properties":{"clients":{"type":"string","minLength":1,"maxLength":4096,"description":"comma-separated host:port of client services"},"node_config":{"type":"string","minLength":1,"maxLength":4096,"description":"the configuration file of a local node, which supplies address and credentials"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the cluster"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM CA certificate of the cluster"},"cert":{"type":"string","minLength":1,"maxLength":4096,"description":"a PEM client certificate, as an alternative to a token"},"key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of the client certificate"}},"additionalProperties":false},"handover":{"type":"object","description":"the container handover","default":{},"properties":{"enabled":{"type":"boolean","description":"whether the agent uses the container engine","default":true},"on_demotion":{"enum":["release","drain"],"default":"release","description":"what a demoted leader does with its containers: leave them running, or stop them"},"drain_delay":{"type":"number","minimum":0,"maximum":86400,"description":"seconds before a drain stops the containers","default":10},"stop_timeout":{"type":"integer","minimum":0,"maximum":3600,"default":10,"description":"seconds between SIGTERM and SIGKILL for a container"},"startup_wait":{"type":"number","minimum":0,"maximum":86400,"description":"seconds for which a new container must stay up","default":1},"check_interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between checks of the container engine","default":5},"network":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the default network of deployed containers"}},"additionalProperties":false},"forge":{"type":"object","description":"the forge","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"a dominion://, https:// or http:// URL without credentials or query, at which agents reach the forge"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that agents trust for the forge, in addition to the usual ones"},"timeout":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds that a request to the forge may take","default":5},"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the forge serves HTTP","default":"127.0.0.1:7879"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory of the forge"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the forge serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"}},"additionalProperties":false},"ledger_forward":{"type":"boolean","description":"whether the forge forwards its history to the ledger (default: true if the ledger has a url)"},"ledger":{"type":"object","description":"the ledger","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$","description":"an http or https URL without credentials, to which the forge posts its history"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the ledger"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that the forge trusts for the ledger, in addition to the usual ones"}},"additionalProperties":false}},"additionalProperties":false}},"additionalProperties":true};
 const func1 = Object.prototype.hasOwnProperty;
-const pattern49 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$", "u");
-const pattern52 = new RegExp("^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$", "u");
-const pattern53 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
-const pattern55 = new RegExp("^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
-const pattern57 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$", "u");
+const pattern61 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$", "u");
+const pattern64 = new RegExp("^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$", "u");
+const pattern65 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
+const pattern67 = new RegExp("^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
+const pattern69 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$", "u");
 
-function validate85(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
+function validate87(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/federation-configuration.schema.json" */;
 let vErrors = null;
 let errors = 0;
-const evaluated0 = validate85.evaluated;
+const evaluated0 = validate87.evaluated;
 if(evaluated0.dynamicProps){
 evaluated0.props = undefined;
 }
@@ -72,8 +72,8 @@ data0.ledger = {};
 }
 const _errs4 = errors;
 for(const key0 in data0){
-if(!(func1.call(schema33.properties.consensus.properties, key0))){
-validate85.errors = [{instancePath:instancePath+"/consensus",schemaPath:"#/properties/consensus/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key0},message:"must NOT have additional properties",schema:false,parentSchema:schema33.properties.consensus,data:data0}];
+if(!(func1.call(schema35.properties.consensus.properties, key0))){
+validate87.errors = [{instancePath:instancePath+"/consensus",schemaPath:"#/properties/consensus/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key0},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus,data:data0}];
 return false;
 break;
 }
@@ -84,13 +84,13 @@ let data1 = data0.node_id;
 const _errs5 = errors;
 if(errors === _errs5){
 if(typeof data1 === "string"){
-if(!pattern49.test(data1)){
-validate85.errors = [{instancePath:instancePath+"/consensus/node_id",schemaPath:"#/properties/consensus/properties/node_id/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema33.properties.consensus.properties.node_id,data:data1}];
+if(!pattern61.test(data1)){
+validate87.errors = [{instancePath:instancePath+"/consensus/node_id",schemaPath:"#/properties/consensus/properties/node_id/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema35.properties.consensus.properties.node_id,data:data1}];
 return false;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/node_id",schemaPath:"#/properties/consensus/properties/node_id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.node_id.type,parentSchema:schema33.properties.consensus.properties.node_id,data:data1}];
+validate87.errors = [{instancePath:instancePath+"/consensus/node_id",schemaPath:"#/properties/consensus/properties/node_id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.node_id.type,parentSchema:schema35.properties.consensus.properties.node_id,data:data1}];
 return false;
 }
 }
@@ -105,13 +105,13 @@ let data2 = data0.environment;
 const _errs7 = errors;
 if(errors === _errs7){
 if(typeof data2 === "string"){
-if(!pattern49.test(data2)){
-validate85.errors = [{instancePath:instancePath+"/consensus/environment",schemaPath:"#/properties/consensus/properties/environment/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema33.properties.consensus.properties.environment,data:data2}];
+if(!pattern61.test(data2)){
+validate87.errors = [{instancePath:instancePath+"/consensus/environment",schemaPath:"#/properties/consensus/properties/environment/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema35.properties.consensus.properties.environment,data:data2}];
 return false;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/environment",schemaPath:"#/properties/consensus/properties/environment/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.environment.type,parentSchema:schema33.properties.consensus.properties.environment,data:data2}];
+validate87.errors = [{instancePath:instancePath+"/consensus/environment",schemaPath:"#/properties/consensus/properties/environment/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.environment.type,parentSchema:schema35.properties.consensus.properties.environment,data:data2}];
 return false;
 }
 }
@@ -124,7 +124,7 @@ if(valid1){
 let data3 = data0.enabled;
 const _errs9 = errors;
 if(typeof data3 !== "boolean"){
-validate85.errors = [{instancePath:instancePath+"/consensus/enabled",schemaPath:"#/properties/consensus/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema33.properties.consensus.properties.enabled.type,parentSchema:schema33.properties.consensus.properties.enabled,data:data3}];
+validate87.errors = [{instancePath:instancePath+"/consensus/enabled",schemaPath:"#/properties/consensus/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema35.properties.consensus.properties.enabled.type,parentSchema:schema35.properties.consensus.properties.enabled,data:data3}];
 return false;
 }
 var valid1 = _errs9 === errors;
@@ -133,7 +133,7 @@ if(data0.election_method !== undefined){
 let data4 = data0.election_method;
 const _errs11 = errors;
 if(!((((data4 === "highest-epoch") || (data4 === "consensus-lease")) || (data4 === "highest_epoch")) || (data4 === "consensus_lease"))){
-validate85.errors = [{instancePath:instancePath+"/consensus/election_method",schemaPath:"#/properties/consensus/properties/election_method/enum",keyword:"enum",params:{allowedValues: schema33.properties.consensus.properties.election_method.enum},message:"must be equal to one of the allowed values",schema:schema33.properties.consensus.properties.election_method.enum,parentSchema:schema33.properties.consensus.properties.election_method,data:data4}];
+validate87.errors = [{instancePath:instancePath+"/consensus/election_method",schemaPath:"#/properties/consensus/properties/election_method/enum",keyword:"enum",params:{allowedValues: schema35.properties.consensus.properties.election_method.enum},message:"must be equal to one of the allowed values",schema:schema35.properties.consensus.properties.election_method.enum,parentSchema:schema35.properties.consensus.properties.election_method,data:data4}];
 return false;
 }
 var valid1 = _errs11 === errors;
@@ -147,18 +147,18 @@ const _errs12 = errors;
 if(errors === _errs12){
 if((typeof data5 == "number") && (isFinite(data5))){
 if(data5 > 86400 || isNaN(data5)){
-validate85.errors = [{instancePath:instancePath+"/consensus/interval",schemaPath:"#/properties/consensus/properties/interval/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema33.properties.consensus.properties.interval,data:data5}];
+validate87.errors = [{instancePath:instancePath+"/consensus/interval",schemaPath:"#/properties/consensus/properties/interval/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.interval,data:data5}];
 return false;
 }
 else {
 if(data5 < 0.05 || isNaN(data5)){
-validate85.errors = [{instancePath:instancePath+"/consensus/interval",schemaPath:"#/properties/consensus/properties/interval/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema33.properties.consensus.properties.interval,data:data5}];
+validate87.errors = [{instancePath:instancePath+"/consensus/interval",schemaPath:"#/properties/consensus/properties/interval/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema35.properties.consensus.properties.interval,data:data5}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/interval",schemaPath:"#/properties/consensus/properties/interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema33.properties.consensus.properties.interval.type,parentSchema:schema33.properties.consensus.properties.interval,data:data5}];
+validate87.errors = [{instancePath:instancePath+"/consensus/interval",schemaPath:"#/properties/consensus/properties/interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.interval.type,parentSchema:schema35.properties.consensus.properties.interval,data:data5}];
 return false;
 }
 }
@@ -169,18 +169,18 @@ const _errs14 = errors;
 if(errors === _errs14){
 if((typeof data6 == "number") && (isFinite(data6))){
 if(data6 > 86400 || isNaN(data6)){
-validate85.errors = [{instancePath:instancePath+"/consensus/leader_poll_interval",schemaPath:"#/properties/consensus/properties/leader_poll_interval/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema33.properties.consensus.properties.leader_poll_interval,data:data6}];
+validate87.errors = [{instancePath:instancePath+"/consensus/leader_poll_interval",schemaPath:"#/properties/consensus/properties/leader_poll_interval/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.leader_poll_interval,data:data6}];
 return false;
 }
 else {
 if(data6 < 0.05 || isNaN(data6)){
-validate85.errors = [{instancePath:instancePath+"/consensus/leader_poll_interval",schemaPath:"#/properties/consensus/properties/leader_poll_interval/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema33.properties.consensus.properties.leader_poll_interval,data:data6}];
+validate87.errors = [{instancePath:instancePath+"/consensus/leader_poll_interval",schemaPath:"#/properties/consensus/properties/leader_poll_interval/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema35.properties.consensus.properties.leader_poll_interval,data:data6}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/leader_poll_interval",schemaPath:"#/properties/consensus/properties/leader_poll_interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema33.properties.consensus.properties.leader_poll_interval.type,parentSchema:schema33.properties.consensus.properties.leader_poll_interval,data:data6}];
+validate87.errors = [{instancePath:instancePath+"/consensus/leader_poll_interval",schemaPath:"#/properties/consensus/properties/leader_poll_interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.leader_poll_interval.type,parentSchema:schema35.properties.consensus.properties.leader_poll_interval,data:data6}];
 return false;
 }
 }
@@ -191,18 +191,18 @@ const _errs16 = errors;
 if(errors === _errs16){
 if((typeof data7 == "number") && (isFinite(data7))){
 if(data7 > 86400 || isNaN(data7)){
-validate85.errors = [{instancePath:instancePath+"/consensus/stale_threshold",schemaPath:"#/properties/consensus/properties/stale_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema33.properties.consensus.properties.stale_threshold,data:data7}];
+validate87.errors = [{instancePath:instancePath+"/consensus/stale_threshold",schemaPath:"#/properties/consensus/properties/stale_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.stale_threshold,data:data7}];
 return false;
 }
 else {
 if(data7 < 0.1 || isNaN(data7)){
-validate85.errors = [{instancePath:instancePath+"/consensus/stale_threshold",schemaPath:"#/properties/consensus/properties/stale_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.1},message:"must be >= 0.1",schema:0.1,parentSchema:schema33.properties.consensus.properties.stale_threshold,data:data7}];
+validate87.errors = [{instancePath:instancePath+"/consensus/stale_threshold",schemaPath:"#/properties/consensus/properties/stale_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.1},message:"must be >= 0.1",schema:0.1,parentSchema:schema35.properties.consensus.properties.stale_threshold,data:data7}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/stale_threshold",schemaPath:"#/properties/consensus/properties/stale_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema33.properties.consensus.properties.stale_threshold.type,parentSchema:schema33.properties.consensus.properties.stale_threshold,data:data7}];
+validate87.errors = [{instancePath:instancePath+"/consensus/stale_threshold",schemaPath:"#/properties/consensus/properties/stale_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.stale_threshold.type,parentSchema:schema35.properties.consensus.properties.stale_threshold,data:data7}];
 return false;
 }
 }
@@ -211,18 +211,18 @@ if(valid1){
 let data8 = data0.lease_ttl;
 const _errs18 = errors;
 if(!(((typeof data8 == "number") && (!(data8 % 1) && !isNaN(data8))) && (isFinite(data8)))){
-validate85.errors = [{instancePath:instancePath+"/consensus/lease_ttl",schemaPath:"#/properties/consensus/properties/lease_ttl/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema33.properties.consensus.properties.lease_ttl.type,parentSchema:schema33.properties.consensus.properties.lease_ttl,data:data8}];
+validate87.errors = [{instancePath:instancePath+"/consensus/lease_ttl",schemaPath:"#/properties/consensus/properties/lease_ttl/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema35.properties.consensus.properties.lease_ttl.type,parentSchema:schema35.properties.consensus.properties.lease_ttl,data:data8}];
 return false;
 }
 if(errors === _errs18){
 if((typeof data8 == "number") && (isFinite(data8))){
 if(data8 > 86400 || isNaN(data8)){
-validate85.errors = [{instancePath:instancePath+"/consensus/lease_ttl",schemaPath:"#/properties/consensus/properties/lease_ttl/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema33.properties.consensus.properties.lease_ttl,data:data8}];
+validate87.errors = [{instancePath:instancePath+"/consensus/lease_ttl",schemaPath:"#/properties/consensus/properties/lease_ttl/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.lease_ttl,data:data8}];
 return false;
 }
 else {
 if(data8 < 1 || isNaN(data8)){
-validate85.errors = [{instancePath:instancePath+"/consensus/lease_ttl",schemaPath:"#/properties/consensus/properties/lease_ttl/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema33.properties.consensus.properties.lease_ttl,data:data8}];
+validate87.errors = [{instancePath:instancePath+"/consensus/lease_ttl",schemaPath:"#/properties/consensus/properties/lease_ttl/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema35.properties.consensus.properties.lease_ttl,data:data8}];
 return false;
 }
 }
@@ -236,18 +236,18 @@ const _errs20 = errors;
 if(errors === _errs20){
 if((typeof data9 == "number") && (isFinite(data9))){
 if(data9 > 86400 || isNaN(data9)){
-validate85.errors = [{instancePath:instancePath+"/consensus/takeover_delay",schemaPath:"#/properties/consensus/properties/takeover_delay/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema33.properties.consensus.properties.takeover_delay,data:data9}];
+validate87.errors = [{instancePath:instancePath+"/consensus/takeover_delay",schemaPath:"#/properties/consensus/properties/takeover_delay/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.takeover_delay,data:data9}];
 return false;
 }
 else {
 if(data9 < 0 || isNaN(data9)){
-validate85.errors = [{instancePath:instancePath+"/consensus/takeover_delay",schemaPath:"#/properties/consensus/properties/takeover_delay/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema33.properties.consensus.properties.takeover_delay,data:data9}];
+validate87.errors = [{instancePath:instancePath+"/consensus/takeover_delay",schemaPath:"#/properties/consensus/properties/takeover_delay/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema35.properties.consensus.properties.takeover_delay,data:data9}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/takeover_delay",schemaPath:"#/properties/consensus/properties/takeover_delay/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema33.properties.consensus.properties.takeover_delay.type,parentSchema:schema33.properties.consensus.properties.takeover_delay,data:data9}];
+validate87.errors = [{instancePath:instancePath+"/consensus/takeover_delay",schemaPath:"#/properties/consensus/properties/takeover_delay/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.takeover_delay.type,parentSchema:schema35.properties.consensus.properties.takeover_delay,data:data9}];
 return false;
 }
 }
@@ -260,18 +260,18 @@ if(valid1){
 let data10 = data0.priority;
 const _errs22 = errors;
 if(!(((typeof data10 == "number") && (!(data10 % 1) && !isNaN(data10))) && (isFinite(data10)))){
-validate85.errors = [{instancePath:instancePath+"/consensus/priority",schemaPath:"#/properties/consensus/properties/priority/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema33.properties.consensus.properties.priority.type,parentSchema:schema33.properties.consensus.properties.priority,data:data10}];
+validate87.errors = [{instancePath:instancePath+"/consensus/priority",schemaPath:"#/properties/consensus/properties/priority/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema35.properties.consensus.properties.priority.type,parentSchema:schema35.properties.consensus.properties.priority,data:data10}];
 return false;
 }
 if(errors === _errs22){
 if((typeof data10 == "number") && (isFinite(data10))){
 if(data10 > 1000000 || isNaN(data10)){
-validate85.errors = [{instancePath:instancePath+"/consensus/priority",schemaPath:"#/properties/consensus/properties/priority/maximum",keyword:"maximum",params:{comparison: "<=", limit: 1000000},message:"must be <= 1000000",schema:1000000,parentSchema:schema33.properties.consensus.properties.priority,data:data10}];
+validate87.errors = [{instancePath:instancePath+"/consensus/priority",schemaPath:"#/properties/consensus/properties/priority/maximum",keyword:"maximum",params:{comparison: "<=", limit: 1000000},message:"must be <= 1000000",schema:1000000,parentSchema:schema35.properties.consensus.properties.priority,data:data10}];
 return false;
 }
 else {
 if(data10 < -1000000 || isNaN(data10)){
-validate85.errors = [{instancePath:instancePath+"/consensus/priority",schemaPath:"#/properties/consensus/properties/priority/minimum",keyword:"minimum",params:{comparison: ">=", limit: -1000000},message:"must be >= -1000000",schema:-1000000,parentSchema:schema33.properties.consensus.properties.priority,data:data10}];
+validate87.errors = [{instancePath:instancePath+"/consensus/priority",schemaPath:"#/properties/consensus/properties/priority/minimum",keyword:"minimum",params:{comparison: ">=", limit: -1000000},message:"must be >= -1000000",schema:-1000000,parentSchema:schema35.properties.consensus.properties.priority,data:data10}];
 return false;
 }
 }
@@ -284,13 +284,13 @@ let data11 = data0.preferred_leader;
 const _errs24 = errors;
 if(errors === _errs24){
 if(typeof data11 === "string"){
-if(!pattern49.test(data11)){
-validate85.errors = [{instancePath:instancePath+"/consensus/preferred_leader",schemaPath:"#/properties/consensus/properties/preferred_leader/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema33.properties.consensus.properties.preferred_leader,data:data11}];
+if(!pattern61.test(data11)){
+validate87.errors = [{instancePath:instancePath+"/consensus/preferred_leader",schemaPath:"#/properties/consensus/properties/preferred_leader/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema35.properties.consensus.properties.preferred_leader,data:data11}];
 return false;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/preferred_leader",schemaPath:"#/properties/consensus/properties/preferred_leader/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.preferred_leader.type,parentSchema:schema33.properties.consensus.properties.preferred_leader,data:data11}];
+validate87.errors = [{instancePath:instancePath+"/consensus/preferred_leader",schemaPath:"#/properties/consensus/properties/preferred_leader/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.preferred_leader.type,parentSchema:schema35.properties.consensus.properties.preferred_leader,data:data11}];
 return false;
 }
 }
@@ -304,18 +304,18 @@ if(data0.epoch !== undefined){
 let data12 = data0.epoch;
 const _errs26 = errors;
 if(!(((typeof data12 == "number") && (!(data12 % 1) && !isNaN(data12))) && (isFinite(data12)))){
-validate85.errors = [{instancePath:instancePath+"/consensus/epoch",schemaPath:"#/properties/consensus/properties/epoch/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema33.properties.consensus.properties.epoch.type,parentSchema:schema33.properties.consensus.properties.epoch,data:data12}];
+validate87.errors = [{instancePath:instancePath+"/consensus/epoch",schemaPath:"#/properties/consensus/properties/epoch/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema35.properties.consensus.properties.epoch.type,parentSchema:schema35.properties.consensus.properties.epoch,data:data12}];
 return false;
 }
 if(errors === _errs26){
 if((typeof data12 == "number") && (isFinite(data12))){
 if(data12 > 9007199254740991 || isNaN(data12)){
-validate85.errors = [{instancePath:instancePath+"/consensus/epoch",schemaPath:"#/properties/consensus/properties/epoch/maximum",keyword:"maximum",params:{comparison: "<=", limit: 9007199254740991},message:"must be <= 9007199254740991",schema:9007199254740991,parentSchema:schema33.properties.consensus.properties.epoch,data:data12}];
+validate87.errors = [{instancePath:instancePath+"/consensus/epoch",schemaPath:"#/properties/consensus/properties/epoch/maximum",keyword:"maximum",params:{comparison: "<=", limit: 9007199254740991},message:"must be <= 9007199254740991",schema:9007199254740991,parentSchema:schema35.properties.consensus.properties.epoch,data:data12}];
 return false;
 }
 else {
 if(data12 < 0 || isNaN(data12)){
-validate85.errors = [{instancePath:instancePath+"/consensus/epoch",schemaPath:"#/properties/consensus/properties/epoch/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema33.properties.consensus.properties.epoch,data:data12}];
+validate87.errors = [{instancePath:instancePath+"/consensus/epoch",schemaPath:"#/properties/consensus/properties/epoch/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema35.properties.consensus.properties.epoch,data:data12}];
 return false;
 }
 }
@@ -333,18 +333,18 @@ const _errs28 = errors;
 if(errors === _errs28){
 if(typeof data13 === "string"){
 if(data13.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/seal_file",schemaPath:"#/properties/consensus/properties/seal_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.seal_file,data:data13}];
+validate87.errors = [{instancePath:instancePath+"/consensus/seal_file",schemaPath:"#/properties/consensus/properties/seal_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.seal_file,data:data13}];
 return false;
 }
 else {
 if(data13.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/seal_file",schemaPath:"#/properties/consensus/properties/seal_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.seal_file,data:data13}];
+validate87.errors = [{instancePath:instancePath+"/consensus/seal_file",schemaPath:"#/properties/consensus/properties/seal_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.seal_file,data:data13}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/seal_file",schemaPath:"#/properties/consensus/properties/seal_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.seal_file.type,parentSchema:schema33.properties.consensus.properties.seal_file,data:data13}];
+validate87.errors = [{instancePath:instancePath+"/consensus/seal_file",schemaPath:"#/properties/consensus/properties/seal_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.seal_file.type,parentSchema:schema35.properties.consensus.properties.seal_file,data:data13}];
 return false;
 }
 }
@@ -357,7 +357,7 @@ if(valid1){
 let data14 = data0.log_level;
 const _errs30 = errors;
 if(!((((data14 === "debug") || (data14 === "info")) || (data14 === "warn")) || (data14 === "error"))){
-validate85.errors = [{instancePath:instancePath+"/consensus/log_level",schemaPath:"#/properties/consensus/properties/log_level/enum",keyword:"enum",params:{allowedValues: schema33.properties.consensus.properties.log_level.enum},message:"must be equal to one of the allowed values",schema:schema33.properties.consensus.properties.log_level.enum,parentSchema:schema33.properties.consensus.properties.log_level,data:data14}];
+validate87.errors = [{instancePath:instancePath+"/consensus/log_level",schemaPath:"#/properties/consensus/properties/log_level/enum",keyword:"enum",params:{allowedValues: schema35.properties.consensus.properties.log_level.enum},message:"must be equal to one of the allowed values",schema:schema35.properties.consensus.properties.log_level.enum,parentSchema:schema35.properties.consensus.properties.log_level,data:data14}];
 return false;
 }
 var valid1 = _errs30 === errors;
@@ -375,7 +375,7 @@ data15.interval = 60;
 const _errs33 = errors;
 for(const key1 in data15){
 if(!((key1 === "enabled") || (key1 === "interval"))){
-validate85.errors = [{instancePath:instancePath+"/consensus/heartbeat",schemaPath:"#/properties/consensus/properties/heartbeat/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key1},message:"must NOT have additional properties",schema:false,parentSchema:schema33.properties.consensus.properties.heartbeat,data:data15}];
+validate87.errors = [{instancePath:instancePath+"/consensus/heartbeat",schemaPath:"#/properties/consensus/properties/heartbeat/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key1},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.heartbeat,data:data15}];
 return false;
 break;
 }
@@ -384,7 +384,7 @@ if(_errs33 === errors){
 let data16 = data15.enabled;
 const _errs34 = errors;
 if(typeof data16 !== "boolean"){
-validate85.errors = [{instancePath:instancePath+"/consensus/heartbeat/enabled",schemaPath:"#/properties/consensus/properties/heartbeat/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema33.properties.consensus.properties.heartbeat.properties.enabled.type,parentSchema:schema33.properties.consensus.properties.heartbeat.properties.enabled,data:data16}];
+validate87.errors = [{instancePath:instancePath+"/consensus/heartbeat/enabled",schemaPath:"#/properties/consensus/properties/heartbeat/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema35.properties.consensus.properties.heartbeat.properties.enabled.type,parentSchema:schema35.properties.consensus.properties.heartbeat.properties.enabled,data:data16}];
 return false;
 }
 var valid2 = _errs34 === errors;
@@ -394,18 +394,18 @@ const _errs36 = errors;
 if(errors === _errs36){
 if((typeof data17 == "number") && (isFinite(data17))){
 if(data17 > 86400 || isNaN(data17)){
-validate85.errors = [{instancePath:instancePath+"/consensus/heartbeat/interval",schemaPath:"#/properties/consensus/properties/heartbeat/properties/interval/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema33.properties.consensus.properties.heartbeat.properties.interval,data:data17}];
+validate87.errors = [{instancePath:instancePath+"/consensus/heartbeat/interval",schemaPath:"#/properties/consensus/properties/heartbeat/properties/interval/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.heartbeat.properties.interval,data:data17}];
 return false;
 }
 else {
 if(data17 < 0.05 || isNaN(data17)){
-validate85.errors = [{instancePath:instancePath+"/consensus/heartbeat/interval",schemaPath:"#/properties/consensus/properties/heartbeat/properties/interval/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema33.properties.consensus.properties.heartbeat.properties.interval,data:data17}];
+validate87.errors = [{instancePath:instancePath+"/consensus/heartbeat/interval",schemaPath:"#/properties/consensus/properties/heartbeat/properties/interval/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema35.properties.consensus.properties.heartbeat.properties.interval,data:data17}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/heartbeat/interval",schemaPath:"#/properties/consensus/properties/heartbeat/properties/interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema33.properties.consensus.properties.heartbeat.properties.interval.type,parentSchema:schema33.properties.consensus.properties.heartbeat.properties.interval,data:data17}];
+validate87.errors = [{instancePath:instancePath+"/consensus/heartbeat/interval",schemaPath:"#/properties/consensus/properties/heartbeat/properties/interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.heartbeat.properties.interval.type,parentSchema:schema35.properties.consensus.properties.heartbeat.properties.interval,data:data17}];
 return false;
 }
 }
@@ -414,7 +414,7 @@ var valid2 = _errs36 === errors;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/heartbeat",schemaPath:"#/properties/consensus/properties/heartbeat/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema33.properties.consensus.properties.heartbeat.type,parentSchema:schema33.properties.consensus.properties.heartbeat,data:data15}];
+validate87.errors = [{instancePath:instancePath+"/consensus/heartbeat",schemaPath:"#/properties/consensus/properties/heartbeat/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.properties.heartbeat.type,parentSchema:schema35.properties.consensus.properties.heartbeat,data:data15}];
 return false;
 }
 }
@@ -427,7 +427,7 @@ if(data18 && typeof data18 == "object" && !Array.isArray(data18)){
 const _errs40 = errors;
 for(const key2 in data18){
 if(!(((((key2 === "listen") || (key2 === "advertise")) || (key2 === "tls_cert")) || (key2 === "tls_key")) || (key2 === "deploy_token_file"))){
-validate85.errors = [{instancePath:instancePath+"/consensus/api",schemaPath:"#/properties/consensus/properties/api/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key2},message:"must NOT have additional properties",schema:false,parentSchema:schema33.properties.consensus.properties.api,data:data18}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api",schemaPath:"#/properties/consensus/properties/api/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key2},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.api,data:data18}];
 return false;
 break;
 }
@@ -438,13 +438,13 @@ let data19 = data18.listen;
 const _errs41 = errors;
 if(errors === _errs41){
 if(typeof data19 === "string"){
-if(!pattern52.test(data19)){
-validate85.errors = [{instancePath:instancePath+"/consensus/api/listen",schemaPath:"#/properties/consensus/properties/api/properties/listen/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$",parentSchema:schema33.properties.consensus.properties.api.properties.listen,data:data19}];
+if(!pattern64.test(data19)){
+validate87.errors = [{instancePath:instancePath+"/consensus/api/listen",schemaPath:"#/properties/consensus/properties/api/properties/listen/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$",parentSchema:schema35.properties.consensus.properties.api.properties.listen,data:data19}];
 return false;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/api/listen",schemaPath:"#/properties/consensus/properties/api/properties/listen/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.api.properties.listen.type,parentSchema:schema33.properties.consensus.properties.api.properties.listen,data:data19}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/listen",schemaPath:"#/properties/consensus/properties/api/properties/listen/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.api.properties.listen.type,parentSchema:schema35.properties.consensus.properties.api.properties.listen,data:data19}];
 return false;
 }
 }
@@ -460,18 +460,18 @@ const _errs43 = errors;
 if(errors === _errs43){
 if(typeof data20 === "string"){
 if(data20.length > 512){
-validate85.errors = [{instancePath:instancePath+"/consensus/api/advertise",schemaPath:"#/properties/consensus/properties/api/properties/advertise/maxLength",keyword:"maxLength",params:{limit: 512},message:"must NOT have more than 512 characters",schema:512,parentSchema:schema33.properties.consensus.properties.api.properties.advertise,data:data20}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/advertise",schemaPath:"#/properties/consensus/properties/api/properties/advertise/maxLength",keyword:"maxLength",params:{limit: 512},message:"must NOT have more than 512 characters",schema:512,parentSchema:schema35.properties.consensus.properties.api.properties.advertise,data:data20}];
 return false;
 }
 else {
-if(!pattern53.test(data20)){
-validate85.errors = [{instancePath:instancePath+"/consensus/api/advertise",schemaPath:"#/properties/consensus/properties/api/properties/advertise/pattern",keyword:"pattern",params:{pattern: "^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"},message:"must match pattern \""+"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"+"\"",schema:"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$",parentSchema:schema33.properties.consensus.properties.api.properties.advertise,data:data20}];
+if(!pattern65.test(data20)){
+validate87.errors = [{instancePath:instancePath+"/consensus/api/advertise",schemaPath:"#/properties/consensus/properties/api/properties/advertise/pattern",keyword:"pattern",params:{pattern: "^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"},message:"must match pattern \""+"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"+"\"",schema:"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$",parentSchema:schema35.properties.consensus.properties.api.properties.advertise,data:data20}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/api/advertise",schemaPath:"#/properties/consensus/properties/api/properties/advertise/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.api.properties.advertise.type,parentSchema:schema33.properties.consensus.properties.api.properties.advertise,data:data20}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/advertise",schemaPath:"#/properties/consensus/properties/api/properties/advertise/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.api.properties.advertise.type,parentSchema:schema35.properties.consensus.properties.api.properties.advertise,data:data20}];
 return false;
 }
 }
@@ -487,18 +487,18 @@ const _errs45 = errors;
 if(errors === _errs45){
 if(typeof data21 === "string"){
 if(data21.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/api/tls_cert",schemaPath:"#/properties/consensus/properties/api/properties/tls_cert/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.api.properties.tls_cert,data:data21}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/tls_cert",schemaPath:"#/properties/consensus/properties/api/properties/tls_cert/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.api.properties.tls_cert,data:data21}];
 return false;
 }
 else {
 if(data21.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/api/tls_cert",schemaPath:"#/properties/consensus/properties/api/properties/tls_cert/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.api.properties.tls_cert,data:data21}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/tls_cert",schemaPath:"#/properties/consensus/properties/api/properties/tls_cert/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.api.properties.tls_cert,data:data21}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/api/tls_cert",schemaPath:"#/properties/consensus/properties/api/properties/tls_cert/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.api.properties.tls_cert.type,parentSchema:schema33.properties.consensus.properties.api.properties.tls_cert,data:data21}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/tls_cert",schemaPath:"#/properties/consensus/properties/api/properties/tls_cert/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.api.properties.tls_cert.type,parentSchema:schema35.properties.consensus.properties.api.properties.tls_cert,data:data21}];
 return false;
 }
 }
@@ -514,18 +514,18 @@ const _errs47 = errors;
 if(errors === _errs47){
 if(typeof data22 === "string"){
 if(data22.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/api/tls_key",schemaPath:"#/properties/consensus/properties/api/properties/tls_key/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.api.properties.tls_key,data:data22}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/tls_key",schemaPath:"#/properties/consensus/properties/api/properties/tls_key/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.api.properties.tls_key,data:data22}];
 return false;
 }
 else {
 if(data22.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/api/tls_key",schemaPath:"#/properties/consensus/properties/api/properties/tls_key/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.api.properties.tls_key,data:data22}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/tls_key",schemaPath:"#/properties/consensus/properties/api/properties/tls_key/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.api.properties.tls_key,data:data22}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/api/tls_key",schemaPath:"#/properties/consensus/properties/api/properties/tls_key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.api.properties.tls_key.type,parentSchema:schema33.properties.consensus.properties.api.properties.tls_key,data:data22}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/tls_key",schemaPath:"#/properties/consensus/properties/api/properties/tls_key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.api.properties.tls_key.type,parentSchema:schema35.properties.consensus.properties.api.properties.tls_key,data:data22}];
 return false;
 }
 }
@@ -541,18 +541,18 @@ const _errs49 = errors;
 if(errors === _errs49){
 if(typeof data23 === "string"){
 if(data23.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/api/deploy_token_file",schemaPath:"#/properties/consensus/properties/api/properties/deploy_token_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.api.properties.deploy_token_file,data:data23}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/deploy_token_file",schemaPath:"#/properties/consensus/properties/api/properties/deploy_token_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.api.properties.deploy_token_file,data:data23}];
 return false;
 }
 else {
 if(data23.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/api/deploy_token_file",schemaPath:"#/properties/consensus/properties/api/properties/deploy_token_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.api.properties.deploy_token_file,data:data23}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/deploy_token_file",schemaPath:"#/properties/consensus/properties/api/properties/deploy_token_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.api.properties.deploy_token_file,data:data23}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/api/deploy_token_file",schemaPath:"#/properties/consensus/properties/api/properties/deploy_token_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.api.properties.deploy_token_file.type,parentSchema:schema33.properties.consensus.properties.api.properties.deploy_token_file,data:data23}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api/deploy_token_file",schemaPath:"#/properties/consensus/properties/api/properties/deploy_token_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.api.properties.deploy_token_file.type,parentSchema:schema35.properties.consensus.properties.api.properties.deploy_token_file,data:data23}];
 return false;
 }
 }
@@ -568,7 +568,7 @@ var valid3 = true;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/api",schemaPath:"#/properties/consensus/properties/api/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema33.properties.consensus.properties.api.type,parentSchema:schema33.properties.consensus.properties.api,data:data18}];
+validate87.errors = [{instancePath:instancePath+"/consensus/api",schemaPath:"#/properties/consensus/properties/api/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.properties.api.type,parentSchema:schema35.properties.consensus.properties.api,data:data18}];
 return false;
 }
 }
@@ -581,7 +581,7 @@ if(data24 && typeof data24 == "object" && !Array.isArray(data24)){
 const _errs53 = errors;
 for(const key3 in data24){
 if(!((((((key3 === "clients") || (key3 === "node_config")) || (key3 === "token_file")) || (key3 === "ca")) || (key3 === "cert")) || (key3 === "key"))){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster",schemaPath:"#/properties/consensus/properties/cluster/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key3},message:"must NOT have additional properties",schema:false,parentSchema:schema33.properties.consensus.properties.cluster,data:data24}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster",schemaPath:"#/properties/consensus/properties/cluster/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key3},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.cluster,data:data24}];
 return false;
 break;
 }
@@ -593,18 +593,18 @@ const _errs54 = errors;
 if(errors === _errs54){
 if(typeof data25 === "string"){
 if(data25.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/clients",schemaPath:"#/properties/consensus/properties/cluster/properties/clients/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.cluster.properties.clients,data:data25}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/clients",schemaPath:"#/properties/consensus/properties/cluster/properties/clients/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.cluster.properties.clients,data:data25}];
 return false;
 }
 else {
 if(data25.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/clients",schemaPath:"#/properties/consensus/properties/cluster/properties/clients/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.cluster.properties.clients,data:data25}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/clients",schemaPath:"#/properties/consensus/properties/cluster/properties/clients/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.cluster.properties.clients,data:data25}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/clients",schemaPath:"#/properties/consensus/properties/cluster/properties/clients/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.cluster.properties.clients.type,parentSchema:schema33.properties.consensus.properties.cluster.properties.clients,data:data25}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/clients",schemaPath:"#/properties/consensus/properties/cluster/properties/clients/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.cluster.properties.clients.type,parentSchema:schema35.properties.consensus.properties.cluster.properties.clients,data:data25}];
 return false;
 }
 }
@@ -620,18 +620,18 @@ const _errs56 = errors;
 if(errors === _errs56){
 if(typeof data26 === "string"){
 if(data26.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/node_config",schemaPath:"#/properties/consensus/properties/cluster/properties/node_config/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.cluster.properties.node_config,data:data26}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/node_config",schemaPath:"#/properties/consensus/properties/cluster/properties/node_config/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.cluster.properties.node_config,data:data26}];
 return false;
 }
 else {
 if(data26.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/node_config",schemaPath:"#/properties/consensus/properties/cluster/properties/node_config/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.cluster.properties.node_config,data:data26}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/node_config",schemaPath:"#/properties/consensus/properties/cluster/properties/node_config/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.cluster.properties.node_config,data:data26}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/node_config",schemaPath:"#/properties/consensus/properties/cluster/properties/node_config/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.cluster.properties.node_config.type,parentSchema:schema33.properties.consensus.properties.cluster.properties.node_config,data:data26}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/node_config",schemaPath:"#/properties/consensus/properties/cluster/properties/node_config/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.cluster.properties.node_config.type,parentSchema:schema35.properties.consensus.properties.cluster.properties.node_config,data:data26}];
 return false;
 }
 }
@@ -647,18 +647,18 @@ const _errs58 = errors;
 if(errors === _errs58){
 if(typeof data27 === "string"){
 if(data27.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/token_file",schemaPath:"#/properties/consensus/properties/cluster/properties/token_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.cluster.properties.token_file,data:data27}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/token_file",schemaPath:"#/properties/consensus/properties/cluster/properties/token_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.cluster.properties.token_file,data:data27}];
 return false;
 }
 else {
 if(data27.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/token_file",schemaPath:"#/properties/consensus/properties/cluster/properties/token_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.cluster.properties.token_file,data:data27}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/token_file",schemaPath:"#/properties/consensus/properties/cluster/properties/token_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.cluster.properties.token_file,data:data27}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/token_file",schemaPath:"#/properties/consensus/properties/cluster/properties/token_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.cluster.properties.token_file.type,parentSchema:schema33.properties.consensus.properties.cluster.properties.token_file,data:data27}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/token_file",schemaPath:"#/properties/consensus/properties/cluster/properties/token_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.cluster.properties.token_file.type,parentSchema:schema35.properties.consensus.properties.cluster.properties.token_file,data:data27}];
 return false;
 }
 }
@@ -674,18 +674,18 @@ const _errs60 = errors;
 if(errors === _errs60){
 if(typeof data28 === "string"){
 if(data28.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/ca",schemaPath:"#/properties/consensus/properties/cluster/properties/ca/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.cluster.properties.ca,data:data28}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/ca",schemaPath:"#/properties/consensus/properties/cluster/properties/ca/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.cluster.properties.ca,data:data28}];
 return false;
 }
 else {
 if(data28.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/ca",schemaPath:"#/properties/consensus/properties/cluster/properties/ca/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.cluster.properties.ca,data:data28}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/ca",schemaPath:"#/properties/consensus/properties/cluster/properties/ca/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.cluster.properties.ca,data:data28}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/ca",schemaPath:"#/properties/consensus/properties/cluster/properties/ca/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.cluster.properties.ca.type,parentSchema:schema33.properties.consensus.properties.cluster.properties.ca,data:data28}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/ca",schemaPath:"#/properties/consensus/properties/cluster/properties/ca/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.cluster.properties.ca.type,parentSchema:schema35.properties.consensus.properties.cluster.properties.ca,data:data28}];
 return false;
 }
 }
@@ -701,18 +701,18 @@ const _errs62 = errors;
 if(errors === _errs62){
 if(typeof data29 === "string"){
 if(data29.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/cert",schemaPath:"#/properties/consensus/properties/cluster/properties/cert/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.cluster.properties.cert,data:data29}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/cert",schemaPath:"#/properties/consensus/properties/cluster/properties/cert/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.cluster.properties.cert,data:data29}];
 return false;
 }
 else {
 if(data29.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/cert",schemaPath:"#/properties/consensus/properties/cluster/properties/cert/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.cluster.properties.cert,data:data29}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/cert",schemaPath:"#/properties/consensus/properties/cluster/properties/cert/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.cluster.properties.cert,data:data29}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/cert",schemaPath:"#/properties/consensus/properties/cluster/properties/cert/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.cluster.properties.cert.type,parentSchema:schema33.properties.consensus.properties.cluster.properties.cert,data:data29}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/cert",schemaPath:"#/properties/consensus/properties/cluster/properties/cert/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.cluster.properties.cert.type,parentSchema:schema35.properties.consensus.properties.cluster.properties.cert,data:data29}];
 return false;
 }
 }
@@ -728,18 +728,18 @@ const _errs64 = errors;
 if(errors === _errs64){
 if(typeof data30 === "string"){
 if(data30.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/key",schemaPath:"#/properties/consensus/properties/cluster/properties/key/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.cluster.properties.key,data:data30}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/key",schemaPath:"#/properties/consensus/properties/cluster/properties/key/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.cluster.properties.key,data:data30}];
 return false;
 }
 else {
 if(data30.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/key",schemaPath:"#/properties/consensus/properties/cluster/properties/key/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.cluster.properties.key,data:data30}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/key",schemaPath:"#/properties/consensus/properties/cluster/properties/key/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.cluster.properties.key,data:data30}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster/key",schemaPath:"#/properties/consensus/properties/cluster/properties/key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.cluster.properties.key.type,parentSchema:schema33.properties.consensus.properties.cluster.properties.key,data:data30}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster/key",schemaPath:"#/properties/consensus/properties/cluster/properties/key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.cluster.properties.key.type,parentSchema:schema35.properties.consensus.properties.cluster.properties.key,data:data30}];
 return false;
 }
 }
@@ -756,7 +756,7 @@ var valid4 = true;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/cluster",schemaPath:"#/properties/consensus/properties/cluster/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema33.properties.consensus.properties.cluster.type,parentSchema:schema33.properties.consensus.properties.cluster,data:data24}];
+validate87.errors = [{instancePath:instancePath+"/consensus/cluster",schemaPath:"#/properties/consensus/properties/cluster/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.properties.cluster.type,parentSchema:schema35.properties.consensus.properties.cluster,data:data24}];
 return false;
 }
 }
@@ -787,7 +787,7 @@ data31.check_interval = 5;
 const _errs68 = errors;
 for(const key4 in data31){
 if(!(((((((key4 === "enabled") || (key4 === "on_demotion")) || (key4 === "drain_delay")) || (key4 === "stop_timeout")) || (key4 === "startup_wait")) || (key4 === "check_interval")) || (key4 === "network"))){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover",schemaPath:"#/properties/consensus/properties/handover/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema33.properties.consensus.properties.handover,data:data31}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover",schemaPath:"#/properties/consensus/properties/handover/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.handover,data:data31}];
 return false;
 break;
 }
@@ -796,7 +796,7 @@ if(_errs68 === errors){
 let data32 = data31.enabled;
 const _errs69 = errors;
 if(typeof data32 !== "boolean"){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/enabled",schemaPath:"#/properties/consensus/properties/handover/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema33.properties.consensus.properties.handover.properties.enabled.type,parentSchema:schema33.properties.consensus.properties.handover.properties.enabled,data:data32}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/enabled",schemaPath:"#/properties/consensus/properties/handover/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema35.properties.consensus.properties.handover.properties.enabled.type,parentSchema:schema35.properties.consensus.properties.handover.properties.enabled,data:data32}];
 return false;
 }
 var valid5 = _errs69 === errors;
@@ -804,7 +804,7 @@ if(valid5){
 let data33 = data31.on_demotion;
 const _errs71 = errors;
 if(!((data33 === "release") || (data33 === "drain"))){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/on_demotion",schemaPath:"#/properties/consensus/properties/handover/properties/on_demotion/enum",keyword:"enum",params:{allowedValues: schema33.properties.consensus.properties.handover.properties.on_demotion.enum},message:"must be equal to one of the allowed values",schema:schema33.properties.consensus.properties.handover.properties.on_demotion.enum,parentSchema:schema33.properties.consensus.properties.handover.properties.on_demotion,data:data33}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/on_demotion",schemaPath:"#/properties/consensus/properties/handover/properties/on_demotion/enum",keyword:"enum",params:{allowedValues: schema35.properties.consensus.properties.handover.properties.on_demotion.enum},message:"must be equal to one of the allowed values",schema:schema35.properties.consensus.properties.handover.properties.on_demotion.enum,parentSchema:schema35.properties.consensus.properties.handover.properties.on_demotion,data:data33}];
 return false;
 }
 var valid5 = _errs71 === errors;
@@ -814,18 +814,18 @@ const _errs72 = errors;
 if(errors === _errs72){
 if((typeof data34 == "number") && (isFinite(data34))){
 if(data34 > 86400 || isNaN(data34)){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/drain_delay",schemaPath:"#/properties/consensus/properties/handover/properties/drain_delay/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema33.properties.consensus.properties.handover.properties.drain_delay,data:data34}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/drain_delay",schemaPath:"#/properties/consensus/properties/handover/properties/drain_delay/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.handover.properties.drain_delay,data:data34}];
 return false;
 }
 else {
 if(data34 < 0 || isNaN(data34)){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/drain_delay",schemaPath:"#/properties/consensus/properties/handover/properties/drain_delay/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema33.properties.consensus.properties.handover.properties.drain_delay,data:data34}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/drain_delay",schemaPath:"#/properties/consensus/properties/handover/properties/drain_delay/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema35.properties.consensus.properties.handover.properties.drain_delay,data:data34}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/drain_delay",schemaPath:"#/properties/consensus/properties/handover/properties/drain_delay/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema33.properties.consensus.properties.handover.properties.drain_delay.type,parentSchema:schema33.properties.consensus.properties.handover.properties.drain_delay,data:data34}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/drain_delay",schemaPath:"#/properties/consensus/properties/handover/properties/drain_delay/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.handover.properties.drain_delay.type,parentSchema:schema35.properties.consensus.properties.handover.properties.drain_delay,data:data34}];
 return false;
 }
 }
@@ -834,18 +834,18 @@ if(valid5){
 let data35 = data31.stop_timeout;
 const _errs74 = errors;
 if(!(((typeof data35 == "number") && (!(data35 % 1) && !isNaN(data35))) && (isFinite(data35)))){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/stop_timeout",schemaPath:"#/properties/consensus/properties/handover/properties/stop_timeout/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema33.properties.consensus.properties.handover.properties.stop_timeout.type,parentSchema:schema33.properties.consensus.properties.handover.properties.stop_timeout,data:data35}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/stop_timeout",schemaPath:"#/properties/consensus/properties/handover/properties/stop_timeout/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema35.properties.consensus.properties.handover.properties.stop_timeout.type,parentSchema:schema35.properties.consensus.properties.handover.properties.stop_timeout,data:data35}];
 return false;
 }
 if(errors === _errs74){
 if((typeof data35 == "number") && (isFinite(data35))){
 if(data35 > 3600 || isNaN(data35)){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/stop_timeout",schemaPath:"#/properties/consensus/properties/handover/properties/stop_timeout/maximum",keyword:"maximum",params:{comparison: "<=", limit: 3600},message:"must be <= 3600",schema:3600,parentSchema:schema33.properties.consensus.properties.handover.properties.stop_timeout,data:data35}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/stop_timeout",schemaPath:"#/properties/consensus/properties/handover/properties/stop_timeout/maximum",keyword:"maximum",params:{comparison: "<=", limit: 3600},message:"must be <= 3600",schema:3600,parentSchema:schema35.properties.consensus.properties.handover.properties.stop_timeout,data:data35}];
 return false;
 }
 else {
 if(data35 < 0 || isNaN(data35)){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/stop_timeout",schemaPath:"#/properties/consensus/properties/handover/properties/stop_timeout/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema33.properties.consensus.properties.handover.properties.stop_timeout,data:data35}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/stop_timeout",schemaPath:"#/properties/consensus/properties/handover/properties/stop_timeout/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema35.properties.consensus.properties.handover.properties.stop_timeout,data:data35}];
 return false;
 }
 }
@@ -858,18 +858,18 @@ const _errs76 = errors;
 if(errors === _errs76){
 if((typeof data36 == "number") && (isFinite(data36))){
 if(data36 > 86400 || isNaN(data36)){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/startup_wait",schemaPath:"#/properties/consensus/properties/handover/properties/startup_wait/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema33.properties.consensus.properties.handover.properties.startup_wait,data:data36}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/startup_wait",schemaPath:"#/properties/consensus/properties/handover/properties/startup_wait/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.handover.properties.startup_wait,data:data36}];
 return false;
 }
 else {
 if(data36 < 0 || isNaN(data36)){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/startup_wait",schemaPath:"#/properties/consensus/properties/handover/properties/startup_wait/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema33.properties.consensus.properties.handover.properties.startup_wait,data:data36}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/startup_wait",schemaPath:"#/properties/consensus/properties/handover/properties/startup_wait/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema35.properties.consensus.properties.handover.properties.startup_wait,data:data36}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/startup_wait",schemaPath:"#/properties/consensus/properties/handover/properties/startup_wait/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema33.properties.consensus.properties.handover.properties.startup_wait.type,parentSchema:schema33.properties.consensus.properties.handover.properties.startup_wait,data:data36}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/startup_wait",schemaPath:"#/properties/consensus/properties/handover/properties/startup_wait/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.handover.properties.startup_wait.type,parentSchema:schema35.properties.consensus.properties.handover.properties.startup_wait,data:data36}];
 return false;
 }
 }
@@ -880,18 +880,18 @@ const _errs78 = errors;
 if(errors === _errs78){
 if((typeof data37 == "number") && (isFinite(data37))){
 if(data37 > 86400 || isNaN(data37)){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/check_interval",schemaPath:"#/properties/consensus/properties/handover/properties/check_interval/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema33.properties.consensus.properties.handover.properties.check_interval,data:data37}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/check_interval",schemaPath:"#/properties/consensus/properties/handover/properties/check_interval/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.handover.properties.check_interval,data:data37}];
 return false;
 }
 else {
 if(data37 < 0.05 || isNaN(data37)){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/check_interval",schemaPath:"#/properties/consensus/properties/handover/properties/check_interval/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema33.properties.consensus.properties.handover.properties.check_interval,data:data37}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/check_interval",schemaPath:"#/properties/consensus/properties/handover/properties/check_interval/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema35.properties.consensus.properties.handover.properties.check_interval,data:data37}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/check_interval",schemaPath:"#/properties/consensus/properties/handover/properties/check_interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema33.properties.consensus.properties.handover.properties.check_interval.type,parentSchema:schema33.properties.consensus.properties.handover.properties.check_interval,data:data37}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/check_interval",schemaPath:"#/properties/consensus/properties/handover/properties/check_interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.handover.properties.check_interval.type,parentSchema:schema35.properties.consensus.properties.handover.properties.check_interval,data:data37}];
 return false;
 }
 }
@@ -902,13 +902,13 @@ let data38 = data31.network;
 const _errs80 = errors;
 if(errors === _errs80){
 if(typeof data38 === "string"){
-if(!pattern49.test(data38)){
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/network",schemaPath:"#/properties/consensus/properties/handover/properties/network/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema33.properties.consensus.properties.handover.properties.network,data:data38}];
+if(!pattern61.test(data38)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/network",schemaPath:"#/properties/consensus/properties/handover/properties/network/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema35.properties.consensus.properties.handover.properties.network,data:data38}];
 return false;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/handover/network",schemaPath:"#/properties/consensus/properties/handover/properties/network/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.handover.properties.network.type,parentSchema:schema33.properties.consensus.properties.handover.properties.network,data:data38}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/network",schemaPath:"#/properties/consensus/properties/handover/properties/network/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.handover.properties.network.type,parentSchema:schema35.properties.consensus.properties.handover.properties.network,data:data38}];
 return false;
 }
 }
@@ -926,7 +926,7 @@ var valid5 = true;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/handover",schemaPath:"#/properties/consensus/properties/handover/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema33.properties.consensus.properties.handover.type,parentSchema:schema33.properties.consensus.properties.handover,data:data31}];
+validate87.errors = [{instancePath:instancePath+"/consensus/handover",schemaPath:"#/properties/consensus/properties/handover/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.properties.handover.type,parentSchema:schema35.properties.consensus.properties.handover,data:data31}];
 return false;
 }
 }
@@ -945,7 +945,7 @@ data39.listen = "127.0.0.1:7879";
 const _errs84 = errors;
 for(const key5 in data39){
 if(!(((((((key5 === "url") || (key5 === "ca")) || (key5 === "timeout")) || (key5 === "listen")) || (key5 === "data_dir")) || (key5 === "tls_cert")) || (key5 === "tls_key"))){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge",schemaPath:"#/properties/consensus/properties/forge/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema33.properties.consensus.properties.forge,data:data39}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge",schemaPath:"#/properties/consensus/properties/forge/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.forge,data:data39}];
 return false;
 break;
 }
@@ -957,18 +957,18 @@ const _errs85 = errors;
 if(errors === _errs85){
 if(typeof data40 === "string"){
 if(data40.length > 512){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/maxLength",keyword:"maxLength",params:{limit: 512},message:"must NOT have more than 512 characters",schema:512,parentSchema:schema33.properties.consensus.properties.forge.properties.url,data:data40}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/maxLength",keyword:"maxLength",params:{limit: 512},message:"must NOT have more than 512 characters",schema:512,parentSchema:schema35.properties.consensus.properties.forge.properties.url,data:data40}];
 return false;
 }
 else {
-if(!pattern55.test(data40)){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/pattern",keyword:"pattern",params:{pattern: "^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"},message:"must match pattern \""+"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"+"\"",schema:"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$",parentSchema:schema33.properties.consensus.properties.forge.properties.url,data:data40}];
+if(!pattern67.test(data40)){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/pattern",keyword:"pattern",params:{pattern: "^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"},message:"must match pattern \""+"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"+"\"",schema:"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$",parentSchema:schema35.properties.consensus.properties.forge.properties.url,data:data40}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.forge.properties.url.type,parentSchema:schema33.properties.consensus.properties.forge.properties.url,data:data40}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.url.type,parentSchema:schema35.properties.consensus.properties.forge.properties.url,data:data40}];
 return false;
 }
 }
@@ -984,18 +984,18 @@ const _errs87 = errors;
 if(errors === _errs87){
 if(typeof data41 === "string"){
 if(data41.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.forge.properties.ca,data:data41}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.ca,data:data41}];
 return false;
 }
 else {
 if(data41.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.forge.properties.ca,data:data41}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.ca,data:data41}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.forge.properties.ca.type,parentSchema:schema33.properties.consensus.properties.forge.properties.ca,data:data41}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.ca.type,parentSchema:schema35.properties.consensus.properties.forge.properties.ca,data:data41}];
 return false;
 }
 }
@@ -1010,18 +1010,18 @@ const _errs89 = errors;
 if(errors === _errs89){
 if((typeof data42 == "number") && (isFinite(data42))){
 if(data42 > 86400 || isNaN(data42)){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema33.properties.consensus.properties.forge.properties.timeout,data:data42}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data42}];
 return false;
 }
 else {
 if(data42 < 0.05 || isNaN(data42)){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema33.properties.consensus.properties.forge.properties.timeout,data:data42}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data42}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema33.properties.consensus.properties.forge.properties.timeout.type,parentSchema:schema33.properties.consensus.properties.forge.properties.timeout,data:data42}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.forge.properties.timeout.type,parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data42}];
 return false;
 }
 }
@@ -1031,13 +1031,13 @@ let data43 = data39.listen;
 const _errs91 = errors;
 if(errors === _errs91){
 if(typeof data43 === "string"){
-if(!pattern52.test(data43)){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/listen",schemaPath:"#/properties/consensus/properties/forge/properties/listen/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$",parentSchema:schema33.properties.consensus.properties.forge.properties.listen,data:data43}];
+if(!pattern64.test(data43)){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/listen",schemaPath:"#/properties/consensus/properties/forge/properties/listen/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$",parentSchema:schema35.properties.consensus.properties.forge.properties.listen,data:data43}];
 return false;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/listen",schemaPath:"#/properties/consensus/properties/forge/properties/listen/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.forge.properties.listen.type,parentSchema:schema33.properties.consensus.properties.forge.properties.listen,data:data43}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/listen",schemaPath:"#/properties/consensus/properties/forge/properties/listen/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.listen.type,parentSchema:schema35.properties.consensus.properties.forge.properties.listen,data:data43}];
 return false;
 }
 }
@@ -1049,18 +1049,18 @@ const _errs93 = errors;
 if(errors === _errs93){
 if(typeof data44 === "string"){
 if(data44.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.forge.properties.data_dir,data:data44}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.data_dir,data:data44}];
 return false;
 }
 else {
 if(data44.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.forge.properties.data_dir,data:data44}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.data_dir,data:data44}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.forge.properties.data_dir.type,parentSchema:schema33.properties.consensus.properties.forge.properties.data_dir,data:data44}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.data_dir.type,parentSchema:schema35.properties.consensus.properties.forge.properties.data_dir,data:data44}];
 return false;
 }
 }
@@ -1076,18 +1076,18 @@ const _errs95 = errors;
 if(errors === _errs95){
 if(typeof data45 === "string"){
 if(data45.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.forge.properties.tls_cert,data:data45}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_cert,data:data45}];
 return false;
 }
 else {
 if(data45.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.forge.properties.tls_cert,data:data45}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_cert,data:data45}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.forge.properties.tls_cert.type,parentSchema:schema33.properties.consensus.properties.forge.properties.tls_cert,data:data45}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.tls_cert.type,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_cert,data:data45}];
 return false;
 }
 }
@@ -1103,18 +1103,18 @@ const _errs97 = errors;
 if(errors === _errs97){
 if(typeof data46 === "string"){
 if(data46.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.forge.properties.tls_key,data:data46}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_key,data:data46}];
 return false;
 }
 else {
 if(data46.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.forge.properties.tls_key,data:data46}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_key,data:data46}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.forge.properties.tls_key.type,parentSchema:schema33.properties.consensus.properties.forge.properties.tls_key,data:data46}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.tls_key.type,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_key,data:data46}];
 return false;
 }
 }
@@ -1132,7 +1132,7 @@ var valid6 = true;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/forge",schemaPath:"#/properties/consensus/properties/forge/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema33.properties.consensus.properties.forge.type,parentSchema:schema33.properties.consensus.properties.forge,data:data39}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge",schemaPath:"#/properties/consensus/properties/forge/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.properties.forge.type,parentSchema:schema35.properties.consensus.properties.forge,data:data39}];
 return false;
 }
 }
@@ -1142,7 +1142,7 @@ if(data0.ledger_forward !== undefined){
 let data47 = data0.ledger_forward;
 const _errs99 = errors;
 if(typeof data47 !== "boolean"){
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger_forward",schemaPath:"#/properties/consensus/properties/ledger_forward/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema33.properties.consensus.properties.ledger_forward.type,parentSchema:schema33.properties.consensus.properties.ledger_forward,data:data47}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger_forward",schemaPath:"#/properties/consensus/properties/ledger_forward/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema35.properties.consensus.properties.ledger_forward.type,parentSchema:schema35.properties.consensus.properties.ledger_forward,data:data47}];
 return false;
 }
 var valid1 = _errs99 === errors;
@@ -1158,7 +1158,7 @@ if(data48 && typeof data48 == "object" && !Array.isArray(data48)){
 const _errs103 = errors;
 for(const key6 in data48){
 if(!(((key6 === "url") || (key6 === "token_file")) || (key6 === "ca"))){
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger",schemaPath:"#/properties/consensus/properties/ledger/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema33.properties.consensus.properties.ledger,data:data48}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger",schemaPath:"#/properties/consensus/properties/ledger/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.ledger,data:data48}];
 return false;
 break;
 }
@@ -1170,18 +1170,18 @@ const _errs104 = errors;
 if(errors === _errs104){
 if(typeof data49 === "string"){
 if(data49.length > 512){
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/maxLength",keyword:"maxLength",params:{limit: 512},message:"must NOT have more than 512 characters",schema:512,parentSchema:schema33.properties.consensus.properties.ledger.properties.url,data:data49}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/maxLength",keyword:"maxLength",params:{limit: 512},message:"must NOT have more than 512 characters",schema:512,parentSchema:schema35.properties.consensus.properties.ledger.properties.url,data:data49}];
 return false;
 }
 else {
-if(!pattern57.test(data49)){
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/pattern",keyword:"pattern",params:{pattern: "^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$"},message:"must match pattern \""+"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$"+"\"",schema:"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$",parentSchema:schema33.properties.consensus.properties.ledger.properties.url,data:data49}];
+if(!pattern69.test(data49)){
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/pattern",keyword:"pattern",params:{pattern: "^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$"},message:"must match pattern \""+"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$"+"\"",schema:"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$",parentSchema:schema35.properties.consensus.properties.ledger.properties.url,data:data49}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.ledger.properties.url.type,parentSchema:schema33.properties.consensus.properties.ledger.properties.url,data:data49}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.ledger.properties.url.type,parentSchema:schema35.properties.consensus.properties.ledger.properties.url,data:data49}];
 return false;
 }
 }
@@ -1197,18 +1197,18 @@ const _errs106 = errors;
 if(errors === _errs106){
 if(typeof data50 === "string"){
 if(data50.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.ledger.properties.token_file,data:data50}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.ledger.properties.token_file,data:data50}];
 return false;
 }
 else {
 if(data50.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.ledger.properties.token_file,data:data50}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.ledger.properties.token_file,data:data50}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.ledger.properties.token_file.type,parentSchema:schema33.properties.consensus.properties.ledger.properties.token_file,data:data50}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.ledger.properties.token_file.type,parentSchema:schema35.properties.consensus.properties.ledger.properties.token_file,data:data50}];
 return false;
 }
 }
@@ -1224,18 +1224,18 @@ const _errs108 = errors;
 if(errors === _errs108){
 if(typeof data51 === "string"){
 if(data51.length > 4096){
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema33.properties.consensus.properties.ledger.properties.ca,data:data51}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.ledger.properties.ca,data:data51}];
 return false;
 }
 else {
 if(data51.length < 1){
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema33.properties.consensus.properties.ledger.properties.ca,data:data51}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.ledger.properties.ca,data:data51}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema33.properties.consensus.properties.ledger.properties.ca.type,parentSchema:schema33.properties.consensus.properties.ledger.properties.ca,data:data51}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.ledger.properties.ca.type,parentSchema:schema35.properties.consensus.properties.ledger.properties.ca,data:data51}];
 return false;
 }
 }
@@ -1249,7 +1249,7 @@ var valid7 = true;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus/ledger",schemaPath:"#/properties/consensus/properties/ledger/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema33.properties.consensus.properties.ledger.type,parentSchema:schema33.properties.consensus.properties.ledger,data:data48}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger",schemaPath:"#/properties/consensus/properties/ledger/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.properties.ledger.type,parentSchema:schema35.properties.consensus.properties.ledger,data:data48}];
 return false;
 }
 }
@@ -1277,20 +1277,20 @@ var valid1 = _errs101 === errors;
 }
 }
 else {
-validate85.errors = [{instancePath:instancePath+"/consensus",schemaPath:"#/properties/consensus/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema33.properties.consensus.type,parentSchema:schema33.properties.consensus,data:data0}];
+validate87.errors = [{instancePath:instancePath+"/consensus",schemaPath:"#/properties/consensus/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.type,parentSchema:schema35.properties.consensus,data:data0}];
 return false;
 }
 }
 }
 else {
-validate85.errors = [{instancePath,schemaPath:"#/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema33.type,parentSchema:schema33,data}];
+validate87.errors = [{instancePath,schemaPath:"#/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.type,parentSchema:schema35,data}];
 return false;
 }
 }
-validate85.errors = vErrors;
+validate87.errors = vErrors;
 return errors === 0;
 }
-validate85.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
+validate87.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
-return { 'federation-configuration': validate85 };
+return { 'federation-configuration': validate87 };
 })();

@@ -3,25 +3,25 @@
 // oxfmt-ignore
 export const NODE_VALIDATORS = (() => {
 
-const schema32 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"etcd_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the etcd v3 API, or off (default: off); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"multi_signatures":{"type":"object","required":["key_file","members_file"],"properties":{"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's ML-DSA-87 key, from hypersync multisig keygen; takes effect at a restart"},"members_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file with the ML-DSA-87 public key of every member; new lines are read without a restart, and another path takes effect at a restart"}},"additionalProperties":false,"description":"post-quantum certificates of epochs and checkpoints, on the QM tiers"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":3,"description":"the cluster feature version (default: the newest); it must match on all members; 1 lets nodes of release 0.1.0 take part, and 2 those of 0.2.0; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"audit":{"description":"retention, signed checkpoints and the full-disk policy of the audit log","type":"object","properties":{"retention_days":{"type":"integer","minimum":1,"maximum":36500,"description":"a number of days from 1 to 36500, after which audit files are removed unless a legal hold is in force; by default they are kept; takes effect at a restart"},"when_full":{"enum":["continue","refuse-writes","refuse-all"],"description":"continue (the default), refuse-writes or refuse-all: what the node does with requests while its audit log cannot be written; takes effect at a restart"},"checkpoint_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the Ed25519 key that signs checkpoints of the audit log; takes effect at a restart"},"checkpoint_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory for signed checkpoints, preferably on another host; takes effect at a restart"},"checkpoint_interval":{"type":"string","pattern":"^[1-9][0-9]{0,5}(s|m|h)$","description":"a duration such as 30s, 10m (the default) or 1h: the interval between checkpoints; takes effect at a restart"}},"additionalProperties":false},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"access_policy_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of roles and rules that decide what each client may do; without it, the role of the token or certificate decides; reloaded on SIGHUP"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
+const schema34 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"etcd_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the etcd v3 API, or off (default: off); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"multi_signatures":{"type":"object","required":["key_file","members_file"],"properties":{"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's ML-DSA-87 key, from hypersync multisig keygen; takes effect at a restart"},"members_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file with the ML-DSA-87 public key of every member; new lines are read without a restart, and another path takes effect at a restart"}},"additionalProperties":false,"description":"post-quantum certificates of epochs and checkpoints, on the QM tiers"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":3,"description":"the cluster feature version (default: the newest); it must match on all members; 1 lets nodes of release 0.1.0 take part, and 2 those of 0.2.0; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"audit":{"description":"retention, signed checkpoints and the full-disk policy of the audit log","type":"object","properties":{"retention_days":{"type":"integer","minimum":1,"maximum":36500,"description":"a number of days from 1 to 36500, after which audit files are removed unless a legal hold is in force; by default they are kept; takes effect at a restart"},"when_full":{"enum":["continue","refuse-writes","refuse-all"],"description":"continue (the default), refuse-writes or refuse-all: what the node does with requests while its audit log cannot be written; takes effect at a restart"},"checkpoint_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the Ed25519 key that signs checkpoints of the audit log; takes effect at a restart"},"checkpoint_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory for signed checkpoints, preferably on another host; takes effect at a restart"},"checkpoint_interval":{"type":"string","pattern":"^[1-9][0-9]{0,5}(s|m|h)$","description":"a duration such as 30s, 10m (the default) or 1h: the interval between checkpoints; takes effect at a restart"}},"additionalProperties":false},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"access_policy_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of roles and rules that decide what each client may do; without it, the role of the token or certificate decides; reloaded on SIGHUP"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
 const func1 = Object.prototype.hasOwnProperty;
-const pattern32 = new RegExp("^[a-z0-9._-]{1,64}$", "u");
-const pattern33 = new RegExp("^[A-Za-z0-9._-]{1,64}$", "u");
-const pattern34 = new RegExp("^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$", "u");
-const pattern35 = new RegExp("^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$", "u");
-const pattern40 = new RegExp("^[0-9a-f]{64}$", "u");
-const pattern41 = new RegExp("^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$", "u");
-const pattern42 = new RegExp("^https?://[^\\s]{1,2000}$", "u");
+const pattern44 = new RegExp("^[a-z0-9._-]{1,64}$", "u");
+const pattern45 = new RegExp("^[A-Za-z0-9._-]{1,64}$", "u");
+const pattern46 = new RegExp("^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$", "u");
+const pattern47 = new RegExp("^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$", "u");
+const pattern52 = new RegExp("^[0-9a-f]{64}$", "u");
+const pattern53 = new RegExp("^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$", "u");
+const pattern54 = new RegExp("^https?://[^\\s]{1,2000}$", "u");
 const pattern10 = new RegExp("^[a-z][a-z0-9-]{0,63}$", "u");
-const pattern44 = new RegExp("^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$", "u");
-const pattern45 = new RegExp("^[a-z][A-Za-z0-9_]{0,63}$", "u");
-const pattern46 = new RegExp("^[1-9][0-9]{0,5}(s|m|h)$", "u");
+const pattern56 = new RegExp("^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$", "u");
+const pattern57 = new RegExp("^[a-z][A-Za-z0-9_]{0,63}$", "u");
+const pattern58 = new RegExp("^[1-9][0-9]{0,5}(s|m|h)$", "u");
 
-function validate84(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
+function validate86(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/node-configuration.schema.json" */;
 let vErrors = null;
 let errors = 0;
-const evaluated0 = validate84.evaluated;
+const evaluated0 = validate86.evaluated;
 if(evaluated0.dynamicProps){
 evaluated0.props = undefined;
 }
@@ -32,14 +32,14 @@ if(errors === 0){
 if(data && typeof data == "object" && !Array.isArray(data)){
 let missing0;
 if((data.consensus === undefined) && (missing0 = "consensus")){
-validate84.errors = [{instancePath,schemaPath:"#/required",keyword:"required",params:{missingProperty: missing0},message:"must have required property '"+missing0+"'",schema:schema32.required,parentSchema:schema32,data}];
+validate86.errors = [{instancePath,schemaPath:"#/required",keyword:"required",params:{missingProperty: missing0},message:"must have required property '"+missing0+"'",schema:schema34.required,parentSchema:schema34,data}];
 return false;
 }
 else {
 const _errs1 = errors;
 for(const key0 in data){
 if(!(key0 === "consensus")){
-validate84.errors = [{instancePath,schemaPath:"#/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key0},message:"must NOT have additional properties",schema:false,parentSchema:schema32,data}];
+validate86.errors = [{instancePath,schemaPath:"#/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key0},message:"must NOT have additional properties",schema:false,parentSchema:schema34,data}];
 return false;
 break;
 }
@@ -79,14 +79,14 @@ data0.fault_tolerance = {};
 }
 let missing1;
 if((data0.node_id === undefined) && (missing1 = "node_id")){
-validate84.errors = [{instancePath:instancePath+"/consensus",schemaPath:"#/properties/consensus/required",keyword:"required",params:{missingProperty: missing1},message:"must have required property '"+missing1+"'",schema:schema32.properties.consensus.required,parentSchema:schema32.properties.consensus,data:data0}];
+validate86.errors = [{instancePath:instancePath+"/consensus",schemaPath:"#/properties/consensus/required",keyword:"required",params:{missingProperty: missing1},message:"must have required property '"+missing1+"'",schema:schema34.properties.consensus.required,parentSchema:schema34.properties.consensus,data:data0}];
 return false;
 }
 else {
 const _errs4 = errors;
 for(const key1 in data0){
-if(!(func1.call(schema32.properties.consensus.properties, key1))){
-validate84.errors = [{instancePath:instancePath+"/consensus",schemaPath:"#/properties/consensus/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key1},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus,data:data0}];
+if(!(func1.call(schema34.properties.consensus.properties, key1))){
+validate86.errors = [{instancePath:instancePath+"/consensus",schemaPath:"#/properties/consensus/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key1},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus,data:data0}];
 return false;
 break;
 }
@@ -97,13 +97,13 @@ let data1 = data0.node_id;
 const _errs5 = errors;
 if(errors === _errs5){
 if(typeof data1 === "string"){
-if(!pattern32.test(data1)){
-validate84.errors = [{instancePath:instancePath+"/consensus/node_id",schemaPath:"#/properties/consensus/properties/node_id/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9._-]{1,64}$"},message:"must match pattern \""+"^[a-z0-9._-]{1,64}$"+"\"",schema:"^[a-z0-9._-]{1,64}$",parentSchema:schema32.properties.consensus.properties.node_id,data:data1}];
+if(!pattern44.test(data1)){
+validate86.errors = [{instancePath:instancePath+"/consensus/node_id",schemaPath:"#/properties/consensus/properties/node_id/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9._-]{1,64}$"},message:"must match pattern \""+"^[a-z0-9._-]{1,64}$"+"\"",schema:"^[a-z0-9._-]{1,64}$",parentSchema:schema34.properties.consensus.properties.node_id,data:data1}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/node_id",schemaPath:"#/properties/consensus/properties/node_id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.node_id.type,parentSchema:schema32.properties.consensus.properties.node_id,data:data1}];
+validate86.errors = [{instancePath:instancePath+"/consensus/node_id",schemaPath:"#/properties/consensus/properties/node_id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.node_id.type,parentSchema:schema34.properties.consensus.properties.node_id,data:data1}];
 return false;
 }
 }
@@ -117,13 +117,13 @@ let data2 = data0.cluster_name;
 const _errs7 = errors;
 if(errors === _errs7){
 if(typeof data2 === "string"){
-if(!pattern33.test(data2)){
-validate84.errors = [{instancePath:instancePath+"/consensus/cluster_name",schemaPath:"#/properties/consensus/properties/cluster_name/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9._-]{1,64}$"},message:"must match pattern \""+"^[A-Za-z0-9._-]{1,64}$"+"\"",schema:"^[A-Za-z0-9._-]{1,64}$",parentSchema:schema32.properties.consensus.properties.cluster_name,data:data2}];
+if(!pattern45.test(data2)){
+validate86.errors = [{instancePath:instancePath+"/consensus/cluster_name",schemaPath:"#/properties/consensus/properties/cluster_name/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9._-]{1,64}$"},message:"must match pattern \""+"^[A-Za-z0-9._-]{1,64}$"+"\"",schema:"^[A-Za-z0-9._-]{1,64}$",parentSchema:schema34.properties.consensus.properties.cluster_name,data:data2}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/cluster_name",schemaPath:"#/properties/consensus/properties/cluster_name/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.cluster_name.type,parentSchema:schema32.properties.consensus.properties.cluster_name,data:data2}];
+validate86.errors = [{instancePath:instancePath+"/consensus/cluster_name",schemaPath:"#/properties/consensus/properties/cluster_name/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.cluster_name.type,parentSchema:schema34.properties.consensus.properties.cluster_name,data:data2}];
 return false;
 }
 }
@@ -133,13 +133,13 @@ let data3 = data0.bind_address;
 const _errs9 = errors;
 if(errors === _errs9){
 if(typeof data3 === "string"){
-if(!pattern34.test(data3)){
-validate84.errors = [{instancePath:instancePath+"/consensus/bind_address",schemaPath:"#/properties/consensus/properties/bind_address/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$",parentSchema:schema32.properties.consensus.properties.bind_address,data:data3}];
+if(!pattern46.test(data3)){
+validate86.errors = [{instancePath:instancePath+"/consensus/bind_address",schemaPath:"#/properties/consensus/properties/bind_address/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$",parentSchema:schema34.properties.consensus.properties.bind_address,data:data3}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/bind_address",schemaPath:"#/properties/consensus/properties/bind_address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.bind_address.type,parentSchema:schema32.properties.consensus.properties.bind_address,data:data3}];
+validate86.errors = [{instancePath:instancePath+"/consensus/bind_address",schemaPath:"#/properties/consensus/properties/bind_address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.bind_address.type,parentSchema:schema34.properties.consensus.properties.bind_address,data:data3}];
 return false;
 }
 }
@@ -150,13 +150,13 @@ let data4 = data0.client_address;
 const _errs11 = errors;
 if(errors === _errs11){
 if(typeof data4 === "string"){
-if(!pattern35.test(data4)){
-validate84.errors = [{instancePath:instancePath+"/consensus/client_address",schemaPath:"#/properties/consensus/properties/client_address/pattern",keyword:"pattern",params:{pattern: "^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"},message:"must match pattern \""+"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"+"\"",schema:"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$",parentSchema:schema32.properties.consensus.properties.client_address,data:data4}];
+if(!pattern47.test(data4)){
+validate86.errors = [{instancePath:instancePath+"/consensus/client_address",schemaPath:"#/properties/consensus/properties/client_address/pattern",keyword:"pattern",params:{pattern: "^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"},message:"must match pattern \""+"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"+"\"",schema:"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$",parentSchema:schema34.properties.consensus.properties.client_address,data:data4}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/client_address",schemaPath:"#/properties/consensus/properties/client_address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.client_address.type,parentSchema:schema32.properties.consensus.properties.client_address,data:data4}];
+validate86.errors = [{instancePath:instancePath+"/consensus/client_address",schemaPath:"#/properties/consensus/properties/client_address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.client_address.type,parentSchema:schema34.properties.consensus.properties.client_address,data:data4}];
 return false;
 }
 }
@@ -171,13 +171,13 @@ let data5 = data0.api_address;
 const _errs13 = errors;
 if(errors === _errs13){
 if(typeof data5 === "string"){
-if(!pattern35.test(data5)){
-validate84.errors = [{instancePath:instancePath+"/consensus/api_address",schemaPath:"#/properties/consensus/properties/api_address/pattern",keyword:"pattern",params:{pattern: "^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"},message:"must match pattern \""+"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"+"\"",schema:"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$",parentSchema:schema32.properties.consensus.properties.api_address,data:data5}];
+if(!pattern47.test(data5)){
+validate86.errors = [{instancePath:instancePath+"/consensus/api_address",schemaPath:"#/properties/consensus/properties/api_address/pattern",keyword:"pattern",params:{pattern: "^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"},message:"must match pattern \""+"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"+"\"",schema:"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$",parentSchema:schema34.properties.consensus.properties.api_address,data:data5}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/api_address",schemaPath:"#/properties/consensus/properties/api_address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.api_address.type,parentSchema:schema32.properties.consensus.properties.api_address,data:data5}];
+validate86.errors = [{instancePath:instancePath+"/consensus/api_address",schemaPath:"#/properties/consensus/properties/api_address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.api_address.type,parentSchema:schema34.properties.consensus.properties.api_address,data:data5}];
 return false;
 }
 }
@@ -192,13 +192,13 @@ let data6 = data0.etcd_address;
 const _errs15 = errors;
 if(errors === _errs15){
 if(typeof data6 === "string"){
-if(!pattern35.test(data6)){
-validate84.errors = [{instancePath:instancePath+"/consensus/etcd_address",schemaPath:"#/properties/consensus/properties/etcd_address/pattern",keyword:"pattern",params:{pattern: "^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"},message:"must match pattern \""+"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"+"\"",schema:"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$",parentSchema:schema32.properties.consensus.properties.etcd_address,data:data6}];
+if(!pattern47.test(data6)){
+validate86.errors = [{instancePath:instancePath+"/consensus/etcd_address",schemaPath:"#/properties/consensus/properties/etcd_address/pattern",keyword:"pattern",params:{pattern: "^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"},message:"must match pattern \""+"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$"+"\"",schema:"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$",parentSchema:schema34.properties.consensus.properties.etcd_address,data:data6}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/etcd_address",schemaPath:"#/properties/consensus/properties/etcd_address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.etcd_address.type,parentSchema:schema32.properties.consensus.properties.etcd_address,data:data6}];
+validate86.errors = [{instancePath:instancePath+"/consensus/etcd_address",schemaPath:"#/properties/consensus/properties/etcd_address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.etcd_address.type,parentSchema:schema34.properties.consensus.properties.etcd_address,data:data6}];
 return false;
 }
 }
@@ -214,18 +214,18 @@ const _errs17 = errors;
 if(errors === _errs17){
 if(typeof data7 === "string"){
 if(data7.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.data_dir,data:data7}];
+validate86.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.data_dir,data:data7}];
 return false;
 }
 else {
 if(data7.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.data_dir,data:data7}];
+validate86.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.data_dir,data:data7}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.data_dir.type,parentSchema:schema32.properties.consensus.properties.data_dir,data:data7}];
+validate86.errors = [{instancePath:instancePath+"/consensus/data_dir",schemaPath:"#/properties/consensus/properties/data_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.data_dir.type,parentSchema:schema34.properties.consensus.properties.data_dir,data:data7}];
 return false;
 }
 }
@@ -240,7 +240,7 @@ const _errs19 = errors;
 if(errors === _errs19){
 if(Array.isArray(data8)){
 if(data8.length > 1024){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers",schemaPath:"#/properties/consensus/properties/peers/maxItems",keyword:"maxItems",params:{limit: 1024},message:"must NOT have more than 1024 items",schema:1024,parentSchema:schema32.properties.consensus.properties.peers,data:data8}];
+validate86.errors = [{instancePath:instancePath+"/consensus/peers",schemaPath:"#/properties/consensus/properties/peers/maxItems",keyword:"maxItems",params:{limit: 1024},message:"must NOT have more than 1024 items",schema:1024,parentSchema:schema34.properties.consensus.properties.peers,data:data8}];
 return false;
 }
 else {
@@ -257,7 +257,7 @@ data9.weight = 1;
 const _errs23 = errors;
 for(const key2 in data9){
 if(!((((key2 === "address") || (key2 === "id")) || (key2 === "weight")) || (key2 === "public_key"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0,schemaPath:"#/properties/consensus/properties/peers/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key2},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.peers.items,data:data9}];
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0,schemaPath:"#/properties/consensus/properties/peers/items/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key2},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.peers.items,data:data9}];
 return false;
 break;
 }
@@ -268,13 +268,13 @@ let data10 = data9.address;
 const _errs24 = errors;
 if(errors === _errs24){
 if(typeof data10 === "string"){
-if(!pattern34.test(data10)){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/address",schemaPath:"#/properties/consensus/properties/peers/items/properties/address/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$",parentSchema:schema32.properties.consensus.properties.peers.items.properties.address,data:data10}];
+if(!pattern46.test(data10)){
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/address",schemaPath:"#/properties/consensus/properties/peers/items/properties/address/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$",parentSchema:schema34.properties.consensus.properties.peers.items.properties.address,data:data10}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/address",schemaPath:"#/properties/consensus/properties/peers/items/properties/address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.peers.items.properties.address.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.address,data:data10}];
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/address",schemaPath:"#/properties/consensus/properties/peers/items/properties/address/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.peers.items.properties.address.type,parentSchema:schema34.properties.consensus.properties.peers.items.properties.address,data:data10}];
 return false;
 }
 }
@@ -289,13 +289,13 @@ let data11 = data9.id;
 const _errs26 = errors;
 if(errors === _errs26){
 if(typeof data11 === "string"){
-if(!pattern32.test(data11)){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/id",schemaPath:"#/properties/consensus/properties/peers/items/properties/id/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9._-]{1,64}$"},message:"must match pattern \""+"^[a-z0-9._-]{1,64}$"+"\"",schema:"^[a-z0-9._-]{1,64}$",parentSchema:schema32.properties.consensus.properties.peers.items.properties.id,data:data11}];
+if(!pattern44.test(data11)){
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/id",schemaPath:"#/properties/consensus/properties/peers/items/properties/id/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9._-]{1,64}$"},message:"must match pattern \""+"^[a-z0-9._-]{1,64}$"+"\"",schema:"^[a-z0-9._-]{1,64}$",parentSchema:schema34.properties.consensus.properties.peers.items.properties.id,data:data11}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/id",schemaPath:"#/properties/consensus/properties/peers/items/properties/id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.peers.items.properties.id.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.id,data:data11}];
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/id",schemaPath:"#/properties/consensus/properties/peers/items/properties/id/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.peers.items.properties.id.type,parentSchema:schema34.properties.consensus.properties.peers.items.properties.id,data:data11}];
 return false;
 }
 }
@@ -308,18 +308,18 @@ if(valid3){
 let data12 = data9.weight;
 const _errs28 = errors;
 if(!(((typeof data12 == "number") && (!(data12 % 1) && !isNaN(data12))) && (isFinite(data12)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.peers.items.properties.weight.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.weight,data:data12}];
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.peers.items.properties.weight.type,parentSchema:schema34.properties.consensus.properties.peers.items.properties.weight,data:data12}];
 return false;
 }
 if(errors === _errs28){
 if((typeof data12 == "number") && (isFinite(data12))){
 if(data12 > 4294967296 || isNaN(data12)){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/maximum",keyword:"maximum",params:{comparison: "<=", limit: 4294967296},message:"must be <= 4294967296",schema:4294967296,parentSchema:schema32.properties.consensus.properties.peers.items.properties.weight,data:data12}];
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/maximum",keyword:"maximum",params:{comparison: "<=", limit: 4294967296},message:"must be <= 4294967296",schema:4294967296,parentSchema:schema34.properties.consensus.properties.peers.items.properties.weight,data:data12}];
 return false;
 }
 else {
 if(data12 < 1 || isNaN(data12)){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.peers.items.properties.weight,data:data12}];
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/weight",schemaPath:"#/properties/consensus/properties/peers/items/properties/weight/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema34.properties.consensus.properties.peers.items.properties.weight,data:data12}];
 return false;
 }
 }
@@ -332,13 +332,13 @@ let data13 = data9.public_key;
 const _errs30 = errors;
 if(errors === _errs30){
 if(typeof data13 === "string"){
-if(!pattern40.test(data13)){
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/public_key",schemaPath:"#/properties/consensus/properties/peers/items/properties/public_key/pattern",keyword:"pattern",params:{pattern: "^[0-9a-f]{64}$"},message:"must match pattern \""+"^[0-9a-f]{64}$"+"\"",schema:"^[0-9a-f]{64}$",parentSchema:schema32.properties.consensus.properties.peers.items.properties.public_key,data:data13}];
+if(!pattern52.test(data13)){
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/public_key",schemaPath:"#/properties/consensus/properties/peers/items/properties/public_key/pattern",keyword:"pattern",params:{pattern: "^[0-9a-f]{64}$"},message:"must match pattern \""+"^[0-9a-f]{64}$"+"\"",schema:"^[0-9a-f]{64}$",parentSchema:schema34.properties.consensus.properties.peers.items.properties.public_key,data:data13}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/public_key",schemaPath:"#/properties/consensus/properties/peers/items/properties/public_key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.peers.items.properties.public_key.type,parentSchema:schema32.properties.consensus.properties.peers.items.properties.public_key,data:data13}];
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0+"/public_key",schemaPath:"#/properties/consensus/properties/peers/items/properties/public_key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.peers.items.properties.public_key.type,parentSchema:schema34.properties.consensus.properties.peers.items.properties.public_key,data:data13}];
 return false;
 }
 }
@@ -353,7 +353,7 @@ var valid3 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/peers/" + i0,schemaPath:"#/properties/consensus/properties/peers/items/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.peers.items.type,parentSchema:schema32.properties.consensus.properties.peers.items,data:data9}];
+validate86.errors = [{instancePath:instancePath+"/consensus/peers/" + i0,schemaPath:"#/properties/consensus/properties/peers/items/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.peers.items.type,parentSchema:schema34.properties.consensus.properties.peers.items,data:data9}];
 return false;
 }
 }
@@ -365,7 +365,7 @@ break;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/peers",schemaPath:"#/properties/consensus/properties/peers/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema32.properties.consensus.properties.peers.type,parentSchema:schema32.properties.consensus.properties.peers,data:data8}];
+validate86.errors = [{instancePath:instancePath+"/consensus/peers",schemaPath:"#/properties/consensus/properties/peers/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.consensus.properties.peers.type,parentSchema:schema34.properties.consensus.properties.peers,data:data8}];
 return false;
 }
 }
@@ -379,7 +379,7 @@ if(data14 && typeof data14 == "object" && !Array.isArray(data14)){
 const _errs34 = errors;
 for(const key3 in data14){
 if(!((key3 === "enabled") || (key3 === "key_dir"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data",schemaPath:"#/properties/consensus/properties/personal_data/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key3},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.personal_data,data:data14}];
+validate86.errors = [{instancePath:instancePath+"/consensus/personal_data",schemaPath:"#/properties/consensus/properties/personal_data/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key3},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.personal_data,data:data14}];
 return false;
 break;
 }
@@ -389,7 +389,7 @@ if(data14.enabled !== undefined){
 let data15 = data14.enabled;
 const _errs35 = errors;
 if(typeof data15 !== "boolean"){
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/enabled",schemaPath:"#/properties/consensus/properties/personal_data/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.personal_data.properties.enabled.type,parentSchema:schema32.properties.consensus.properties.personal_data.properties.enabled,data:data15}];
+validate86.errors = [{instancePath:instancePath+"/consensus/personal_data/enabled",schemaPath:"#/properties/consensus/properties/personal_data/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema34.properties.consensus.properties.personal_data.properties.enabled.type,parentSchema:schema34.properties.consensus.properties.personal_data.properties.enabled,data:data15}];
 return false;
 }
 var valid4 = _errs35 === errors;
@@ -404,18 +404,18 @@ const _errs37 = errors;
 if(errors === _errs37){
 if(typeof data16 === "string"){
 if(data16.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.personal_data.properties.key_dir,data:data16}];
+validate86.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.personal_data.properties.key_dir,data:data16}];
 return false;
 }
 else {
 if(data16.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.personal_data.properties.key_dir,data:data16}];
+validate86.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.personal_data.properties.key_dir,data:data16}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.personal_data.properties.key_dir.type,parentSchema:schema32.properties.consensus.properties.personal_data.properties.key_dir,data:data16}];
+validate86.errors = [{instancePath:instancePath+"/consensus/personal_data/key_dir",schemaPath:"#/properties/consensus/properties/personal_data/properties/key_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.personal_data.properties.key_dir.type,parentSchema:schema34.properties.consensus.properties.personal_data.properties.key_dir,data:data16}];
 return false;
 }
 }
@@ -428,7 +428,7 @@ var valid4 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/personal_data",schemaPath:"#/properties/consensus/properties/personal_data/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.personal_data.type,parentSchema:schema32.properties.consensus.properties.personal_data,data:data14}];
+validate86.errors = [{instancePath:instancePath+"/consensus/personal_data",schemaPath:"#/properties/consensus/properties/personal_data/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.personal_data.type,parentSchema:schema34.properties.consensus.properties.personal_data,data:data14}];
 return false;
 }
 }
@@ -445,14 +445,14 @@ if(errors === _errs39){
 if(data17 && typeof data17 == "object" && !Array.isArray(data17)){
 let missing2;
 if(((data17.key_file === undefined) && (missing2 = "key_file")) || ((data17.members_file === undefined) && (missing2 = "members_file"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/required",keyword:"required",params:{missingProperty: missing2},message:"must have required property '"+missing2+"'",schema:schema32.properties.consensus.properties.multi_signatures.required,parentSchema:schema32.properties.consensus.properties.multi_signatures,data:data17}];
+validate86.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/required",keyword:"required",params:{missingProperty: missing2},message:"must have required property '"+missing2+"'",schema:schema34.properties.consensus.properties.multi_signatures.required,parentSchema:schema34.properties.consensus.properties.multi_signatures,data:data17}];
 return false;
 }
 else {
 const _errs41 = errors;
 for(const key4 in data17){
 if(!((key4 === "key_file") || (key4 === "members_file"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.multi_signatures,data:data17}];
+validate86.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.multi_signatures,data:data17}];
 return false;
 break;
 }
@@ -464,18 +464,18 @@ const _errs42 = errors;
 if(errors === _errs42){
 if(typeof data18 === "string"){
 if(data18.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.key_file,data:data18}];
+validate86.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.multi_signatures.properties.key_file,data:data18}];
 return false;
 }
 else {
 if(data18.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.key_file,data:data18}];
+validate86.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.multi_signatures.properties.key_file,data:data18}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.multi_signatures.properties.key_file.type,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.key_file,data:data18}];
+validate86.errors = [{instancePath:instancePath+"/consensus/multi_signatures/key_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.multi_signatures.properties.key_file.type,parentSchema:schema34.properties.consensus.properties.multi_signatures.properties.key_file,data:data18}];
 return false;
 }
 }
@@ -491,18 +491,18 @@ const _errs44 = errors;
 if(errors === _errs44){
 if(typeof data19 === "string"){
 if(data19.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.members_file,data:data19}];
+validate86.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.multi_signatures.properties.members_file,data:data19}];
 return false;
 }
 else {
 if(data19.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.members_file,data:data19}];
+validate86.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.multi_signatures.properties.members_file,data:data19}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.multi_signatures.properties.members_file.type,parentSchema:schema32.properties.consensus.properties.multi_signatures.properties.members_file,data:data19}];
+validate86.errors = [{instancePath:instancePath+"/consensus/multi_signatures/members_file",schemaPath:"#/properties/consensus/properties/multi_signatures/properties/members_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.multi_signatures.properties.members_file.type,parentSchema:schema34.properties.consensus.properties.multi_signatures.properties.members_file,data:data19}];
 return false;
 }
 }
@@ -516,7 +516,7 @@ var valid5 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.multi_signatures.type,parentSchema:schema32.properties.consensus.properties.multi_signatures,data:data17}];
+validate86.errors = [{instancePath:instancePath+"/consensus/multi_signatures",schemaPath:"#/properties/consensus/properties/multi_signatures/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.multi_signatures.type,parentSchema:schema34.properties.consensus.properties.multi_signatures,data:data17}];
 return false;
 }
 }
@@ -531,13 +531,13 @@ let data20 = data0.discovery;
 const _errs46 = errors;
 if(errors === _errs46){
 if(typeof data20 === "string"){
-if(!pattern41.test(data20)){
-validate84.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/pattern",keyword:"pattern",params:{pattern: "^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"},message:"must match pattern \""+"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"+"\"",schema:"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$",parentSchema:schema32.properties.consensus.properties.discovery,data:data20}];
+if(!pattern53.test(data20)){
+validate86.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/pattern",keyword:"pattern",params:{pattern: "^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"},message:"must match pattern \""+"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$"+"\"",schema:"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$",parentSchema:schema34.properties.consensus.properties.discovery,data:data20}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.discovery.type,parentSchema:schema32.properties.consensus.properties.discovery,data:data20}];
+validate86.errors = [{instancePath:instancePath+"/consensus/discovery",schemaPath:"#/properties/consensus/properties/discovery/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.discovery.type,parentSchema:schema34.properties.consensus.properties.discovery,data:data20}];
 return false;
 }
 }
@@ -550,7 +550,7 @@ if(valid1){
 let data21 = data0.log_level;
 const _errs48 = errors;
 if(!((((data21 === "debug") || (data21 === "info")) || (data21 === "warn")) || (data21 === "error"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/log_level",schemaPath:"#/properties/consensus/properties/log_level/enum",keyword:"enum",params:{allowedValues: schema32.properties.consensus.properties.log_level.enum},message:"must be equal to one of the allowed values",schema:schema32.properties.consensus.properties.log_level.enum,parentSchema:schema32.properties.consensus.properties.log_level,data:data21}];
+validate86.errors = [{instancePath:instancePath+"/consensus/log_level",schemaPath:"#/properties/consensus/properties/log_level/enum",keyword:"enum",params:{allowedValues: schema34.properties.consensus.properties.log_level.enum},message:"must be equal to one of the allowed values",schema:schema34.properties.consensus.properties.log_level.enum,parentSchema:schema34.properties.consensus.properties.log_level,data:data21}];
 return false;
 }
 var valid1 = _errs48 === errors;
@@ -560,13 +560,13 @@ let data22 = data0.traces_endpoint;
 const _errs49 = errors;
 if(errors === _errs49){
 if(typeof data22 === "string"){
-if(!pattern42.test(data22)){
-validate84.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/pattern",keyword:"pattern",params:{pattern: "^https?://[^\\s]{1,2000}$"},message:"must match pattern \""+"^https?://[^\\s]{1,2000}$"+"\"",schema:"^https?://[^\\s]{1,2000}$",parentSchema:schema32.properties.consensus.properties.traces_endpoint,data:data22}];
+if(!pattern54.test(data22)){
+validate86.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/pattern",keyword:"pattern",params:{pattern: "^https?://[^\\s]{1,2000}$"},message:"must match pattern \""+"^https?://[^\\s]{1,2000}$"+"\"",schema:"^https?://[^\\s]{1,2000}$",parentSchema:schema34.properties.consensus.properties.traces_endpoint,data:data22}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.traces_endpoint.type,parentSchema:schema32.properties.consensus.properties.traces_endpoint,data:data22}];
+validate86.errors = [{instancePath:instancePath+"/consensus/traces_endpoint",schemaPath:"#/properties/consensus/properties/traces_endpoint/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.traces_endpoint.type,parentSchema:schema34.properties.consensus.properties.traces_endpoint,data:data22}];
 return false;
 }
 }
@@ -579,7 +579,7 @@ if(valid1){
 let data23 = data0.record;
 const _errs51 = errors;
 if(typeof data23 !== "boolean"){
-validate84.errors = [{instancePath:instancePath+"/consensus/record",schemaPath:"#/properties/consensus/properties/record/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.record.type,parentSchema:schema32.properties.consensus.properties.record,data:data23}];
+validate86.errors = [{instancePath:instancePath+"/consensus/record",schemaPath:"#/properties/consensus/properties/record/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema34.properties.consensus.properties.record.type,parentSchema:schema34.properties.consensus.properties.record,data:data23}];
 return false;
 }
 var valid1 = _errs51 === errors;
@@ -587,7 +587,7 @@ if(valid1){
 let data24 = data0.join;
 const _errs53 = errors;
 if(typeof data24 !== "boolean"){
-validate84.errors = [{instancePath:instancePath+"/consensus/join",schemaPath:"#/properties/consensus/properties/join/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.join.type,parentSchema:schema32.properties.consensus.properties.join,data:data24}];
+validate86.errors = [{instancePath:instancePath+"/consensus/join",schemaPath:"#/properties/consensus/properties/join/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema34.properties.consensus.properties.join.type,parentSchema:schema34.properties.consensus.properties.join,data:data24}];
 return false;
 }
 var valid1 = _errs53 === errors;
@@ -596,18 +596,18 @@ if(data0.feature_version !== undefined){
 let data25 = data0.feature_version;
 const _errs55 = errors;
 if(!(((typeof data25 == "number") && (!(data25 % 1) && !isNaN(data25))) && (isFinite(data25)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.feature_version.type,parentSchema:schema32.properties.consensus.properties.feature_version,data:data25}];
+validate86.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.feature_version.type,parentSchema:schema34.properties.consensus.properties.feature_version,data:data25}];
 return false;
 }
 if(errors === _errs55){
 if((typeof data25 == "number") && (isFinite(data25))){
 if(data25 > 3 || isNaN(data25)){
-validate84.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/maximum",keyword:"maximum",params:{comparison: "<=", limit: 3},message:"must be <= 3",schema:3,parentSchema:schema32.properties.consensus.properties.feature_version,data:data25}];
+validate86.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/maximum",keyword:"maximum",params:{comparison: "<=", limit: 3},message:"must be <= 3",schema:3,parentSchema:schema34.properties.consensus.properties.feature_version,data:data25}];
 return false;
 }
 else {
 if(data25 < 1 || isNaN(data25)){
-validate84.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.feature_version,data:data25}];
+validate86.errors = [{instancePath:instancePath+"/consensus/feature_version",schemaPath:"#/properties/consensus/properties/feature_version/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema34.properties.consensus.properties.feature_version,data:data25}];
 return false;
 }
 }
@@ -627,7 +627,7 @@ if(data26 && typeof data26 == "object" && !Array.isArray(data26)){
 const _errs59 = errors;
 for(const key5 in data26){
 if(!((((key5 === "enabled") || (key5 === "minimum_stake")) || (key5 === "slash_percent")) || (key5 === "epoch_seconds"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.governance,data:data26}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.governance,data:data26}];
 return false;
 break;
 }
@@ -637,7 +637,7 @@ if(data26.enabled !== undefined){
 let data27 = data26.enabled;
 const _errs60 = errors;
 if(typeof data27 !== "boolean"){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/enabled",schemaPath:"#/properties/consensus/properties/governance/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.governance.properties.enabled.type,parentSchema:schema32.properties.consensus.properties.governance.properties.enabled,data:data27}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance/enabled",schemaPath:"#/properties/consensus/properties/governance/properties/enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema34.properties.consensus.properties.governance.properties.enabled.type,parentSchema:schema34.properties.consensus.properties.governance.properties.enabled,data:data27}];
 return false;
 }
 var valid6 = _errs60 === errors;
@@ -650,18 +650,18 @@ if(data26.minimum_stake !== undefined){
 let data28 = data26.minimum_stake;
 const _errs62 = errors;
 if(!(((typeof data28 == "number") && (!(data28 % 1) && !isNaN(data28))) && (isFinite(data28)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.governance.properties.minimum_stake.type,parentSchema:schema32.properties.consensus.properties.governance.properties.minimum_stake,data:data28}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.governance.properties.minimum_stake.type,parentSchema:schema34.properties.consensus.properties.governance.properties.minimum_stake,data:data28}];
 return false;
 }
 if(errors === _errs62){
 if((typeof data28 == "number") && (isFinite(data28))){
 if(data28 > 1000000000 || isNaN(data28)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/maximum",keyword:"maximum",params:{comparison: "<=", limit: 1000000000},message:"must be <= 1000000000",schema:1000000000,parentSchema:schema32.properties.consensus.properties.governance.properties.minimum_stake,data:data28}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/maximum",keyword:"maximum",params:{comparison: "<=", limit: 1000000000},message:"must be <= 1000000000",schema:1000000000,parentSchema:schema34.properties.consensus.properties.governance.properties.minimum_stake,data:data28}];
 return false;
 }
 else {
 if(data28 < 1 || isNaN(data28)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.governance.properties.minimum_stake,data:data28}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance/minimum_stake",schemaPath:"#/properties/consensus/properties/governance/properties/minimum_stake/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema34.properties.consensus.properties.governance.properties.minimum_stake,data:data28}];
 return false;
 }
 }
@@ -677,18 +677,18 @@ if(data26.slash_percent !== undefined){
 let data29 = data26.slash_percent;
 const _errs64 = errors;
 if(!(((typeof data29 == "number") && (!(data29 % 1) && !isNaN(data29))) && (isFinite(data29)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.governance.properties.slash_percent.type,parentSchema:schema32.properties.consensus.properties.governance.properties.slash_percent,data:data29}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.governance.properties.slash_percent.type,parentSchema:schema34.properties.consensus.properties.governance.properties.slash_percent,data:data29}];
 return false;
 }
 if(errors === _errs64){
 if((typeof data29 == "number") && (isFinite(data29))){
 if(data29 > 90 || isNaN(data29)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/maximum",keyword:"maximum",params:{comparison: "<=", limit: 90},message:"must be <= 90",schema:90,parentSchema:schema32.properties.consensus.properties.governance.properties.slash_percent,data:data29}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/maximum",keyword:"maximum",params:{comparison: "<=", limit: 90},message:"must be <= 90",schema:90,parentSchema:schema34.properties.consensus.properties.governance.properties.slash_percent,data:data29}];
 return false;
 }
 else {
 if(data29 < 1 || isNaN(data29)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.governance.properties.slash_percent,data:data29}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance/slash_percent",schemaPath:"#/properties/consensus/properties/governance/properties/slash_percent/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema34.properties.consensus.properties.governance.properties.slash_percent,data:data29}];
 return false;
 }
 }
@@ -704,18 +704,18 @@ if(data26.epoch_seconds !== undefined){
 let data30 = data26.epoch_seconds;
 const _errs66 = errors;
 if(!(((typeof data30 == "number") && (!(data30 % 1) && !isNaN(data30))) && (isFinite(data30)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.governance.properties.epoch_seconds.type,parentSchema:schema32.properties.consensus.properties.governance.properties.epoch_seconds,data:data30}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.governance.properties.epoch_seconds.type,parentSchema:schema34.properties.consensus.properties.governance.properties.epoch_seconds,data:data30}];
 return false;
 }
 if(errors === _errs66){
 if((typeof data30 == "number") && (isFinite(data30))){
 if(data30 > 604800 || isNaN(data30)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/maximum",keyword:"maximum",params:{comparison: "<=", limit: 604800},message:"must be <= 604800",schema:604800,parentSchema:schema32.properties.consensus.properties.governance.properties.epoch_seconds,data:data30}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/maximum",keyword:"maximum",params:{comparison: "<=", limit: 604800},message:"must be <= 604800",schema:604800,parentSchema:schema34.properties.consensus.properties.governance.properties.epoch_seconds,data:data30}];
 return false;
 }
 else {
 if(data30 < 5 || isNaN(data30)){
-validate84.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/minimum",keyword:"minimum",params:{comparison: ">=", limit: 5},message:"must be >= 5",schema:5,parentSchema:schema32.properties.consensus.properties.governance.properties.epoch_seconds,data:data30}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance/epoch_seconds",schemaPath:"#/properties/consensus/properties/governance/properties/epoch_seconds/minimum",keyword:"minimum",params:{comparison: ">=", limit: 5},message:"must be >= 5",schema:5,parentSchema:schema34.properties.consensus.properties.governance.properties.epoch_seconds,data:data30}];
 return false;
 }
 }
@@ -732,7 +732,7 @@ var valid6 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.governance.type,parentSchema:schema32.properties.consensus.properties.governance,data:data26}];
+validate86.errors = [{instancePath:instancePath+"/consensus/governance",schemaPath:"#/properties/consensus/properties/governance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.governance.type,parentSchema:schema34.properties.consensus.properties.governance,data:data26}];
 return false;
 }
 }
@@ -750,7 +750,7 @@ if(data31 && typeof data31 == "object" && !Array.isArray(data31)){
 const _errs70 = errors;
 for(const key6 in data31){
 if(!((key6 === "quota") || (key6 === "history"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.state,data:data31}];
+validate86.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.state,data:data31}];
 return false;
 break;
 }
@@ -765,7 +765,7 @@ const _errs73 = errors;
 if(errors === _errs73){
 if(typeof data32 === "string"){
 if(data32.length > 32){
-const err0 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/maxLength",keyword:"maxLength",params:{limit: 32},message:"must NOT have more than 32 characters",schema:32,parentSchema:schema32.properties.consensus.properties.state.properties.quota.anyOf[0],data:data32};
+const err0 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/maxLength",keyword:"maxLength",params:{limit: 32},message:"must NOT have more than 32 characters",schema:32,parentSchema:schema34.properties.consensus.properties.state.properties.quota.anyOf[0],data:data32};
 if(vErrors === null){
 vErrors = [err0];
 }
@@ -776,7 +776,7 @@ errors++;
 }
 }
 else {
-const err1 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.state.properties.quota.anyOf[0].type,parentSchema:schema32.properties.consensus.properties.state.properties.quota.anyOf[0],data:data32};
+const err1 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/0/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.state.properties.quota.anyOf[0].type,parentSchema:schema34.properties.consensus.properties.state.properties.quota.anyOf[0],data:data32};
 if(vErrors === null){
 vErrors = [err1];
 }
@@ -790,7 +790,7 @@ var _valid0 = _errs73 === errors;
 valid8 = valid8 || _valid0;
 const _errs75 = errors;
 if(!(((typeof data32 == "number") && (!(data32 % 1) && !isNaN(data32))) && (isFinite(data32)))){
-const err2 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/1/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.state.properties.quota.anyOf[1].type,parentSchema:schema32.properties.consensus.properties.state.properties.quota.anyOf[1],data:data32};
+const err2 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf/1/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.state.properties.quota.anyOf[1].type,parentSchema:schema34.properties.consensus.properties.state.properties.quota.anyOf[1],data:data32};
 if(vErrors === null){
 vErrors = [err2];
 }
@@ -802,7 +802,7 @@ errors++;
 var _valid0 = _errs75 === errors;
 valid8 = valid8 || _valid0;
 if(!valid8){
-const err3 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf",keyword:"anyOf",params:{},message:"must match a schema in anyOf",schema:schema32.properties.consensus.properties.state.properties.quota.anyOf,parentSchema:schema32.properties.consensus.properties.state.properties.quota,data:data32};
+const err3 = {instancePath:instancePath+"/consensus/state/quota",schemaPath:"#/properties/consensus/properties/state/properties/quota/anyOf",keyword:"anyOf",params:{},message:"must match a schema in anyOf",schema:schema34.properties.consensus.properties.state.properties.quota.anyOf,parentSchema:schema34.properties.consensus.properties.state.properties.quota,data:data32};
 if(vErrors === null){
 vErrors = [err3];
 }
@@ -810,7 +810,7 @@ else {
 vErrors.push(err3);
 }
 errors++;
-validate84.errors = vErrors;
+validate86.errors = vErrors;
 return false;
 }
 else {
@@ -834,18 +834,18 @@ if(data31.history !== undefined){
 let data33 = data31.history;
 const _errs77 = errors;
 if(!(((typeof data33 == "number") && (!(data33 % 1) && !isNaN(data33))) && (isFinite(data33)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.state.properties.history.type,parentSchema:schema32.properties.consensus.properties.state.properties.history,data:data33}];
+validate86.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.state.properties.history.type,parentSchema:schema34.properties.consensus.properties.state.properties.history,data:data33}];
 return false;
 }
 if(errors === _errs77){
 if((typeof data33 == "number") && (isFinite(data33))){
 if(data33 > 10000000 || isNaN(data33)){
-validate84.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/maximum",keyword:"maximum",params:{comparison: "<=", limit: 10000000},message:"must be <= 10000000",schema:10000000,parentSchema:schema32.properties.consensus.properties.state.properties.history,data:data33}];
+validate86.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/maximum",keyword:"maximum",params:{comparison: "<=", limit: 10000000},message:"must be <= 10000000",schema:10000000,parentSchema:schema34.properties.consensus.properties.state.properties.history,data:data33}];
 return false;
 }
 else {
 if(data33 < 1 || isNaN(data33)){
-validate84.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.state.properties.history,data:data33}];
+validate86.errors = [{instancePath:instancePath+"/consensus/state/history",schemaPath:"#/properties/consensus/properties/state/properties/history/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema34.properties.consensus.properties.state.properties.history,data:data33}];
 return false;
 }
 }
@@ -860,7 +860,7 @@ var valid7 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.state.type,parentSchema:schema32.properties.consensus.properties.state,data:data31}];
+validate86.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.state.type,parentSchema:schema34.properties.consensus.properties.state,data:data31}];
 return false;
 }
 }
@@ -886,7 +886,7 @@ data34.config = {};
 const _errs81 = errors;
 for(const key7 in data34){
 if(!((((key7 === "type") || (key7 === "timeout")) || (key7 === "retries")) || (key7 === "config"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key7},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.protocol,data:data34}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key7},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.protocol,data:data34}];
 return false;
 break;
 }
@@ -898,12 +898,12 @@ const _errs82 = errors;
 if(errors === _errs82){
 if(typeof data35 === "string"){
 if(!pattern10.test(data35)){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema32.properties.consensus.properties.protocol.properties.type,data:data35}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema34.properties.consensus.properties.protocol.properties.type,data:data35}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.protocol.properties.type.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.type,data:data35}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.protocol.properties.type.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.type,data:data35}];
 return false;
 }
 }
@@ -917,13 +917,13 @@ let data36 = data34.timeout;
 const _errs84 = errors;
 if(errors === _errs84){
 if(typeof data36 === "string"){
-if(!pattern44.test(data36)){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema32.properties.consensus.properties.protocol.properties.timeout,data:data36}];
+if(!pattern56.test(data36)){
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema34.properties.consensus.properties.protocol.properties.timeout,data:data36}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.protocol.properties.timeout.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.timeout,data:data36}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.protocol.properties.timeout.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.timeout,data:data36}];
 return false;
 }
 }
@@ -932,18 +932,18 @@ if(valid9){
 let data37 = data34.retries;
 const _errs86 = errors;
 if(!(((typeof data37 == "number") && (!(data37 % 1) && !isNaN(data37))) && (isFinite(data37)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.protocol.properties.retries.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.retries,data:data37}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.protocol.properties.retries.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.retries,data:data37}];
 return false;
 }
 if(errors === _errs86){
 if((typeof data37 == "number") && (isFinite(data37))){
 if(data37 > 100 || isNaN(data37)){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema32.properties.consensus.properties.protocol.properties.retries,data:data37}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema34.properties.consensus.properties.protocol.properties.retries,data:data37}];
 return false;
 }
 else {
 if(data37 < 0 || isNaN(data37)){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema32.properties.consensus.properties.protocol.properties.retries,data:data37}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema34.properties.consensus.properties.protocol.properties.retries,data:data37}];
 return false;
 }
 }
@@ -956,15 +956,15 @@ const _errs88 = errors;
 if(errors === _errs88){
 if(data38 && typeof data38 == "object" && !Array.isArray(data38)){
 if(Object.keys(data38).length > 64){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/maxProperties",keyword:"maxProperties",params:{limit: 64},message:"must NOT have more than 64 properties",schema:64,parentSchema:schema32.properties.consensus.properties.protocol.properties.config,data:data38}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/maxProperties",keyword:"maxProperties",params:{limit: 64},message:"must NOT have more than 64 properties",schema:64,parentSchema:schema34.properties.consensus.properties.protocol.properties.config,data:data38}];
 return false;
 }
 else {
 for(const key8 in data38){
 const _errs90 = errors;
 if(typeof key8 === "string"){
-if(!pattern45.test(key8)){
-const err4 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[a-z][A-Za-z0-9_]{0,63}$"},message:"must match pattern \""+"^[a-z][A-Za-z0-9_]{0,63}$"+"\"",schema:"^[a-z][A-Za-z0-9_]{0,63}$",parentSchema:schema32.properties.consensus.properties.protocol.properties.config.propertyNames,data:key8,propertyName:key8};
+if(!pattern57.test(key8)){
+const err4 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[a-z][A-Za-z0-9_]{0,63}$"},message:"must match pattern \""+"^[a-z][A-Za-z0-9_]{0,63}$"+"\"",schema:"^[a-z][A-Za-z0-9_]{0,63}$",parentSchema:schema34.properties.consensus.properties.protocol.properties.config.propertyNames,data:key8,propertyName:key8};
 if(vErrors === null){
 vErrors = [err4];
 }
@@ -976,7 +976,7 @@ errors++;
 }
 var valid10 = _errs90 === errors;
 if(!valid10){
-const err5 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames",keyword:"propertyNames",params:{propertyName: key8},message:"property name must be valid",schema:schema32.properties.consensus.properties.protocol.properties.config.propertyNames,parentSchema:schema32.properties.consensus.properties.protocol.properties.config,data:data38};
+const err5 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames",keyword:"propertyNames",params:{propertyName: key8},message:"property name must be valid",schema:schema34.properties.consensus.properties.protocol.properties.config.propertyNames,parentSchema:schema34.properties.consensus.properties.protocol.properties.config,data:data38};
 if(vErrors === null){
 vErrors = [err5];
 }
@@ -984,7 +984,7 @@ else {
 vErrors.push(err5);
 }
 errors++;
-validate84.errors = vErrors;
+validate86.errors = vErrors;
 return false;
 break;
 }
@@ -994,7 +994,7 @@ for(const key9 in data38){
 let data39 = data38[key9];
 const _errs92 = errors;
 if(((typeof data39 !== "string") && (!((typeof data39 == "number") && (isFinite(data39))))) && (typeof data39 !== "boolean")){
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/config/" + key9.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/consensus/properties/protocol/properties/config/additionalProperties/type",keyword:"type",params:{type: schema32.properties.consensus.properties.protocol.properties.config.additionalProperties.type},message:"must be string,number,boolean",schema:schema32.properties.consensus.properties.protocol.properties.config.additionalProperties.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.config.additionalProperties,data:data39}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/config/" + key9.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/consensus/properties/protocol/properties/config/additionalProperties/type",keyword:"type",params:{type: schema34.properties.consensus.properties.protocol.properties.config.additionalProperties.type},message:"must be string,number,boolean",schema:schema34.properties.consensus.properties.protocol.properties.config.additionalProperties.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.config.additionalProperties,data:data39}];
 return false;
 }
 var valid11 = _errs92 === errors;
@@ -1006,7 +1006,7 @@ break;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.protocol.properties.config.type,parentSchema:schema32.properties.consensus.properties.protocol.properties.config,data:data38}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.protocol.properties.config.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.config,data:data38}];
 return false;
 }
 }
@@ -1017,7 +1017,7 @@ var valid9 = _errs88 === errors;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.protocol.type,parentSchema:schema32.properties.consensus.properties.protocol,data:data34}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.protocol.type,parentSchema:schema34.properties.consensus.properties.protocol,data:data34}];
 return false;
 }
 }
@@ -1031,7 +1031,7 @@ if(data40 && typeof data40 == "object" && !Array.isArray(data40)){
 const _errs96 = errors;
 for(const key10 in data40){
 if(!(((((key10 === "retention_days") || (key10 === "when_full")) || (key10 === "checkpoint_key_file")) || (key10 === "checkpoint_dir")) || (key10 === "checkpoint_interval"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.audit,data:data40}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.audit,data:data40}];
 return false;
 break;
 }
@@ -1041,18 +1041,18 @@ if(data40.retention_days !== undefined){
 let data41 = data40.retention_days;
 const _errs97 = errors;
 if(!(((typeof data41 == "number") && (!(data41 % 1) && !isNaN(data41))) && (isFinite(data41)))){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema32.properties.consensus.properties.audit.properties.retention_days.type,parentSchema:schema32.properties.consensus.properties.audit.properties.retention_days,data:data41}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.audit.properties.retention_days.type,parentSchema:schema34.properties.consensus.properties.audit.properties.retention_days,data:data41}];
 return false;
 }
 if(errors === _errs97){
 if((typeof data41 == "number") && (isFinite(data41))){
 if(data41 > 36500 || isNaN(data41)){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/maximum",keyword:"maximum",params:{comparison: "<=", limit: 36500},message:"must be <= 36500",schema:36500,parentSchema:schema32.properties.consensus.properties.audit.properties.retention_days,data:data41}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/maximum",keyword:"maximum",params:{comparison: "<=", limit: 36500},message:"must be <= 36500",schema:36500,parentSchema:schema34.properties.consensus.properties.audit.properties.retention_days,data:data41}];
 return false;
 }
 else {
 if(data41 < 1 || isNaN(data41)){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema32.properties.consensus.properties.audit.properties.retention_days,data:data41}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema34.properties.consensus.properties.audit.properties.retention_days,data:data41}];
 return false;
 }
 }
@@ -1068,7 +1068,7 @@ if(data40.when_full !== undefined){
 let data42 = data40.when_full;
 const _errs99 = errors;
 if(!(((data42 === "continue") || (data42 === "refuse-writes")) || (data42 === "refuse-all"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/when_full",schemaPath:"#/properties/consensus/properties/audit/properties/when_full/enum",keyword:"enum",params:{allowedValues: schema32.properties.consensus.properties.audit.properties.when_full.enum},message:"must be equal to one of the allowed values",schema:schema32.properties.consensus.properties.audit.properties.when_full.enum,parentSchema:schema32.properties.consensus.properties.audit.properties.when_full,data:data42}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/when_full",schemaPath:"#/properties/consensus/properties/audit/properties/when_full/enum",keyword:"enum",params:{allowedValues: schema34.properties.consensus.properties.audit.properties.when_full.enum},message:"must be equal to one of the allowed values",schema:schema34.properties.consensus.properties.audit.properties.when_full.enum,parentSchema:schema34.properties.consensus.properties.audit.properties.when_full,data:data42}];
 return false;
 }
 var valid12 = _errs99 === errors;
@@ -1083,18 +1083,18 @@ const _errs100 = errors;
 if(errors === _errs100){
 if(typeof data43 === "string"){
 if(data43.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
 return false;
 }
 else {
 if(data43.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file.type,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file.type,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
 return false;
 }
 }
@@ -1110,18 +1110,18 @@ const _errs102 = errors;
 if(errors === _errs102){
 if(typeof data44 === "string"){
 if(data44.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
 return false;
 }
 else {
 if(data44.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir.type,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir.type,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
 return false;
 }
 }
@@ -1136,13 +1136,13 @@ let data45 = data40.checkpoint_interval;
 const _errs104 = errors;
 if(errors === _errs104){
 if(typeof data45 === "string"){
-if(!pattern46.test(data45)){
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/pattern",keyword:"pattern",params:{pattern: "^[1-9][0-9]{0,5}(s|m|h)$"},message:"must match pattern \""+"^[1-9][0-9]{0,5}(s|m|h)$"+"\"",schema:"^[1-9][0-9]{0,5}(s|m|h)$",parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_interval,data:data45}];
+if(!pattern58.test(data45)){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/pattern",keyword:"pattern",params:{pattern: "^[1-9][0-9]{0,5}(s|m|h)$"},message:"must match pattern \""+"^[1-9][0-9]{0,5}(s|m|h)$"+"\"",schema:"^[1-9][0-9]{0,5}(s|m|h)$",parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_interval,data:data45}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.audit.properties.checkpoint_interval.type,parentSchema:schema32.properties.consensus.properties.audit.properties.checkpoint_interval,data:data45}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.checkpoint_interval.type,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_interval,data:data45}];
 return false;
 }
 }
@@ -1158,7 +1158,7 @@ var valid12 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.audit.type,parentSchema:schema32.properties.consensus.properties.audit,data:data40}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.audit.type,parentSchema:schema34.properties.consensus.properties.audit,data:data40}];
 return false;
 }
 }
@@ -1178,7 +1178,7 @@ data46.tls_enabled = true;
 const _errs108 = errors;
 for(const key11 in data46){
 if(!(((((((key11 === "tls_enabled") || (key11 === "cert_file")) || (key11 === "key_file")) || (key11 === "ca_file")) || (key11 === "api_tokens_file")) || (key11 === "access_policy_file")) || (key11 === "signing_key_file"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key11},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.security,data:data46}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key11},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.security,data:data46}];
 return false;
 break;
 }
@@ -1187,7 +1187,7 @@ if(_errs108 === errors){
 let data47 = data46.tls_enabled;
 const _errs109 = errors;
 if(typeof data47 !== "boolean"){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema32.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema32.properties.consensus.properties.security.properties.tls_enabled,data:data47}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema34.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema34.properties.consensus.properties.security.properties.tls_enabled,data:data47}];
 return false;
 }
 var valid13 = _errs109 === errors;
@@ -1198,18 +1198,18 @@ const _errs111 = errors;
 if(errors === _errs111){
 if(typeof data48 === "string"){
 if(data48.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.cert_file,data:data48}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.cert_file,data:data48}];
 return false;
 }
 else {
 if(data48.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.cert_file,data:data48}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.cert_file,data:data48}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.cert_file,data:data48}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.cert_file,data:data48}];
 return false;
 }
 }
@@ -1225,18 +1225,18 @@ const _errs113 = errors;
 if(errors === _errs113){
 if(typeof data49 === "string"){
 if(data49.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.key_file,data:data49}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.key_file,data:data49}];
 return false;
 }
 else {
 if(data49.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.key_file,data:data49}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.key_file,data:data49}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.key_file,data:data49}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.key_file,data:data49}];
 return false;
 }
 }
@@ -1252,18 +1252,18 @@ const _errs115 = errors;
 if(errors === _errs115){
 if(typeof data50 === "string"){
 if(data50.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.ca_file,data:data50}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.ca_file,data:data50}];
 return false;
 }
 else {
 if(data50.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.ca_file,data:data50}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.ca_file,data:data50}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.ca_file,data:data50}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.ca_file,data:data50}];
 return false;
 }
 }
@@ -1279,18 +1279,18 @@ const _errs117 = errors;
 if(errors === _errs117){
 if(typeof data51 === "string"){
 if(data51.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.api_tokens_file,data:data51}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.api_tokens_file,data:data51}];
 return false;
 }
 else {
 if(data51.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.api_tokens_file,data:data51}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.api_tokens_file,data:data51}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.api_tokens_file,data:data51}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.api_tokens_file,data:data51}];
 return false;
 }
 }
@@ -1306,18 +1306,18 @@ const _errs119 = errors;
 if(errors === _errs119){
 if(typeof data52 === "string"){
 if(data52.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.access_policy_file,data:data52}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.access_policy_file,data:data52}];
 return false;
 }
 else {
 if(data52.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.access_policy_file,data:data52}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.access_policy_file,data:data52}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.access_policy_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.access_policy_file,data:data52}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.access_policy_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.access_policy_file,data:data52}];
 return false;
 }
 }
@@ -1333,18 +1333,18 @@ const _errs121 = errors;
 if(errors === _errs121){
 if(typeof data53 === "string"){
 if(data53.length > 4096){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema32.properties.consensus.properties.security.properties.signing_key_file,data:data53}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.signing_key_file,data:data53}];
 return false;
 }
 else {
 if(data53.length < 1){
-validate84.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema32.properties.consensus.properties.security.properties.signing_key_file,data:data53}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.signing_key_file,data:data53}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema32.properties.consensus.properties.security.properties.signing_key_file,data:data53}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.signing_key_file,data:data53}];
 return false;
 }
 }
@@ -1362,7 +1362,7 @@ var valid13 = true;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.security.type,parentSchema:schema32.properties.consensus.properties.security,data:data46}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.security.type,parentSchema:schema34.properties.consensus.properties.security,data:data46}];
 return false;
 }
 }
@@ -1387,7 +1387,7 @@ data54.max_clock_error = "100ms";
 const _errs125 = errors;
 for(const key12 in data54){
 if(!((((key12 === "failure_detector") || (key12 === "suspect_threshold")) || (key12 === "heartbeat_interval")) || (key12 === "max_clock_error"))){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key12},message:"must NOT have additional properties",schema:false,parentSchema:schema32.properties.consensus.properties.fault_tolerance,data:data54}];
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key12},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.fault_tolerance,data:data54}];
 return false;
 break;
 }
@@ -1396,7 +1396,7 @@ if(_errs125 === errors){
 let data55 = data54.failure_detector;
 const _errs126 = errors;
 if("phi_accrual" !== data55){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data55}];
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data55}];
 return false;
 }
 var valid14 = _errs126 === errors;
@@ -1406,18 +1406,18 @@ const _errs127 = errors;
 if(errors === _errs127){
 if((typeof data56 == "number") && (isFinite(data56))){
 if(data56 > 100 || isNaN(data56)){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data56}];
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data56}];
 return false;
 }
 else {
 if(data56 < 0.5 || isNaN(data56)){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data56}];
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data56}];
 return false;
 }
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data56}];
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data56}];
 return false;
 }
 }
@@ -1427,13 +1427,13 @@ let data57 = data54.heartbeat_interval;
 const _errs129 = errors;
 if(errors === _errs129){
 if(typeof data57 === "string"){
-if(!pattern44.test(data57)){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data57}];
+if(!pattern56.test(data57)){
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data57}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data57}];
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data57}];
 return false;
 }
 }
@@ -1443,13 +1443,13 @@ let data58 = data54.max_clock_error;
 const _errs131 = errors;
 if(errors === _errs131){
 if(typeof data58 === "string"){
-if(!pattern44.test(data58)){
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data58}];
+if(!pattern56.test(data58)){
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data58}];
 return false;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema32.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data58}];
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data58}];
 return false;
 }
 }
@@ -1460,7 +1460,7 @@ var valid14 = _errs131 === errors;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.properties.fault_tolerance.type,parentSchema:schema32.properties.consensus.properties.fault_tolerance,data:data54}];
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.fault_tolerance.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance,data:data54}];
 return false;
 }
 }
@@ -1490,7 +1490,7 @@ var valid1 = _errs123 === errors;
 }
 }
 else {
-validate84.errors = [{instancePath:instancePath+"/consensus",schemaPath:"#/properties/consensus/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.properties.consensus.type,parentSchema:schema32.properties.consensus,data:data0}];
+validate86.errors = [{instancePath:instancePath+"/consensus",schemaPath:"#/properties/consensus/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.type,parentSchema:schema34.properties.consensus,data:data0}];
 return false;
 }
 }
@@ -1499,14 +1499,14 @@ return false;
 }
 }
 else {
-validate84.errors = [{instancePath,schemaPath:"#/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema32.type,parentSchema:schema32,data}];
+validate86.errors = [{instancePath,schemaPath:"#/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.type,parentSchema:schema34,data}];
 return false;
 }
 }
-validate84.errors = vErrors;
+validate86.errors = vErrors;
 return errors === 0;
 }
-validate84.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
+validate86.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
-return { 'node-configuration': validate84 };
+return { 'node-configuration': validate86 };
 })();

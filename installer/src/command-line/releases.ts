@@ -1,0 +1,43 @@
+import { Option, type Command } from 'commander';
+import { common, text, vendor } from './options.ts';
+import type { Choose, Options, Wanted } from './request.ts';
+
+/** Adds the flags that choose a release. */
+export function choosing(command: Command): Command {
+  return command
+    .addOption(
+      new Option('--release <release>', 'name or number of a release to install and stay on').conflicts('channel'),
+    )
+    .option('--channel <channel>', 'channel to follow from now on (default: the saved one, or stable)');
+}
+
+/** Returns what the flags ask for. Naming a tier or a channel asks for its release, even after a rollback. */
+export function wantedIn(options: Options): Wanted {
+  const [release, channel] = [text(options['release']), text(options['channel'])];
+  return {
+    ...(release !== null && { release }),
+    ...(channel !== null && { channel }),
+    isAsked: channel !== null || options['tier'] !== undefined,
+  };
+}
+
+export function addReleasesCommand(program: Command, choose: Choose): void {
+  common(
+    vendor(
+      program
+        .command('releases')
+        .description('list the releases and channels of a tier, or show the notes of one release'),
+    ),
+  )
+    .argument('[release]', 'name or number of a release')
+    .action((release: string | undefined, options: Options) =>
+      choose(
+        {
+          command: 'deferred',
+          name: 'releases',
+          run: async (context) => (await import('../commands/releases.ts')).releases(context, release ?? null),
+        },
+        options,
+      ),
+    );
+}

@@ -1,0 +1,98 @@
+/** @file The channel or release that the operator has chosen. It belongs to the installation, not to a generation. */
+import { codes, HyperSyncError, parseJson, toUtf8 } from '@hypersync/base';
+import { STABLE } from '@hypersync/manifest';
+import { fileMetadataStore } from '@hypersync/store';
+import type { Context } from '../context.ts';
+
+export interface Choice {
+  readonly channel: string;
+  /** The release that the installation stays on, whatever its channel has. */
+  readonly pin: number | null;
+  /** The releases that were rolled back. `upgrade` does not offer them. */
+  readonly declined: readonly number[];
+}
+
+export const DEFAULT_CHOICE: Choice = { channel: STABLE, pin: null, declined: [] };
+
+const FILE = 'choice.json';
+const MAX_BYTES = 4096;
+const MAX_DECLINED = 50;
+
+type Place = Pick<Context, 'environment' | 'store'>;
+
+/**
+ * Reads the choice.
+ * @throws HS-1623 if the file is damaged. Falling back to `stable` would move a pinned host.
+ */
+export function readChoice({ environment: { fs }, store }: Place): Choice {
+  const path = `${store.root}/${FILE}`;
+  try {
+    if (fs.stat(path) === null) return DEFAULT_CHOICE;
+    const value = parseJson(fs.readFile(path, MAX_BYTES), { maxBytes: MAX_BYTES, maxDepth: 3, source: path });
+    if (isChoice(value)) return { channel: value.channel, pin: value.pin, declined: value.declined };
+  } catch (cause) {
+    throw new HyperSyncError(codes.choiceDamaged, `${path} cannot be read.`, { cause });
+  }
+  throw new HyperSyncError(codes.choiceDamaged, `${path} does not name a channel and a release.`);
+}
+
+/** Like {@link readChoice}, but returns null if the file is damaged. */
+export function intactChoice(place: Place): Choice | null {
+  try {
+    return readChoice(place);
+  } catch (thrown) {
+    if (thrown instanceof HyperSyncError && thrown.code === codes.choiceDamaged) return null;
+    throw thrown;
+  }
+}
+
+export function isSaved(place: Place, choice: Choice): boolean {
+  const saved = intactChoice(place);
+  return saved !== null && serialize(saved) === serialize(choice);
+}
+
+/**
+ * Saves a choice, runs the action that makes it true, and restores the old choice if that fails. After a crash in
+ * between, the next upgrade completes what the operator asked for. The caller holds the installation lock.
+ */
+export async function withChoice<T>(place: Place, choice: Choice, action: () => Promise<T>): Promise<T> {
+  if (isSaved(place, choice)) return action();
+  const files = fileMetadataStore(place.store.root, place.environment.fs);
+  const old = await files.read(FILE);
+  await files.write(FILE, toUtf8(serialize(choice)));
+  try {
+    return await action();
+  } catch (thrown) {
+    await (old === null ? files.remove(FILE) : files.write(FILE, old));
+    throw thrown;
+  }
+}
+
+/** Returns the choice after a rollback. A pin follows the host, and going back declines the release that it leaves. */
+export function afterRollback(
+  choice: Choice,
+  { from, to }: { readonly from: number | null; readonly to: number },
+): Choice {
+  const declined = [...choice.declined.filter((release) => release !== from), ...(from === null ? [] : [from])];
+  return {
+    ...choice,
+    pin: choice.pin === null ? null : to,
+    declined: declined.filter((release) => release !== to).slice(-MAX_DECLINED),
+  };
+}
+
+function serialize({ channel, pin, declined }: Choice): string {
+  return `${JSON.stringify({ schemaVersion: 1, kind: 'choice', channel, pin, declined })}\n`;
+}
+
+function isChoice(value: unknown): value is Choice {
+  const { channel, pin, declined } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  const isRelease = (number: unknown): boolean => Number.isSafeInteger(number) && Number(number) > 0;
+  return (
+    typeof channel === 'string' &&
+    /^[a-z][a-z0-9-]{0,31}$/.test(channel) &&
+    (pin === null || isRelease(pin)) &&
+    Array.isArray(declined) &&
+    declined.every(isRelease)
+  );
+}

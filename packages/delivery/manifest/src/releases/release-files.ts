@@ -1,0 +1,73 @@
+/** @file Walks the files of a tier's releases for programs that copy or check a tree. It verifies no signature. */
+import { LIMITS, parseJson, type JsonObject } from '@hypersync/base';
+import { TIERS, type TierId } from '../tier.ts';
+import {
+  checkReleaseIndex,
+  parseReleasePage,
+  RELEASE_PATHS,
+  type FileDigest,
+  type ReleaseEntry,
+} from './release-index.ts';
+
+/** A file in the TUF repository. */
+export interface ReleaseFile {
+  readonly path: string;
+  readonly sha512: string;
+}
+
+/** Reads a file and checks its digest. */
+export type ReadReleaseFile = (file: ReleaseFile) => Promise<Uint8Array>;
+
+export interface ReleaseListing {
+  /** The index and its pages. */
+  readonly lists: readonly ReleaseFile[];
+  /** All releases, oldest first. */
+  readonly releases: readonly ReleaseEntry[];
+  /** The releases that an npm mirror carries: those of the channels, and the newest that can be installed. */
+  readonly mirrored: readonly ReleaseEntry[];
+}
+
+/** Hosts download the whole metadata package of a mirror, so it does not grow with the number of releases. */
+export const MIRRORED_RELEASES = 20;
+
+/** Returns the digest of each index that a snapshot lists. */
+export function indexesIn(snapshot: Uint8Array): ReadonlyMap<TierId, string> {
+  const { signed } = parseJson(snapshot, limitsOf('snapshot.json')) as {
+    readonly signed?: { readonly releases?: Partial<Record<TierId, Partial<FileDigest>>> };
+  };
+  return new Map(
+    TIERS.flatMap((tier) => {
+      const sha512 = signed?.releases?.[tier]?.sha512;
+      return sha512 === undefined ? [] : [[tier, sha512] as const];
+    }),
+  );
+}
+
+/** Reads a tier's index and its pages. */
+export async function listReleases(tier: TierId, sha512: string, read: ReadReleaseFile): Promise<ReleaseListing> {
+  const head = { path: RELEASE_PATHS.index(tier, sha512), sha512 };
+  const { signed } = parseJson(await read(head), limitsOf(head.path)) as JsonObject;
+  const index = checkReleaseIndex(signed, head.path);
+  const pages = index.pages.map((page) => ({
+    path: RELEASE_PATHS.page(tier, page.sha512, page.page),
+    sha512: page.sha512,
+  }));
+  const releases: ReleaseEntry[] = [];
+  for (const page of pages) releases.push(...parseReleasePage(await read(page), page.path).releases);
+  const newest = releases.filter(({ state }) => state === 'available').slice(-MIRRORED_RELEASES);
+  const numbers = new Set([...index.current, ...newest].map(({ number }) => number));
+  return { lists: [head, ...pages], releases, mirrored: releases.filter(({ number }) => numbers.has(number)) };
+}
+
+/** Lists a release's manifest, and then its notes if it has any. */
+export function filesOfRelease(
+  tier: TierId,
+  { manifest, notes }: ReleaseEntry,
+): readonly [ReleaseFile, ...ReleaseFile[]] {
+  const ofNotes = notes === null ? [] : [{ path: RELEASE_PATHS.notes(tier, notes.sha512), sha512: notes.sha512 }];
+  return [{ path: RELEASE_PATHS.manifest(tier, manifest.sha512), sha512: manifest.sha512 }, ...ofNotes];
+}
+
+function limitsOf(source: string): Parameters<typeof parseJson>[1] {
+  return { maxBytes: LIMITS.tufSnapshotBytes, maxDepth: LIMITS.manifestDepth, source };
+}

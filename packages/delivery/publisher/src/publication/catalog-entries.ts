@@ -1,0 +1,71 @@
+/** @file Decides where `publish` takes each plugin's catalog entry from. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { readUserText, LIMITS } from '@hypersync/base';
+import { tierCovers, type Catalog } from '@hypersync/manifest';
+import type { StoredBuild } from '../builds.ts';
+import type { NextRelease } from '../releases/next-release.ts';
+import { placementIn, type Placement } from '../releases/placement.ts';
+import { loadWorkspaceCatalog, manifestsOf } from '../workspace-catalog.ts';
+import type { Workspace } from '../workspace.ts';
+
+export interface CatalogEntries extends NonNullable<NextRelease['entries']> {
+  readonly catalog: Catalog;
+  /** Returns the entry that a new version is bound to, or null if it is in no tier. */
+  ofBuild(build: StoredBuild): Placement | null;
+}
+
+/** Returns a mechanism's entry, given the one that its version is bound to. */
+type Decide = (id: string, bound: Placement | undefined) => Placement | null;
+
+/**
+ * A version has the entry that it was built with, so that building a later version changes nothing for it. What the
+ * vendor's `manifests/` states takes precedence.
+ * @param given A catalog that decides for all versions.
+ */
+export function catalogEntries(
+  workspace: Workspace,
+  builds: readonly StoredBuild[],
+  given: Catalog | undefined,
+): CatalogEntries {
+  const { catalog, decide } = decider(workspace, given);
+  const built = new Map(builds.map(({ sha512, placement }) => [sha512, placement]));
+  return {
+    catalog,
+    ownTiers: decide !== null,
+    ofBuild: ({ mechanism, placement }) => {
+      if (mechanism === null) return null;
+      return decide === null ? (placement ?? placementIn(catalog, mechanism)) : decide(mechanism, placement);
+    },
+    placementOf: ({ entry, facts, placement }) => {
+      const bound = built.get(entry.tarball.sha512);
+      return decide === null || facts.kind !== 'plugin' ? bound : decide(facts.mechanism, bound ?? placement);
+    },
+  };
+}
+
+function decider(workspace: Workspace, given: Catalog | undefined): { catalog: Catalog; decide: Decide | null } {
+  if (given !== undefined) return { catalog: given, decide: (id) => placementIn(given, id) };
+  const { catalog, inheritedSettings, notes } = loadWorkspaceCatalog(workspace);
+  const folder = manifestsOf(workspace);
+  if (!existsSync(folder)) return { catalog, decide: null };
+  for (const detail of notes) workspace.onProgress({ step: 'note', detail });
+  // Loading the catalog has validated the file.
+  const mapping = JSON.parse(readUserText(join(folder, 'tier-mapping.json'), LIMITS.manifestBytes)) as {
+    readonly mechanisms: readonly { readonly id: string }[];
+  };
+  const decide: Decide = (id, bound) => {
+    const source = catalog.mechanisms.find((mechanism) => mechanism.id === id);
+    if (source === undefined || bound === undefined) return placementIn(catalog, id);
+    // What the folder leaves open comes from the entry of this version, not from that of the newest build.
+    const stated = Object.entries(source.defaults).filter(([key]) => inheritedSettings[id]?.includes(key) !== true);
+    const facts = mapping.mechanisms.some((row) => row.id === id) ? {} : bound.mechanism;
+    const profile = existsSync(join(folder, 'profiles', `${id}.yaml`)) ? source.profile : bound.profile;
+    const mechanism = { ...source, ...facts, profile, defaults: { ...bound.defaults, ...Object.fromEntries(stated) } };
+    const tiers = catalog.tiers
+      .filter((tier) => tierCovers(tier.id, mechanism.firstTier))
+      .map((tier) => ({ ...tier, mechanisms: [id] }));
+    return placementIn({ ...catalog, tiers, mechanisms: [mechanism] }, id);
+  };
+  return { catalog, decide };
+}

@@ -1,0 +1,91 @@
+/** @file Compares the tree before and after a change. The comparison is of the manifests that are signed. */
+import { isDeepStrictEqual } from 'node:util';
+import { STABLE, TIERS, type Catalog, type TierManifest } from '@hypersync/manifest';
+import { readManifests, type Draft } from '../releases/draft.ts';
+import { channelIn, channelStatus, releaseIn, stableRelease } from '../releases/history.ts';
+import { artifactsIn, yankLevel, type CatalogState } from '../tree/catalog-state.ts';
+import { tierContents } from '../tree/tier-contents.ts';
+import { manifestDifferences, otherChanges } from './differences.ts';
+import type { ChannelOutlook, PublicationPlan, TierOutlook } from './publication-plan.ts';
+
+/** @param catalog It says what the tiers lack. A function is called only if a tier is not published. */
+export function planPublication(before: Draft, after: Draft, catalog: Catalog | (() => Catalog)): PublicationPlan {
+  const [from, to] = [stableRelease(before.state), stableRelease(after.state)];
+  const published = compareReleases(before, from?.number ?? null, after, to?.number ?? null);
+  const isNeeded = typeof catalog !== 'function' || published.length < TIERS.length;
+  const contents = isNeeded ? tierContents(after.state, typeof catalog === 'function' ? catalog() : catalog) : [];
+  const tiers = TIERS.flatMap((id): TierOutlook[] => {
+    const content = contents.find(({ tier }) => tier.id === id);
+    const outlook = published.find(({ tier }) => tier === id);
+    if (outlook !== undefined) return [{ ...outlook, missing: content?.missing ?? [] }];
+    if (content === undefined) return [];
+    return [{ tier: id, title: content.tier.title, status: 'unclaimed', missing: content.missing, packages: [] }];
+  });
+  const names = new Set([before, after].flatMap(({ state }) => Object.keys(state.channels ?? {})));
+  const added = artifactsIn(after.state)
+    .filter(({ entry }) => before.state.packages[entry.name]?.[entry.version] === undefined)
+    .map(({ entry }) => `${entry.name}@${entry.version}`);
+  return {
+    release: { from: before.state.release, to: after.state.release },
+    added: added.sort(),
+    tiers,
+    channels: [...names].sort().flatMap((name) => channelOutlook(before, after, name)),
+    details: otherChanges(before.state, after.state),
+  };
+}
+
+function channelOutlook(before: Draft, after: Draft, channel: string): readonly ChannelOutlook[] {
+  const [from = null, to = null] = [before, after].map(({ state }) => {
+    const record = channelIn(state, channel);
+    return record && channelStatus(record);
+  });
+  if (isDeepStrictEqual(from, to)) return [];
+  const start = from?.release ?? channelIn(before.state, STABLE)?.release;
+  if (to === null || start === undefined) return [{ channel, from, to, moves: [] }];
+  const pairs: (readonly [number, number])[] = [[start, to.release]];
+  const [was, is] = [from?.rollout?.release, to.rollout?.release];
+  if (was !== undefined && was !== is) pairs.push([was, is ?? to.release]);
+  else if (is !== undefined) pairs.push([to.release, is]);
+  const moves = pairs
+    .filter(([a, b]) => a !== b)
+    .map(([a, b]) => ({
+      from: a,
+      to: b,
+      tiers: compareReleases(after, a, after, b).filter(({ status }) => status !== 'unchanged'),
+    }));
+  return [{ channel, from, to, moves }];
+}
+
+function compareReleases(before: Draft, from: number | null, after: Draft, to: number | null): readonly TierOutlook[] {
+  const read = (draft: Draft, number: number | null): readonly TierManifest[] =>
+    number === null ? [] : readManifests(draft, releaseIn(draft.state, number));
+  const earlier = read(before, from);
+  return (from === to ? earlier : read(after, to)).map((manifest) =>
+    tierOutlook(
+      after.state,
+      earlier.find(({ tier }) => tier === manifest.tier),
+      manifest,
+    ),
+  );
+}
+
+function tierOutlook(state: CatalogState, earlier: TierManifest | undefined, manifest: TierManifest): TierOutlook {
+  const old = earlier === undefined ? [] : [earlier.runtime, ...earlier.plugins];
+  const packages = [manifest.runtime, ...manifest.plugins].map(({ name, version }) => ({
+    package: name,
+    from: old.find((entry) => entry.name === name)?.version ?? null,
+    to: version,
+    withdrawn: yankLevel(state, name, version) > 0,
+  }));
+  const details = earlier === undefined ? [] : manifestDifferences(earlier, manifest);
+  const isChanged = details.length > 0 || packages.some(({ from, to }) => from !== to);
+  const status = isChanged ? 'changed' : 'unchanged';
+  return {
+    tier: manifest.tier,
+    title: manifest.title,
+    status: earlier === undefined ? 'new' : status,
+    missing: [],
+    packages,
+    ...(details.length > 0 && { details }),
+  };
+}

@@ -1,0 +1,115 @@
+/** @file Describes, one line each, the parts of a change that are not versions of packages. */
+import { canonicalJson, type JsonValue } from '@hypersync/base';
+import {
+  releaseLabel,
+  tierCovers,
+  tierName,
+  type PluginEntry,
+  type Revocation,
+  type TierManifest,
+} from '@hypersync/manifest';
+import { accessOf } from '../releases/access.ts';
+import { artifactsIn, type CatalogState } from '../tree/catalog-state.ts';
+
+/** Lists the packages that leave a tier, and its limits and settings that change. */
+export function manifestDifferences(before: TierManifest, after: TierManifest): readonly string[] {
+  const limitsOf = ({ title, maxNodes, support, evidence }: TierManifest): object => ({
+    title,
+    maxNodes,
+    support,
+    evidence,
+  });
+  const lines = changedFields('', limitsOf(before), limitsOf(after));
+  for (const old of before.plugins) {
+    const plugin = after.plugins.find(({ name }) => name === old.name);
+    if (plugin === undefined) lines.push(`${old.name} ${old.version} leaves the tier`);
+    else lines.push(...pluginDifferences(old, plugin));
+  }
+  return lines;
+}
+
+function pluginDifferences(before: PluginEntry, after: PluginEntry): readonly string[] {
+  const { id } = after.mechanism;
+  return [
+    ...changedFields(`${id} `, before.mechanism, after.mechanism),
+    ...changedFields(`${id} profile `, before.profile, after.profile),
+    ...changedFields(`${id} setting `, before.config, after.config),
+  ];
+}
+
+function changedFields(prefix: string, before: object, after: object): string[] {
+  const [old, next] = [
+    new Map<string, JsonValue>(Object.entries(before)),
+    new Map<string, JsonValue>(Object.entries(after)),
+  ];
+  const text = (value: JsonValue | undefined): string => (value === undefined ? 'not set' : canonicalJson(value));
+  return [...new Set([...old.keys(), ...next.keys()])]
+    .filter((key) => text(old.get(key)) !== text(next.get(key)))
+    .map((key) => `${prefix}${key}: ${text(old.get(key))} -> ${text(next.get(key))}`);
+}
+
+/** Lists the changes of the state that no tier and no channel shows. */
+export function otherChanges(before: CatalogState, after: CatalogState): readonly string[] {
+  const serials = after.revokedSerials.filter((serial) => !before.revokedSerials.includes(serial));
+  const targets = Object.keys(after.targets ?? {}).filter((name) => after.targets?.[name] !== before.targets?.[name]);
+  return [
+    ...releaseChanges(before, after),
+    ...versionChanges(before, after),
+    ...yankChanges(before.yanked, after.yanked),
+    ...serials.map((serial) => `The license ${serial} is revoked.`),
+    ...targets.map((name) => `The signed file ${name} changes.`),
+    ...remainingAccess(before, after),
+  ];
+}
+
+function releaseChanges(before: CatalogState, after: CatalogState): readonly string[] {
+  const known = new Map(before.releases?.map((record) => [record.number, record]));
+  return (after.releases ?? []).flatMap((record) => {
+    const label = releaseLabel(record);
+    const old = known.get(record.number);
+    if (old !== undefined)
+      return old.retired === record.retired
+        ? []
+        : [`Release ${label} is ${record.retired ? 'retired' : 'installable again'}.`];
+    if (record.copyOf !== null) return [`Release ${label} has the contents of release ${record.copyOf}.`];
+    if (record.name === null && record.notes === null) return [];
+    return [`Release ${label} is new${record.notes === null ? '' : ', with notes'}.`];
+  });
+}
+
+function versionChanges(before: CatalogState, after: CatalogState): readonly string[] {
+  const lines: string[] = [];
+  let resigned = 0;
+  for (const { entry, stage, channels, facts } of artifactsIn(after)) {
+    const id = `${entry.name}@${entry.version}`;
+    const old = before.packages[entry.name]?.[entry.version];
+    if (old === undefined && stage === 'candidate' && channels === undefined)
+      lines.push(`${id} is served as a candidate, and is in no release.`);
+    else if (facts.kind === 'library' && old?.stage !== stage) lines.push(`${id} is served to every tier.`);
+    if (old !== undefined && old.entry.bundle.sha512 !== entry.bundle.sha512) resigned++;
+  }
+  return resigned === 0 ? lines : [...lines, `${resigned} versions are signed again.`];
+}
+
+function yankChanges(before: readonly Revocation[], after: readonly Revocation[]): readonly string[] {
+  const idOf = (yank: Revocation): string => `${yank.package}@${yank.version}`;
+  const lifted = before.filter((old) => !after.some((yank) => idOf(yank) === idOf(old)));
+  const made = after.filter((yank) => !before.some((old) => canonicalJson({ ...old }) === canonicalJson({ ...yank })));
+  return [
+    ...made.map((yank) => `${idOf(yank)} is yanked at the level ${yank.level}: ${JSON.stringify(yank.reason)}`),
+    ...lifted.map((yank) => `${idOf(yank)} is no longer yanked.`),
+  ];
+}
+
+/** Says where a tier that loses a package can still get it. */
+function remainingAccess(before: CatalogState, after: CatalogState): readonly string[] {
+  const [old, next] = [accessOf(before), accessOf(after)];
+  return [...next.packages].flatMap(([name, tier]) => {
+    const earlier = old.packages.get(name) ?? tier;
+    const isKept = Object.values(next.versions[name] ?? {}).some((lowest) => !tierCovers(lowest, tier));
+    if (tierCovers(earlier, tier) || !isKept) return [];
+    return [
+      `${tierName(earlier)} can still install ${name} from earlier releases, until you retire them with hyper-publish release retire.`,
+    ];
+  });
+}

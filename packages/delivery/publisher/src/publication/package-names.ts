@@ -1,0 +1,43 @@
+/** @file Resolves the names by which users refer to builds and published versions. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { StoredBuild } from '../builds.ts';
+import { artifactOf, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+
+/** Looks up a published `name@version`. @throws HS-1711. */
+export function named(state: CatalogState, id: string): PublishedArtifact {
+  const cut = id.lastIndexOf('@');
+  if (cut <= 0)
+    throw new HyperSyncError(
+      codes.packageNotFound,
+      `${JSON.stringify(id.slice(0, 200))} is not of the form name@version.`,
+    );
+  return artifactOf(state, packageName(id.slice(0, cut), Object.keys(state.packages)), id.slice(cut + 1));
+}
+
+/** Expands a mechanism ID, `runtime` or the name of a library to its npm package name. */
+function packageName(name: string, known: readonly string[]): string {
+  if (name.startsWith('@')) return name;
+  return name === 'runtime' || known.includes(`@hypersync/${name}`)
+    ? `@hypersync/${name}`
+    : `@hypersync/mechanism-${name}`;
+}
+
+/** Selects the builds that `only` names, or all. @throws HS-1711. */
+export function chosen(builds: readonly StoredBuild[], only: readonly string[]): readonly StoredBuild[] {
+  if (only.length === 0) return builds;
+  const found = new Set<StoredBuild>();
+  for (const id of only) {
+    const matching = builds.filter((build) => {
+      const name = packageName(id.replace(/(?!^)@.*$/, ''), [build.name]);
+      return build.name === name && (!/(?!^)@/.test(id) || id.endsWith(`@${build.version}`));
+    });
+    if (matching.length === 0) {
+      const known = builds.map((build) => `${build.name}@${build.version}`);
+      throw new HyperSyncError(codes.packageNotFound, `${id} has not been built in this workspace.`, {
+        hint: `Builds: ${known.join(', ') || 'none'}.`,
+      });
+    }
+    for (const build of matching) found.add(build);
+  }
+  return [...found];
+}

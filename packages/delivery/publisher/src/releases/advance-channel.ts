@@ -1,0 +1,104 @@
+/** @file Moves all hosts of a channel to a release. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import { releaseLabel, STABLE, tierName } from '@hypersync/manifest';
+import {
+  compareVersions,
+  isInChannel,
+  withArtifact,
+  yankLevel,
+  type CatalogState,
+  type PublishedArtifact,
+} from '../tree/catalog-state.ts';
+import { readLineup, tiersOf, withChannel, withCopy, type Draft } from './draft.ts';
+import { channelIn, isStableOnly, releaseIn, stableRelease } from './history.ts';
+import type { Lineup } from './lineup.ts';
+import type { ReleaseRecord } from './records.ts';
+
+const MAX_CHANNELS = 16;
+
+/** Checks the name of a channel, and that there is room for it. @throws HS-1002 or HS-1791. */
+export function checkChannel(state: CatalogState, name: string): void {
+  if (!/^[a-z][a-z0-9-]{0,31}$/.test(name)) {
+    throw new HyperSyncError(
+      codes.invalidUsage,
+      `${JSON.stringify(name.slice(0, 40))} is not a valid name for a channel.`,
+      { hint: 'Use up to 32 lower-case letters, digits and hyphens, starting with a letter.' },
+    );
+  }
+  if (channelIn(state, name) !== null || Object.keys(state.channels ?? {}).length < MAX_CHANNELS) return;
+  throw new HyperSyncError(codes.releaseRefused, `There are already ${MAX_CHANNELS} channels, which is the limit.`, {
+    hint: 'Remove one with hyper-publish channel remove.',
+  });
+}
+
+/** Throws HS-1791 unless a host can install the release while another one is the release of all of `stable`. */
+export function requireIndexSupport(state: CatalogState, record: ReleaseRecord): void {
+  if (!isStableOnly(state, record)) return;
+  throw new HyperSyncError(
+    codes.releaseRefused,
+    `The runtime of release ${releaseLabel(record)} does not support channels and rollouts.`,
+    { hint: 'Run hyper-publish build runtime with a new --version, and publish it to this channel.' },
+  );
+}
+
+/** Throws HS-1791 if a release lacks a published tier. A TUF role cannot be removed. */
+export function requireAllTiers(state: CatalogState, record: ReleaseRecord): void {
+  const lacking = tiersOf(stableRelease(state) ?? record).filter((tier) => record.manifests[tier] === undefined);
+  if (lacking.length === 0) return;
+  throw new HyperSyncError(
+    codes.releaseRefused,
+    `Release ${releaseLabel(record)} was made before ${lacking.map(tierName).join(', ')} was published.`,
+    { hint: 'Publish its versions again, which makes a release with all tiers.' },
+  );
+}
+
+/** Points a channel at a release and ends its rollout. The channel's next release starts from this one's versions. */
+export function withChannelAt(draft: Draft, name: string, record: ReleaseRecord): Draft {
+  const { state } = draft;
+  const old = releaseIn(state, channelIn(state, name)?.release ?? record.number);
+  if (name === STABLE) requireAllTiers(state, record);
+  else requireIndexSupport(state, record);
+  // Released installers refuse a stable release whose number is lower than one that they have seen.
+  const isBehind = name === STABLE && record.number < old.number;
+  const next = isBehind ? withCopy(draft, record) : draft;
+  const release = isBehind ? next.state.release : record.number;
+  const lineup = readLineup(draft, record);
+  let marked = next.state;
+  for (const id of new Set([...Object.keys(old.packages), ...Object.keys(record.packages)])) {
+    for (const artifact of Object.values(state.packages[id] ?? {})) {
+      const inChannel = withMembership(state, artifact, name, record);
+      const changed = name === STABLE ? withStablePlacement(inChannel, lineup) : inChannel;
+      if (changed !== artifact) marked = withArtifact(marked, changed);
+    }
+  }
+  return withChannel({ ...next, state: marked }, name, { release, rollout: null });
+}
+
+/** Adds a release's version to the channel, and takes higher ones out, so that going back lasts. */
+function withMembership(
+  state: CatalogState,
+  artifact: PublishedArtifact,
+  channel: string,
+  record: ReleaseRecord,
+): PublishedArtifact {
+  const { name, version } = artifact.entry;
+  const [released] = record.packages[name] ?? [];
+  const others = (artifact.channels ?? []).filter((other) => other !== channel);
+  if (version === released) {
+    if (isInChannel(artifact, channel)) return artifact;
+    return channel === STABLE ? { ...artifact, stage: 'stable' } : { ...artifact, channels: [...others, channel] };
+  }
+  const isAhead = released === undefined ? !record.ownTiers : compareVersions(version, released) > 0;
+  if (!isAhead || yankLevel(state, name, version) > 0 || !isInChannel(artifact, channel)) return artifact;
+  return { ...artifact, channels: others, stage: channel === STABLE ? 'candidate' : artifact.stage };
+}
+
+/** Records the catalog entry with which a version has reached all of `stable`. */
+function withStablePlacement(artifact: PublishedArtifact, { plugins, ownTiers }: Lineup): PublishedArtifact {
+  const released = plugins.get(artifact.entry.name);
+  if (released?.artifact.entry.version === artifact.entry.version)
+    return { ...artifact, placement: released.placement };
+  if (released !== undefined || !ownTiers) return artifact;
+  const { placement: _dropped, ...inNoTier } = artifact;
+  return inNoTier;
+}

@@ -1,0 +1,159 @@
+/** @file The `channel` and `release` commands. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { Command } from 'commander';
+import { changeOptions, report, withDryRun } from '../cli/catalog-commands.ts';
+import { wholeNumber, type Action, type AddCommand } from '../cli/command.ts';
+import { describeChannel } from '../publication/publication-plan.ts';
+import type { Workspace } from '../workspace.ts';
+import { readHistory, type ReleaseHistory } from './history.ts';
+
+const SIGNING = '--passphrase-file ~/passphrase';
+
+export function addReleaseCommands(program: Command, add: AddCommand): void {
+  const channel = program.command('channel').description('promote releases to channels, and steer rollouts');
+  add(channel, 'list', 'list the channels and their rollouts', ['hyper-publish channel list'], list(channelsText));
+  addSet(channel, add);
+  addRolloutCommands(channel, add);
+  const release = program.command('release').description('list and retire releases');
+  add(
+    release,
+    'list',
+    'list the releases and the channels that point to them',
+    ['hyper-publish release list'],
+    list(releasesText),
+  );
+  addRetire(release, add);
+}
+
+function list(format: (history: ReleaseHistory) => readonly string[]): Action<unknown> {
+  return async (context) => {
+    const history = readHistory(await context.workspace({ readOnly: true }));
+    context.console.result(
+      { kind: 'release-history', ...history },
+      format(history).join('\n') || 'Nothing is published yet.',
+    );
+  };
+}
+
+function channelsText({ channels }: ReleaseHistory): readonly string[] {
+  return Object.entries(channels).map(([name, channel]) => `Channel ${name}: ${describeChannel(channel)}`);
+}
+
+function releasesText(history: ReleaseHistory): readonly string[] {
+  const width = Math.max(0, ...history.releases.map(({ name }) => name?.length ?? 0));
+  const lines = history.releases.map(({ number, name, issued, copyOf, retired, packages }, index) => {
+    const earlier = history.releases[index - 1]?.packages;
+    const changed = Object.entries(packages)
+      .filter(([id, version]) => earlier?.[id] !== version)
+      .map(([id, version]) => `${id.replace(/^@hypersync\/(mechanism-)?/, '')} ${version}`);
+    const contents = changed.length > 4 ? `${changed.length} packages` : changed.join(', ');
+    const remarks = [copyOf === null ? contents : `the contents of release ${copyOf}`, retired ? '(retired)' : ''];
+    return `${String(number).padStart(5)}  ${(name ?? '').padEnd(width)}  ${issued.slice(0, 10)}  ${remarks.join(' ').trim()}`.trimEnd();
+  });
+  return [...lines, ...channelsText(history)];
+}
+
+function addSet(channel: Command, add: AddCommand): void {
+  const command = add<{ percent?: string; customer?: string[] }>(
+    channel,
+    'set <channel> <release>',
+    'give a release to everybody in a channel, or start or widen a rollout',
+    [
+      `hyper-publish channel set stable 2027.1 --customer Globex --customer Initech ${SIGNING}`,
+      `hyper-publish channel set stable 2027.1 --percent 10 ${SIGNING}`,
+      `hyper-publish channel set stable 2027.1 ${SIGNING}`,
+    ],
+    async (context, flags, [name = '', release = '']) => {
+      const { setChannel } = await import('./channels.ts');
+      const workspace = await context.workspace();
+      const customers = flags.customer ?? [];
+      await checkCustomers(workspace, customers);
+      const share = flags.percent === undefined ? {} : { percent: wholeNumber('--percent', flags.percent, 0) };
+      const request = { channel: name, release, customers, ...share };
+      report(
+        context,
+        await setChannel(workspace, await context.passphrase(), request, changeOptions(context, flags)),
+        flags,
+      );
+    },
+  )
+    .option('--percent <share>', 'share of the customers that get the release, from 0 to 100')
+    .option(
+      '--customer <name>',
+      'customer that gets the release, as its license names it; can be repeated',
+      (name: string, names: string[] | undefined) => [...(names ?? []), name],
+    );
+  withDryRun(command);
+}
+
+/** Refuses a misspelled name, which would silently match no host. */
+async function checkCustomers(workspace: Workspace, customers: readonly string[]): Promise<void> {
+  if (customers.length === 0) return;
+  const { listLicenses } = await import('../licenses.ts');
+  const known = new Set(listLicenses(workspace).map(({ terms }) => terms.customer));
+  const unknown = customers.find((name) => !known.has(name));
+  if (unknown === undefined) return;
+  throw new HyperSyncError(
+    codes.licenseNotFound,
+    `No license was issued to ${JSON.stringify(unknown.slice(0, 200))}.`,
+    { hint: 'Spell the name as hyper-publish license show prints it.' },
+  );
+}
+
+const ROLLOUT_ACTIONS = [
+  ['pause', 'stop a rollout from reaching more hosts; those that have the release keep it'],
+  ['resume', 'continue a paused rollout'],
+  ['abort', 'end a rollout; hosts that have the release go back with their next upgrade'],
+] as const;
+
+function addRolloutCommands(channel: Command, add: AddCommand): void {
+  for (const [action, summary] of ROLLOUT_ACTIONS) {
+    const command = add<{ reason?: string }>(
+      channel,
+      `${action} <channel>`,
+      summary,
+      [`hyper-publish channel ${action} stable ${SIGNING}`],
+      async (context, flags, [name = '']) => {
+        const { changeRollout } = await import('./channels.ts');
+        const request = { channel: name, action, ...(flags.reason !== undefined && { reason: flags.reason }) };
+        const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
+        report(context, await changeRollout(workspace, passphrase, request, changeOptions(context, flags)), flags);
+      },
+    );
+    if (action === 'pause') command.option('--reason <text>', 'reason to show to your colleagues; it is not published');
+    withDryRun(command);
+  }
+  withDryRun(
+    add(
+      channel,
+      'remove <channel>',
+      'remove a channel other than stable',
+      [`hyper-publish channel remove beta ${SIGNING}`],
+      async (context, flags, [name = '']) => {
+        const { removeChannel } = await import('./channels.ts');
+        const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
+        report(context, await removeChannel(workspace, passphrase, name, changeOptions(context, flags)), flags);
+      },
+    ),
+  );
+}
+
+function addRetire(release: Command, add: AddCommand): void {
+  const command = add<{ before?: string; undo?: boolean }>(
+    release,
+    'retire [releases...]',
+    'stop releases from being installed; hosts that have one keep it',
+    [`hyper-publish release retire 2026.4 ${SIGNING}`, `hyper-publish release retire --before 2027.1 ${SIGNING}`],
+    async (context, flags, releases) => {
+      if (releases.length === 0 && flags.before === undefined)
+        throw new HyperSyncError(codes.invalidUsage, 'Name the releases, or pass --before.');
+      const { retireReleases } = await import('./retire.ts');
+      const request = { releases, before: flags.before, undo: flags.undo };
+      const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
+      report(context, await retireReleases(workspace, passphrase, request, changeOptions(context, flags)), flags);
+    },
+  )
+    .option('--before <release>', 'select every earlier release that no channel points to')
+    .option('--undo', 'make the releases installable again');
+  withDryRun(command);
+}

@@ -1,0 +1,77 @@
+/** @file Looks up releases and channels in the publisher's state. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import { releaseNumberIn, STABLE } from '@hypersync/manifest';
+import { readState, type CatalogState } from '../tree/catalog-state.ts';
+import type { Workspace } from '../workspace.ts';
+import type { ChannelRecord, ReleaseRecord, RolloutRecord } from './records.ts';
+
+/** The releases and channels of a workspace. */
+export interface ReleaseHistory {
+  readonly releases: readonly (Pick<ReleaseRecord, 'number' | 'name' | 'issued' | 'copyOf' | 'retired'> & {
+    /** The version of each package, by name. */
+    readonly packages: Readonly<Record<string, string>>;
+  })[];
+  readonly channels: Readonly<Record<string, ChannelStatus>>;
+}
+
+/** What a channel points to. */
+export interface ChannelStatus {
+  readonly release: number;
+  readonly rollout: Omit<RolloutRecord, 'salt'> | null;
+}
+
+/** Reads the releases and channels. It needs no passphrase, takes no lock and writes nothing. */
+export function readHistory({ paths, vendor }: Pick<Workspace, 'paths' | 'vendor'>): ReleaseHistory {
+  const state = readState(paths.tree, vendor);
+  const releases = (state.releases ?? []).map(({ number, name, issued, copyOf, retired, packages }) => {
+    const versions = Object.entries(packages).map(([id, [version]]) => [id, version] as const);
+    return { number, name, issued, copyOf, retired, packages: Object.fromEntries(versions) };
+  });
+  const channels = Object.entries(state.channels ?? {}).map(
+    ([name, channel]) => [name, channelStatus(channel)] as const,
+  );
+  const unrecorded = state.release === 0 ? {} : { [STABLE]: { release: state.release, rollout: null } };
+  return { releases, channels: { ...unrecorded, ...Object.fromEntries(channels) } };
+}
+
+export function channelStatus({ release, rollout }: ChannelRecord): ChannelStatus {
+  if (rollout === null) return { release, rollout };
+  const { salt: _salt, ...shown } = rollout;
+  return { release, rollout: shown };
+}
+
+export function channelIn({ channels = {} }: CatalogState, name: string): ChannelRecord | null {
+  return (Object.hasOwn(channels, name) ? channels[name] : undefined) ?? null;
+}
+
+/** Returns the number of the release that all of `stable` has. Released installers accept no higher floor. */
+export function stableNumber(state: CatalogState): number {
+  return channelIn(state, STABLE)?.release ?? state.release;
+}
+
+/** Returns the release that all of `stable` has, or null before the first publication. */
+export function stableRelease(state: CatalogState): ReleaseRecord | null {
+  const channel = channelIn(state, STABLE);
+  return channel === null ? null : releaseIn(state, channel.release);
+}
+
+/**
+ * Looks up a release by its number or name. A name stands for the newest release that has it.
+ * @throws HS-1790 if there is none.
+ */
+export function releaseIn({ releases = [] }: CatalogState, release: number | string): ReleaseRecord {
+  const number = typeof release === 'number' ? release : releaseNumberIn(release);
+  const found = releases.findLast((record) => (number === null ? record.name === release : record.number === number));
+  if (found !== undefined) return found;
+  throw new HyperSyncError(codes.releaseNotFound, `There is no release ${JSON.stringify(release).slice(0, 80)}.`);
+}
+
+/** Lists the releases that a channel points to. */
+export function releasesOf({ release, rollout }: ChannelRecord): readonly number[] {
+  return rollout === null ? [release] : [release, rollout.release];
+}
+
+/** Checks whether a release's runtime can load only the manifest in the tier's TUF role. */
+export function isStableOnly(state: CatalogState, { packages }: ReleaseRecord): boolean {
+  return Object.entries(packages).some(([name, [version]]) => state.packages[name]?.[version]?.stableOnly === true);
+}

@@ -1,0 +1,39 @@
+/** @file What the publisher's state records about releases and channels. */
+import type { FileDigest, TierId } from '@hypersync/manifest';
+
+/** One release. Only `retired` ever changes, and `manifests` when a revoked key's signatures are replaced. */
+export interface ReleaseRecord {
+  readonly number: number;
+  readonly name: string | null;
+  readonly issued: string;
+  readonly notes: FileDigest | null;
+  /** The earlier release that has the same contents. */
+  readonly copyOf: number | null;
+  readonly retired: boolean;
+  /** Whether the vendor's `manifests/` decided the tiers, rather than the catalog entry of each version. */
+  readonly ownTiers: boolean;
+  /** The version and the lowest tier of each package, by name. */
+  readonly packages: Readonly<Record<string, readonly [version: string, tier: TierId]>>;
+  readonly manifests: Readonly<Partial<Record<TierId, FileDigest>>>;
+}
+
+export interface RolloutRecord {
+  readonly release: number;
+  /** The releases that recalls have replaced in this rollout, oldest first. */
+  readonly earlier: readonly number[];
+  readonly percent: number;
+  /** The names of the customers that are included. Only their salted hashes are published. */
+  readonly customers: readonly string[];
+  readonly salt: string;
+  readonly paused: boolean;
+  /** Why the rollout is paused. It is not published. */
+  readonly reason: string | null;
+  /** The time of the last step. */
+  readonly changed: string;
+}
+
+export interface ChannelRecord {
+  /** The release of every host that the rollout does not include. */
+  readonly release: number;
+  readonly rollout: RolloutRecord | null;
+}

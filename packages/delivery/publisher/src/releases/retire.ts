@@ -1,0 +1,56 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { releaseLabel } from '@hypersync/manifest';
+import type { Secret } from '@hypersync/registry-client';
+import { changeCatalog, type ChangeOptions, type ChangeResult } from '../publication/change-catalog.ts';
+import type { Workspace } from '../workspace.ts';
+import { withCurrentSignatures, withRecord } from './draft.ts';
+import { releaseIn, releasesOf } from './history.ts';
+
+export interface RetireRequest {
+  /** The names or numbers of the releases. A name stands for every release that has it. */
+  readonly releases: readonly string[];
+  /** Also selects every release before this one that no channel points to. */
+  readonly before?: string | undefined;
+  /** Makes the releases installable again. */
+  readonly undo?: boolean | undefined;
+}
+
+/**
+ * Retires releases, so that they can no longer be installed. Hosts that have one keep it.
+ * @throws HS-1790 if a release does not exist, or HS-1791 if a channel points to it.
+ */
+export async function retireReleases(
+  workspace: Workspace,
+  passphrase: Secret | null,
+  request: RetireRequest,
+  options: ChangeOptions = {},
+): Promise<ChangeResult> {
+  return changeCatalog(workspace, passphrase, options, async (state, { draft }) => {
+    const channelOf = new Map(
+      Object.entries(state.channels ?? {}).flatMap(([name, channel]) =>
+        releasesOf(channel).map((number) => [number, name] as const),
+      ),
+    );
+    const named = new Set(request.releases.map((release) => releaseIn(state, release).number));
+    const limit = request.before === undefined ? 0 : releaseIn(state, request.before).number;
+    const chosen = (state.releases ?? []).filter(
+      ({ number, name }) =>
+        named.has(number) ||
+        (name !== null && request.releases.includes(name)) ||
+        (number < limit && !channelOf.has(number)),
+    );
+    if (request.undo === true) {
+      const restored = chosen.filter(({ retired }) => retired).map((record) => ({ ...record, retired: false }));
+      return restored.reduce((next, record) => withCurrentSignatures(withRecord(next, record), record), draft);
+    }
+    const used = chosen.find(({ number }) => channelOf.has(number));
+    if (used !== undefined) {
+      throw new HyperSyncError(
+        codes.releaseRefused,
+        `The channel ${channelOf.get(used.number)} points to release ${releaseLabel(used)}.`,
+        { hint: 'Point the channel at another release first, with hyper-publish channel set.' },
+      );
+    }
+    return chosen.reduce((next, record) => withRecord(next, { ...record, retired: true }), draft);
+  });
+}
