@@ -119,7 +119,7 @@ function print({ store, report }: Context, outcome: Outcome, published: Identity
   const texts: Readonly<Record<Outcome, string>> = {
     updated: `${launcher} is now ${label(active)}. To go back, run: hyper-install self-update --rollback`,
     'rolled-back': `${launcher} is ${label(active)} again.`,
-    available: `${launcher} is ${label(active)}, and ${label(published)} is available.`,
+    available: `The vendor has published another installer, ${label(published)}. To install it, run: hyper-install self-update`,
     'up-to-date': `${launcher} is up to date: ${label(active)}.`,
     declined: `The published installer, ${label(published)}, was rolled back on this host. To install it again, add --force.`,
     'not-published': 'The vendor publishes no installer.',
