@@ -1,6 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import assert from 'node:assert/strict';
+import { toHex } from '@hypersync/base';
 import { Prng } from '@hypersync/consensus-kit';
 import { randomBytes } from './attackers/attackers.ts';
+import { describe, it } from './test-runner.ts';
 
 /** A mechanism's message codec, as input to `messageCodecTests`. */
 export interface MessageCodec<M extends { readonly t: string }> {
@@ -19,7 +21,7 @@ export interface MessageCodec<M extends { readonly t: string }> {
 
 const NOISE = 2000;
 
-/** Registers Vitest tests that a codec round-trips, rejects truncated and extended messages, and never throws. */
+/** Registers tests that a codec round-trips, rejects truncated and extended messages, and never throws. */
 export function messageCodecTests<M extends { readonly t: string }>(codec: MessageCodec<M>): void {
   const { encode, decode, readers } = codec;
 
@@ -28,17 +30,18 @@ export function messageCodecTests<M extends { readonly t: string }>(codec: Messa
       codec.forEach((message) => {
         const bytes = encode(message);
         const read = decode(bytes);
-        expect(read?.t).toBe(message.t);
-        expect(encode(read!)).toEqual(bytes);
-        expect(codec.describe(bytes)).not.toMatch(/garbage|damaged/);
+        assert.ok(read !== null, `A valid ${message.t} message was rejected.`);
+        assert.equal(read.t, message.t);
+        assert.equal(toHex(encode(read)), toHex(bytes));
+        assert.doesNotMatch(codec.describe(bytes), /garbage|damaged/);
       });
     });
 
     it('rejects truncated messages and trailing bytes', () => {
       codec.forEach((message, cut) => {
         const bytes = encode(message);
-        expect(decode(bytes.subarray(0, cut % bytes.length))).toBeNull();
-        expect(decode(new Uint8Array([...bytes, 0]))).toBeNull();
+        assert.equal(decode(bytes.subarray(0, cut % bytes.length)), null);
+        assert.equal(decode(new Uint8Array([...bytes, 0])), null);
       });
     });
 
@@ -46,7 +49,7 @@ export function messageCodecTests<M extends { readonly t: string }>(codec: Messa
       const random = new Prng(1);
       for (let i = 0; i < NOISE; i++) {
         const bytes = randomBytes(random);
-        for (const read of [decode, codec.describe, ...readers]) expect(() => read(bytes)).not.toThrow();
+        for (const read of [decode, codec.describe, ...readers]) assert.doesNotThrow(() => read(bytes));
       }
     });
   });

@@ -14,7 +14,7 @@ import type {
   Sealed,
   Send,
 } from '@hypersync/interface';
-import { vi } from 'vitest';
+import { mock } from 'node:test';
 import { ByteWriter, ServingBudget } from '@hypersync/consensus-kit';
 
 type G = 'total-order';
@@ -180,11 +180,11 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
    */
   flood(from: NodeId, to: NodeId, message: M): { readonly made: number; readonly sent: number } {
     const question = { t: 'message', from, bytes: this.encode(message) } as const;
-    const weighed = vi.spyOn(ServingBudget.prototype, 'spend');
+    const spend = mock.method(ServingBudget.prototype, 'spend');
     const questions = Array.from({ length: 4096 }, () => question);
     const { send } = this.host(to).mechanism.step(this.now, questions);
-    const made = weighed.mock.calls.length;
-    weighed.mockRestore();
+    const made = spend.mock.callCount();
+    spend.mock.restore();
     return { made, sent: send.length };
   }
 

@@ -1,7 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import assert from 'node:assert/strict';
 import type { Guarantee } from '@hypersync/interface';
 import type { SimulationReport } from '../simulator/options.ts';
 import { simulate } from '../simulator/simulate.ts';
+import { commandFor, describe, it } from '../test-runner.ts';
 import { checkAccountability } from './accountability.ts';
 import { BAD_NETWORK, possibleFaults, RESTARTS, sizesOf, sizeWithFaulty, smallestSize } from './campaign.ts';
 import { capture, type Captured } from './captured.ts';
@@ -20,8 +21,8 @@ import { attackersOf, seedsOf, simulationOf, type ComplianceOptions } from './op
 export type { ComplianceOptions } from './options.ts';
 
 /**
- * Registers the Vitest tests that every mechanism must pass. The package README lists them. Call it at the top level of
- * a test file. The runs use virtual time, and take a few seconds of CPU time with the default options.
+ * Registers the tests that every mechanism must pass, with `node --test` or Vitest. The package README lists them. Call
+ * it at the top level of a test file. The runs use virtual time, and take a few seconds of CPU time by default.
  */
 export function mechanismCompliance<G extends Guarantee>(options: ComplianceOptions<G>): void {
   const { plugin } = options;
@@ -56,21 +57,24 @@ function staticTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   const { plugin } = options;
 
   it('has a valid descriptor that is the same on the plugin and its instances', () => {
-    expect(descriptorProblems(plugin.descriptor)).toEqual([]);
+    assert.deepEqual(descriptorProblems(plugin.descriptor), []);
     const members = ['n1', 'n2', 'n3', 'n4']
       .slice(0, Math.max(1, smallestSize(options)))
       .map((id) => ({ id, weight: 1 }));
     const init = { self: 'n1', members, epoch: 1, seed: 1, now: 0, config: options.config ?? {}, applied: 0 };
-    expect(plugin.create(init, new Map()).descriptor).toEqual(plugin.descriptor);
+    assert.deepEqual(plugin.create(init, new Map()).descriptor, plugin.descriptor);
   });
 
   it('accepts a valid configuration and names the key in an invalid one', () => {
-    expect(plugin.validateConfig(options.config ?? {}, smallestSize(options))).toEqual([]);
+    assert.deepEqual(plugin.validateConfig(options.config ?? {}, smallestSize(options)), []);
     for (const bad of [{ 'no-such-key': 1 }, ...(options.badConfigs ?? [])]) {
       const problems = plugin.validateConfig(bad, smallestSize(options));
-      expect(problems, `validateConfig accepted ${JSON.stringify(bad)}`).not.toEqual([]);
+      assert.ok(problems.length > 0, `validateConfig accepted ${JSON.stringify(bad)}.`);
       for (const { key, allowed, reason } of problems)
-        expect([typeof key, allowed !== '', reason !== '']).toEqual(['string', true, true]);
+        assert.ok(
+          typeof key === 'string' && allowed !== '' && reason !== '',
+          'A problem lacks its key, allowed values or reason.',
+        );
     }
   });
 }
@@ -81,27 +85,27 @@ function stateTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   const captured = (): Captured<G> => (shared ??= capture(options, smallestSize(options), 11));
 
   it('has clones that are independent and behave identically', () => {
-    expect(cloneProblem(captured())).toBeNull();
+    assertNoProblem(cloneProblem(captured()));
   });
 
   it('has a fingerprint that covers all state that affects later behaviour', () => {
-    expect(fingerprintProblem(captured())).toBeNull();
+    assertNoProblem(fingerprintProblem(captured()));
   });
 
   it('is not modified by status, fingerprint, nextDeadline or clone', () => {
-    expect(observerProblem(captured())).toBeNull();
+    assertNoProblem(observerProblem(captured()));
   });
 
   it('never throws on malformed messages, and never delivers or resolves because of random bytes', () => {
-    expect(garbageProblem(plugin, captured())).toBeNull();
+    assertNoProblem(garbageProblem(plugin, captured()));
   });
 
   it('rejects or tolerates a corrupt record on disk', () => {
-    expect(imageProblem(plugin, captured())).toBeNull();
+    assertNoProblem(imageProblem(plugin, captured()));
   });
 
   it('ignores completions that it did not request', () => {
-    expect(strayCompletionProblem(captured())).toBeNull();
+    assertNoProblem(strayCompletionProblem(captured()));
   });
 }
 
@@ -111,10 +115,9 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('is deterministic: the same seed gives the same trace', () => {
     const run = () => simulate({ ...simulationOf(options, size!, 3), replay: replayOf('deterministic') });
     const first = run();
-    expect(run().hash).toBe(first.hash);
-    expect(simulate({ ...simulationOf(options, size!, 4), replay: replayOf('deterministic') }).hash).not.toBe(
-      first.hash,
-    );
+    assert.equal(run().hash, first.hash, 'Two runs with the same seed have different traces.');
+    const other = simulate({ ...simulationOf(options, size!, 4), replay: replayOf('deterministic') });
+    assert.notEqual(other.hash, first.hash, 'Two runs with different seeds have the same trace.');
   });
 
   it('makes progress without faults, also at its minimum cluster size', () => {
@@ -122,8 +125,9 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
     for (const nodes of new Set([minNodes, size!])) {
       const base = simulationOf(options, nodes, 2);
       const report = simulate({ ...base, faults: 'none', replay: replayOf('progress') });
-      expect(report.acknowledged, `${nodes} nodes`).toBeGreaterThan(10);
-      expect(report.recovery, `${nodes} nodes`).toBeLessThanOrEqual(options.progressWithin ?? 20_000_000);
+      assert.ok(report.acknowledged > 10, `${nodes} nodes acknowledged only ${report.acknowledged} writes.`);
+      const limit = options.progressWithin ?? 20_000_000;
+      assert.ok(report.recovery <= limit, `${nodes} nodes needed ${report.recovery} us to converge, over ${limit} us.`);
     }
   });
 
@@ -133,7 +137,7 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
     );
     const lost = reports.reduce((sum, report) => sum + report.faults['lost-writes'], 0);
     const isFullSample = reports.length >= (options.short ? 2 : 5);
-    if (isFullSample) expect(lost, 'No crash lost an unflushed write.').toBeGreaterThan(0);
+    if (isFullSample) assert.ok(lost > 0, 'No crash lost an unflushed write.');
   });
 
   it('keeps its guarantee under faults and recovers when they end', () => {
@@ -144,21 +148,18 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
       reports.push(simulate({ ...base, faults, core: seed % 2 === 0, replay: replayOf('faults') }));
     }
     const acknowledged = reports.reduce((sum, report) => sum + report.acknowledged, 0) / reports.length;
-    expect(
-      acknowledged,
-      'Too few writes were acknowledged. Configure shorter timeouts or a longer duration.',
-    ).toBeGreaterThan(10);
+    assert.ok(acknowledged > 10, 'Too few writes were acknowledged. Configure shorter timeouts or a longer duration.');
     // Fault coverage is meaningful only over many seeds, not in a replay or a short run.
     if (reports.length < 12) return;
     for (const kind of possibleFaults(options))
-      expect(
-        reports.reduce((sum, report) => sum + report.faults[kind], 0),
+      assert.ok(
+        reports.some((report) => report.faults[kind] > 0),
         `Fault "${kind}" was never injected.`,
-      ).toBeGreaterThan(0);
+      );
   });
 
   it('sends no more messages and bytes than its descriptor declares', () => {
-    expect(costProblem(options, smallestSize(options), replayOf('sends no more'))).toBeNull();
+    assertNoProblem(costProblem(options, smallestSize(options), replayOf('sends no more')));
   });
 }
 
@@ -180,8 +181,8 @@ function attackTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
 function evidenceTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('proves only faulty nodes faulty when f + 1 nodes collude', () => {
     const { forks, problem } = checkAccountability(options, [4, 5, 6]);
-    expect(problem).toBeNull();
-    expect(forks, 'The colluding nodes never caused a fork.').toBeGreaterThan(0);
+    assertNoProblem(problem);
+    assert.ok(forks > 0, 'The colluding nodes never caused a fork.');
   });
 }
 
@@ -194,7 +195,7 @@ function snapshotTest<G extends Guarantee>(options: ComplianceOptions<G>): void 
       return simulate({ ...base, workload, faults: { absence: 1 }, replay: replayOf('brings') });
     });
     const installs = reports.reduce((sum, report) => sum + report.installs, 0);
-    expect(installs, 'No snapshot was installed.').toBeGreaterThan(seeds.length === 1 ? -1 : 0);
+    assert.ok(installs > 0 || seeds.length === 1, 'No snapshot was installed.');
   });
 }
 
@@ -218,8 +219,11 @@ function heritageTest<G extends Guarantee>(options: ComplianceOptions<G>): void 
   });
 }
 
+function assertNoProblem(problem: string | null): void {
+  if (problem !== null) assert.fail(problem);
+}
+
 function replayOf(test: string): (seed: number) => string {
-  const path = expect.getState().testPath ?? '<test file>';
-  const relative = path.startsWith(process.cwd()) ? path.slice(process.cwd().length + 1) : path;
-  return (seed) => `HYPERSYNC_SEED=${seed} npx vitest run --config test/vitest.config.ts ${relative} -t '${test}'`;
+  const command = commandFor(test);
+  return (seed) => `HYPERSYNC_SEED=${seed} ${command}`;
 }

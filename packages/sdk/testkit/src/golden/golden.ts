@@ -1,8 +1,9 @@
 /** @file Golden scripts: text files of commands, each followed by its expected output. */
+import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
 import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Guarantee } from '@hypersync/interface';
+import { describe, it } from '../test-runner.ts';
 import { Session, type GoldenOptions } from './commands.ts';
 import { parseScript, renderScript } from './script.ts';
 
@@ -28,18 +29,23 @@ export function replayScript<G extends Guarantee>(text: string, source: string, 
 }
 
 /**
- * Registers one Vitest test per `*.txt` file in `folder`. The test runs the script and expects the output recorded in
- * the file. With `HYPERSYNC_REWRITE=1`, it rewrites the file instead, so that you can review the diff.
+ * Registers one test per `*.txt` file in `folder`, which is a URL. The test runs the script and expects the output
+ * recorded in the file. With `HYPERSYNC_REWRITE=1`, it rewrites the file instead, so that you can review the diff.
  */
-export function goldenScripts<G extends Guarantee>(options: GoldenOptions<G> & { readonly folder: URL }): void {
-  const names = readdirSync(options.folder).filter((name) => name.endsWith('.txt'));
+export function goldenScripts<G extends Guarantee>(
+  options: GoldenOptions<G> & { readonly folder: { readonly href: string } },
+): void {
+  const folder = new URL(options.folder.href);
+  const names = readdirSync(folder).filter((name) => name.endsWith('.txt'));
   describe(`${options.plugin.descriptor.id} golden scripts`, () => {
-    it.each(names)('%s', (name) => {
-      const file = new URL(name, options.folder);
-      const text = readFileSync(file, 'utf8');
-      const now = replayScript(text, name, options);
-      if (process.env['HYPERSYNC_REWRITE'] === '1') writeFileSync(file, now);
-      else expect(now, 'The output changed. Run with HYPERSYNC_REWRITE=1 to update the file.').toBe(text);
-    });
+    for (const name of names) {
+      it(name, () => {
+        const file = new URL(name, folder);
+        const text = readFileSync(file, 'utf8');
+        const now = replayScript(text, name, options);
+        if (process.env['HYPERSYNC_REWRITE'] === '1') writeFileSync(file, now);
+        else assert.equal(now, text, 'The output changed. Run with HYPERSYNC_REWRITE=1 to update the file.');
+      });
+    }
   });
 }
