@@ -12,12 +12,19 @@ import {
 } from '@hypersync/base';
 import type { Catalog } from '@hypersync/manifest';
 import { withMlDsaKey } from './additional-evidence/anchor-key.ts';
-import { buildPlugin, buildRuntime, type BuildRequest, type BuiltArtifact } from './build/artifact.ts';
-import { readSourcePackage } from './build/bundle.ts';
+import {
+  buildPlugin,
+  buildRuntime,
+  runtimeInterfaceRange,
+  type BuildRequest,
+  type BuiltArtifact,
+} from './build/artifact.ts';
 import { withCheckout } from './build/checkout.ts';
 import { findRuntimeSource } from './build/layout.ts';
 import { typesOfLibraries } from './build/libraries.ts';
 import { isFolderArgument, readMechanismFolder } from './build/mechanism-folder.ts';
+import { buildSdk } from './build/sdk-package.ts';
+import { findSdkSources, type SdkSource } from './build/sdk-sources.ts';
 import { isVersion } from './build/version.ts';
 import { placementIn, type Placement } from './releases/placement.ts';
 import { readState } from './tree/catalog-state.ts';
@@ -40,10 +47,15 @@ export interface BuildOptions {
   /** The root of a HyperSync checkout or of the installed npm package. */
   readonly source: string;
   /**
-   * What to build: mechanism IDs, `runtime`, and paths of folders with the vendor's own mechanisms. Defaults to the
-   * runtime and every mechanism in the checkout.
+   * What to build: mechanism IDs, `runtime`, paths of folders with the vendor's own mechanisms, and `sdk` or one of its
+   * packages, such as `client`. Defaults to the runtime and every mechanism in the checkout.
    */
   readonly only?: readonly string[];
+  /**
+   * Whether the default of `only` includes the SDK, as it does for `hyper-publish build`.
+   * @default false
+   */
+  readonly sdk?: boolean;
   /** Overrides the version in each source package.json. */
   readonly version?: string;
   /** Called for each build that is not stored because its version is already published with other content. */
@@ -51,6 +63,8 @@ export interface BuildOptions {
 }
 
 const LOCK_WAIT_MS = 60_000;
+/** The argument that selects every package of the SDK. */
+const WHOLE_SDK = 'sdk';
 
 /**
  * Builds packages reproducibly, stores them in the workspace and returns those that it stored. It never replaces the
@@ -62,23 +76,26 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
   const named = [...new Set(options.only)];
   const folders = named.filter(isFolderArgument).map(readMechanismFolder);
   const catalog = catalogOf(workspace, folders);
-  const { made, ids } = await withCheckout(options.source, async (checkout) => {
-    const ids = wantedIds(checkout, named);
+  const made = await withCheckout(options.source, async (checkout) => {
+    const sources = findSdkSources(checkout);
+    const { ids, libraries } = select(checkout, sources, named, options.sdk ?? false);
     const types = await typesOfLibraries(
       checkout,
       ids.map((id) => sourceOf(checkout, id)),
+      libraries.length === 0 ? [] : sources.flatMap(({ exports }) => [...exports.values()]),
     );
+    const onBuild = (id: string): void => workspace.onProgress({ step: 'build', detail: id });
     const made: StoredBuild[] = [];
     for (const id of ids) {
-      workspace.onProgress({ step: 'build', detail: id });
+      onBuild(id);
       const request = { checkout, directory: sourceOf(checkout, id), types, ...stamp };
       made.push(id === 'runtime' ? await runtime(workspace, request, catalog) : await buildPlugin(request));
     }
     for (const { directory, entry } of folders) {
-      workspace.onProgress({ step: 'build', detail: entry.id });
+      onBuild(entry.id);
       made.push(await buildPlugin({ checkout, directory, entry, ...stamp }));
     }
-    return { made, ids };
+    return [...made, ...(await buildSdk(libraries, { checkout, sources, types, onBuild, ...stamp }))];
   });
   const placed = made.map((build) => {
     const placement = build.mechanism === null ? null : placementIn(catalog, build.mechanism);
@@ -89,7 +106,7 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
   for (const { entry } of folders) {
     if (stored.some(({ mechanism }) => mechanism === entry.id)) storeCatalogEntry(workspace, entry);
   }
-  if (!ids.includes('runtime') && !isDeepStrictEqual(catalogOf(workspace), before)) {
+  if (!made.some(({ kind }) => kind === 'runtime') && !isDeepStrictEqual(catalogOf(workspace), before)) {
     const detail =
       'the catalog has changed, and the runtime contains it: run hyper-publish build runtime, with a new --version if it is published';
     workspace.onProgress({ step: 'note', detail });
@@ -133,32 +150,42 @@ function runtime(workspace: Workspace, request: BuildRequest, catalog: Catalog):
   const root = readHeads(workspace.paths.tree).root?.document.signed.version ?? 1;
   // The runtime has no minimum release, which would change its bytes with every release. Only installers have one.
   const anchor = JSON.stringify(withMlDsaKey(anchorFrom(workspace.paths.tree, workspace, root, 0), workspace));
-  const { hypersync } = readSourcePackage(request.directory) as { hypersync?: { interfaceRange?: string } };
-  const interfaceRange = hypersync?.interfaceRange ?? '^1.0.0';
+  const interfaceRange = runtimeInterfaceRange(request.checkout);
   const offer = JSON.stringify(catalog);
   return buildRuntime({ ...request, name: '@hypersync/runtime', interfaceRange, anchor, offer });
 }
 
-/** Lists the IDs that can be built from a checkout, starting with `runtime`. */
+/** Lists the IDs of a checkout's packages for hosts, starting with `runtime`. The SDK is not among them. */
 export function buildable(checkout: string): readonly string[] {
   const folder = join(checkout, 'packages', 'mechanisms');
   const ids = readdirSync(folder).filter((id) => existsSync(join(folder, id, 'src', 'index.ts')));
   return ['runtime', ...ids.sort()];
 }
 
-function wantedIds(checkout: string, named: readonly string[]): readonly string[] {
-  const known = buildable(checkout);
-  if (named.length === 0) return known;
-  const ids = named.filter((argument) => !isFolderArgument(argument));
-  const unknown = ids.find((id) => !known.includes(id));
-  if (unknown === undefined) return ids;
-  throw new HyperSyncError(
-    codes.packageNotFound,
-    `The checkout has no package with the ID ${JSON.stringify(unknown.slice(0, 64))}.`,
-    {
-      hint: `Use one or more of: ${known.join(', ')}. For your own mechanism, give its folder as a path, such as ./sequencer.`,
-    },
-  );
+/** Returns the IDs of the runtime and the mechanisms, and the packages of the SDK, that the arguments ask for. */
+function select(
+  checkout: string,
+  sdk: readonly SdkSource[],
+  named: readonly string[],
+  isSdkDefault: boolean,
+): { readonly ids: readonly string[]; readonly libraries: readonly SdkSource[] } {
+  const installable = buildable(checkout);
+  if (named.length === 0) return { ids: installable, libraries: isSdkDefault ? sdk : [] };
+  const known = sdk.length === 0 ? installable : [...installable, WHOLE_SDK, ...sdk.map(({ id }) => id)];
+  const unknown = named.find((argument) => !isFolderArgument(argument) && !known.includes(argument));
+  if (unknown !== undefined) {
+    throw new HyperSyncError(
+      codes.packageNotFound,
+      `The checkout has no package with the ID ${JSON.stringify(unknown.slice(0, 64))}.`,
+      {
+        hint: `Use one or more of: ${known.join(', ')}. For your own mechanism, give its folder as a path, such as ./sequencer.`,
+      },
+    );
+  }
+  return {
+    ids: named.filter((id) => installable.includes(id)),
+    libraries: sdk.filter(({ id }) => named.includes(WHOLE_SDK) || named.includes(id)),
+  };
 }
 
 function checkVersion(version: string): string {

@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
 import type { ArtifactFile, CatalogEntry } from '@hypersync/manifest';
-import { bundle, readSourcePackage } from './bundle.ts';
+import { bundle, readSourcePackage, type SourcePackage } from './bundle.ts';
 import type { CompiledTypes } from './declarations.ts';
+import { findRuntimeSource } from './layout.ts';
 import { buildLibraries, type Libraries } from './libraries.ts';
 import { checkCatalogEntry, loadPlugin } from './plugin-module.ts';
 import { softwareBillOfMaterials } from './sbom.ts';
@@ -12,13 +13,14 @@ import { packTarball } from './tarball.ts';
 
 /** A package ready to be signed and published. */
 export interface BuiltArtifact {
-  readonly kind: 'plugin' | 'runtime';
+  /** A `library` is a package of the SDK. Developers install it with npm, and hosts never do. */
+  readonly kind: 'plugin' | 'runtime' | 'library';
   /** The npm package name. */
   readonly name: string;
   readonly version: string;
-  /** The mechanism ID of a plugin, or null for the runtime. */
+  /** The mechanism ID of a plugin, or null for other packages. */
   readonly mechanism: string | null;
-  /** For a plugin, the interface version that it was built for. For the runtime, the range that it supports. */
+  /** For a plugin, the interface version that it was built for. For others, the range that they support. */
   readonly interface: string;
   readonly tarball: Uint8Array;
   readonly sha512: string;
@@ -80,12 +82,8 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
     kind: 'plugin',
     replace: new Map(),
   });
-  const files = commonFiles(
-    request,
-    subject,
-    made.modules.filter((id) => id !== stamp),
-    libraries,
-  );
+  const modules = made.modules.filter((id) => id !== stamp);
+  const files = filesWithLibraries(request, subject, modules, libraries);
   files.set('plugin.mjs', toUtf8(code));
   files.set('descriptor.json', toUtf8(`${JSON.stringify(plugin.descriptor, null, 2)}\n`));
   return finish(
@@ -124,7 +122,7 @@ export async function buildRuntime(
     for (const [name, text] of made.files) code.set(name, text);
   }
   const libraries = await buildLibraries({ ...request, packageName: request.name, kind: 'program', replace });
-  const files = commonFiles(request, subject, [...modules], libraries);
+  const files = filesWithLibraries(request, subject, [...modules], libraries);
   for (const [name, text] of code) files.set(name, toUtf8(text));
   for (const [name, path] of Object.entries(copied)) files.set(name, readSourceFile(join(directory, path)));
   return finish({ kind: 'runtime', ...subject, mechanism: null, interface: request.interfaceRange }, files);
@@ -199,20 +197,33 @@ function isAlone(group: Readonly<Record<string, string>>, alone: readonly string
   return Object.keys(group).every((name) => alone.includes(name));
 }
 
-/**
- * Returns the files common to all packages: libraries, a package.json without scripts or dependencies, the license, the
- * README and the SBOM.
- */
-function commonFiles(
+/** Returns the range of interface versions that the runtime of a checkout supports. */
+export function runtimeInterfaceRange(checkout: string): string {
+  const { hypersync } = readSourcePackage(findRuntimeSource(checkout)) as { hypersync?: { interfaceRange?: string } };
+  return hypersync?.interfaceRange ?? '^1.0.0';
+}
+
+/** Returns the common files and the libraries of a plugin or the runtime, which have no dependencies. */
+function filesWithLibraries(
   request: BuildRequest,
-  subject: {
-    readonly name: string;
-    readonly version: string;
-    readonly description?: string;
-    readonly license?: string;
-  },
+  subject: SourcePackage,
   modules: readonly string[],
-  libraries: Libraries,
+  { exports, ...libraries }: Libraries,
+): Map<string, Uint8Array> {
+  const files = commonFiles(request, subject, [...modules, ...libraries.modules], exports === null ? {} : { exports });
+  for (const [name, text] of libraries.files) files.set(name, toUtf8(text));
+  return files;
+}
+
+/**
+ * Returns the files common to all packages: a package.json with the given `fields` and without scripts, the license,
+ * the README and the SBOM.
+ */
+export function commonFiles(
+  request: BuildRequest,
+  subject: SourcePackage,
+  modules: readonly string[],
+  fields: JsonObject,
 ): Map<string, Uint8Array> {
   const manifest = {
     name: subject.name,
@@ -221,15 +232,13 @@ function commonFiles(
     license: subject.license ?? 'Apache-2.0',
     type: 'module',
     engines: { node: `>=${OLDEST_NODE}` },
-    ...(libraries.exports !== null && { exports: libraries.exports }),
+    ...fields,
   };
-  const allModules = [...new Set([...modules, ...libraries.modules])].sort();
   return new Map<string, Uint8Array>([
     ['package.json', toUtf8(`${JSON.stringify(manifest, null, 2)}\n`)],
     ...licenseFiles(request),
     ['README.md', readme(join(request.directory, 'README.md'), subject.name)],
-    ['sbom.cdx.json', toUtf8(softwareBillOfMaterials(subject, allModules))],
-    ...[...libraries.files].map(([name, text]) => [name, toUtf8(text)] as const),
+    ['sbom.cdx.json', toUtf8(softwareBillOfMaterials(subject, modules))],
   ]);
 }
 
@@ -255,7 +264,8 @@ function readSourceFile(path: string): Uint8Array {
   }
 }
 
-async function finish(
+/** Packs the files of a package. */
+export async function finish(
   about: Pick<BuiltArtifact, 'kind' | 'name' | 'version' | 'mechanism' | 'interface'>,
   files: ReadonlyMap<string, Uint8Array>,
 ): Promise<BuiltArtifact> {

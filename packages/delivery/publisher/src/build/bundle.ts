@@ -1,7 +1,7 @@
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, readUserText, type JsonObject } from '@hypersync/base';
 import type { CodeSplittingOptions, InputOptions, Plugin } from 'rolldown';
 import { rewriteBuiltinImports } from './builtin-imports.ts';
 
@@ -40,6 +40,8 @@ export interface BundleRequest {
    * @default false
    */
   readonly outside?: boolean;
+  /** The specifiers that a program imports at run time instead of bundling them. */
+  readonly external?: ReadonlySet<string>;
 }
 
 /** Optional dependencies that are left out. Loading one fails as it would if it were not installed. */
@@ -110,7 +112,7 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
     platform: request.kind === 'plugin' ? 'neutral' : 'node',
     tsconfig: false,
     ...(request.outside === true && OUTSIDE_OPTIONS),
-    external: (id, importer = '') => !isUnused(id, importer) && (isBuiltin(id) || OMITTED_MODULES.has(id)),
+    external: (id, importer = '') => !isUnused(id, importer) && isExternal(id, request),
     onLog: (_level, log) => {
       if (log.code === 'UNRESOLVED_IMPORT') problems.push(stripVTControlCharacters(log.message));
     },
@@ -159,12 +161,16 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
       files.set(item.fileName, item.code);
       for (const id of item.moduleIds) modules.add(id);
     }
-    for (const [name, text] of files) problems.push(...(await remainingImports(name, text, files, request.kind)));
+    for (const [name, text] of files) problems.push(...(await remainingImports(name, text, files, request)));
     if (problems.length > 0) throw refusal(problems.slice(0, 5).join('; '));
     return { files: new Map([...files].sort(([a], [b]) => (a < b ? -1 : 1))), modules: [...modules].sort() };
   } finally {
     await build.close();
   }
+}
+
+function isExternal(id: string, { external }: BundleRequest): boolean {
+  return isBuiltin(id) || OMITTED_MODULES.has(id) || external?.has(id) === true;
 }
 
 function codeSplitting({ chunks, kind, together = [] }: BundleRequest): boolean | CodeSplittingOptions {
@@ -182,7 +188,7 @@ async function remainingImports(
   name: string,
   text: string,
   files: ReadonlyMap<string, string>,
-  kind: 'plugin' | 'program',
+  request: BundleRequest,
 ): Promise<string[]> {
   const { parseSync } = await import('rolldown/utils');
   const { module, errors } = parseSync(name, text, { lang: 'js', sourceType: 'module' });
@@ -190,14 +196,14 @@ async function remainingImports(
   const dynamic = module.dynamicImports.map((entry) => text.slice(entry.moduleRequest.start, entry.moduleRequest.end));
   const static_ = module.staticImports.map((entry) => entry.moduleRequest.value);
   const reexported = module.staticExports.flatMap((entry) => entry.entries.map((item) => item.moduleRequest?.value));
-  if (kind === 'plugin') {
+  if (request.kind === 'plugin') {
     const found = [...static_, ...reexported.filter((value) => value !== undefined), ...dynamic];
     if (module.importMetas.length > 0) found.push('import.meta');
     return found.map((specifier) => `${name} still imports ${specifier}`);
   }
   const literal = dynamic.flatMap((source) => /^['"](.+)['"]$/.exec(source)?.[1] ?? []);
   return [...static_, ...literal]
-    .filter((specifier) => !isBuiltin(specifier) && !OMITTED_MODULES.has(specifier))
+    .filter((specifier) => !isExternal(specifier, request))
     .filter((specifier) => !(specifier.startsWith('./') && files.has(specifier.slice(2))))
     .map((specifier) => `${name} still imports ${specifier}`);
 }
@@ -213,6 +219,10 @@ export interface SourcePackage {
   readonly description?: string;
   readonly license?: string;
   readonly exports?: Readonly<Record<string, string>>;
+  readonly bin?: Readonly<Record<string, string>>;
+  readonly optionalDependencies?: Readonly<Record<string, string>>;
+  readonly peerDependencies?: Readonly<Record<string, string>>;
+  readonly peerDependenciesMeta?: JsonObject;
 }
 
 export function readSourcePackage(directory: string): SourcePackage {

@@ -1,10 +1,12 @@
-import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { copyFileSync, existsSync, globSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 
 /** The archive of a checkout's build inputs, relative to the root of the npm package. */
 export const SOURCES_ARCHIVE = 'deployment/dist/sources.tgz';
+/** The npm package has these sources beside the archive, which holds only what hosts need and its dependencies. */
+const TESTKIT_SOURCES = 'packages/sdk/testkit/{package.json,README.md,src/**/*.ts}';
 
 /**
  * Calls `use` with the root of a checkout. `source` is a checkout or the installed npm package. The package's sources
@@ -21,7 +23,7 @@ export async function withCheckout<T>(source: string, use: (checkout: string) =>
       { hint: 'Omit --source or pass it a checkout. To build your own mechanism, run hyper-publish build ./FOLDER.' },
     );
   }
-  const checkout = await unpack(archive);
+  const checkout = await unpack(archive, source);
   try {
     return await use(checkout);
   } finally {
@@ -29,12 +31,17 @@ export async function withCheckout<T>(source: string, use: (checkout: string) =>
   }
 }
 
-async function unpack(archive: string): Promise<string> {
+async function unpack(archive: string, source: string): Promise<string> {
   const { extract } = await import('tar');
   let folder: string | undefined;
   try {
     folder = realpathSync(mkdtempSync(join(tmpdir(), 'hyper-publish-')));
     extract({ file: archive, cwd: folder, sync: true, strict: true });
+    const testkit = globSync(TESTKIT_SOURCES, { cwd: source });
+    for (const path of testkit) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      copyFileSync(join(source, path), join(folder, path));
+    }
     return folder;
   } catch (cause) {
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true });

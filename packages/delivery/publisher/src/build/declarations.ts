@@ -31,65 +31,121 @@ export function declarationsOf(request: {
   readonly packageName: string;
 }): Map<string, string> {
   const { checkout, folder, compiled, libraries, packageName } = request;
-  const source = new Declared(compiled, packageName, findPackages(checkout));
+  const ambient = (module: string): string => `${packageName}/${module}`;
+  const source = new Declared(compiled, findPackages(checkout), { specifierOf: ambient });
   const entries = Object.entries(libraries).map(([name, path]) => [name, moduleAt(path, checkout, folder)] as const);
-  const needed = new Map<string, string>();
-  const waiting = entries.map(([, entry]) => entry);
-  for (let module = waiting.pop(); module !== undefined; module = waiting.pop()) {
-    if (needed.has(module)) continue;
-    const { text, uses } = source.linked(module);
-    needed.set(module, text);
-    waiting.push(...uses);
-  }
-  const modules = [...needed].sort(([a], [b]) => (a < b ? -1 : 1));
-  const types = modules.map(([module, text]) => `declare module '${source.ambient(module)}' {\n${text}}\n`);
+  const types = source.linkedFrom(entries.map(([, entry]) => entry)).map(([module, text]) => {
+    // `declare` is not allowed inside an ambient module.
+    const body = text.replaceAll(/^(export )?(default )?declare /gm, '$1$2');
+    return `declare module '${ambient(module)}' {\n${body}}\n`;
+  });
   const own = entries.map(
     ([name, entry]) =>
-      [`${name}.d.ts`, `/// <reference path="./types.d.ts" />\nexport * from '${source.ambient(entry)}';\n`] as const,
+      [`${name}.d.ts`, `/// <reference path="./types.d.ts" />\nexport * from '${ambient(entry)}';\n`] as const,
   );
   return new Map([['types.d.ts', types.join('')], ...own]);
+}
+
+/**
+ * Generates the type declarations of an SDK package: a `<name>.d.ts` for each entry, and a file in `types/` for every
+ * module that they need. Types of the `external` packages are imported, so that all packages share one declaration.
+ * @throws HS-1708 if a type comes from any other package that is not in the checkout.
+ */
+export function declarationFilesOf(request: {
+  readonly checkout: string;
+  readonly compiled: CompiledTypes;
+  /** The absolute path of each entry, by name. */
+  readonly entries: Readonly<Record<string, string>>;
+  /** The specifiers of the package's dependencies. */
+  readonly external: ReadonlySet<string>;
+}): Map<string, string> {
+  const { checkout, compiled, external } = request;
+  const source = new Declared(compiled, findPackages(checkout), {
+    specifierOf: (module, importer) => `./${posix.relative(posix.dirname(importer), module)}.js`,
+    external,
+    keepsTypeModifiers: true,
+  });
+  const entries = Object.entries(request.entries).map(([name, path]) => [name, moduleAt(path, checkout)] as const);
+  const modules = source.linkedFrom(entries.map(([, entry]) => entry));
+  return new Map([
+    ...modules.map(([module, text]) => [`types/${module}.d.ts`, withoutNodeTypes(text)] as const),
+    ...entries.map(([name, entry]) => [`${name}.d.ts`, `export * from './types/${entry}.js';\n`] as const),
+  ]);
+}
+
+/**
+ * Lets declarations compile in a project without `@types/node`. There, the types of Node.js modules become `any`. Only
+ * internal functions use them, which share a module with a public type.
+ */
+function withoutNodeTypes(text: string): string {
+  const library = /Disposable\b|Symbol\.(asyncD|d)ispose\b/.test(text)
+    ? '/// <reference lib="esnext.disposable" />\n'
+    : '';
+  return library + text.replaceAll(/^import .* from ['"]node:/gm, '// @ts-ignore\n$&');
+}
+
+/** How the declarations of one module refer to those of others. */
+interface Linking {
+  readonly specifierOf: (module: string, importer: string) => string;
+  /** Specifiers that are kept, and whose modules are left out. */
+  readonly external?: ReadonlySet<string>;
+  /** Whether `export type` stays so. Plugins and the runtime drop it, as their published versions have done. */
+  readonly keepsTypeModifiers?: boolean;
 }
 
 /** Compiled declarations by module name, which is the path relative to the checkout, without the extension. */
 class Declared {
   readonly #texts: ReadonlyMap<string, string>;
-  readonly #packageName: string;
   readonly #packagePaths: ReadonlyMap<string, string>;
+  readonly #linking: Linking;
 
-  constructor(texts: ReadonlyMap<string, string>, packageName: string, packagePaths: ReadonlyMap<string, string>) {
+  constructor(texts: ReadonlyMap<string, string>, packagePaths: ReadonlyMap<string, string>, linking: Linking) {
     this.#texts = texts;
-    this.#packageName = packageName;
     this.#packagePaths = packagePaths;
+    this.#linking = linking;
   }
 
-  ambient(module: string): string {
-    return `${this.#packageName}/${module}`;
+  /** Returns the rewritten declarations of these modules and of all that they use, sorted by module. */
+  linkedFrom(entries: readonly string[]): (readonly [string, string])[] {
+    const needed = new Map<string, string>();
+    const waiting = [...entries];
+    for (let module = waiting.pop(); module !== undefined; module = waiting.pop()) {
+      if (needed.has(module)) continue;
+      const { text, uses } = this.#linked(module);
+      needed.set(module, text);
+      waiting.push(...uses);
+    }
+    return [...needed].sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
-  /** Rewrites a module's declarations as the body of an ambient module, and lists the modules that it uses. */
-  linked(module: string): { readonly text: string; readonly uses: readonly string[] } {
+  /** Rewrites the specifiers in a module's declarations, and lists the modules that it uses. */
+  #linked(module: string): { readonly text: string; readonly uses: readonly string[] } {
     const uses: string[] = [];
     const use = (target: string): string => {
+      if (this.#isExternal(target)) return target;
       uses.push(target);
-      return this.ambient(target);
+      return this.#linking.specifierOf(target, module);
     };
     const text = this.#textOf(module)
-      .replaceAll(NAMES, (whole, verb: string, _type, names: string, specifier: string) => {
+      .replaceAll(NAMES, (whole, verb: string, type: string | undefined, names: string, specifier: string) => {
         if (isBuiltin(specifier)) return whole;
         return namesIn(names)
-          .map(({ theirs, ours }) => {
+          .map(({ theirs, ours, isType }) => {
             const home = this.#declarationOf(this.#resolve(module, specifier), theirs);
-            return `${verb} { ${home.name} as ${ours} } from '${use(home.module)}';`;
+            const modifier = this.#linking.keepsTypeModifiers === true && (isType || type !== undefined) ? ' type' : '';
+            return `${verb}${modifier} { ${home.name} as ${ours} } from '${use(home.module)}';`;
           })
           .join('\n');
       })
       .replaceAll(ALL, (_whole, specifier: string) => `export * from '${use(this.#resolve(module, specifier))}';`)
       .replaceAll(IN_PLACE, (whole, specifier: string) =>
         isBuiltin(specifier) ? whole : `import('${use(this.#resolve(module, specifier))}')`,
-      )
-      // `declare` is not allowed inside an ambient module.
-      .replaceAll(/^(export )?(default )?declare /gm, '$1$2');
+      );
     return { text, uses };
+  }
+
+  #isExternal(specifier: string): boolean {
+    return this.#linking.external?.has(specifier) === true;
   }
 
   /** Follows re-exports to the module that declares a name. */
@@ -107,6 +163,7 @@ class Declared {
   }
 
   #resolve(module: string, specifier: string): string {
+    if (this.#isExternal(specifier)) return specifier;
     const [, name, entry] = /^@hypersync\/([^/]+)(\/.+)?$/.exec(specifier) ?? [];
     if (name !== undefined) {
       // A package's entry points are named after a file or a folder of its sources.
@@ -118,19 +175,20 @@ class Declared {
   }
 
   #textOf(module: string): string {
+    if (this.#isExternal(module)) return '';
     const text = this.#texts.get(module);
     if (text === undefined) throw refusal(`the module ${module} has no declarations`);
     return text;
   }
 }
 
-function namesIn(list: string): { readonly theirs: string; readonly ours: string }[] {
-  const names = list.split(',').map((name) => name.trim().replace(/^type /, ''));
+function namesIn(list: string): { readonly theirs: string; readonly ours: string; readonly isType: boolean }[] {
+  const names = list.split(',').map((name) => name.trim());
   return names
     .filter((name) => name !== '')
     .map((name) => {
-      const [theirs = '', ours = theirs] = name.split(' as ');
-      return { theirs, ours };
+      const [theirs = '', ours = theirs] = name.replace(/^type /, '').split(' as ');
+      return { theirs, ours, isType: name.startsWith('type ') };
     });
 }
 
@@ -141,7 +199,7 @@ const moduleName = (path: string): string =>
     .replace(/(\.d)?\.ts$/, '');
 
 /** Names the module at an absolute path. Modules in `folder` get a fixed prefix in place of that folder's location. */
-function moduleAt(path: string, checkout: string, folder: string | undefined): string {
+function moduleAt(path: string, checkout: string, folder?: string): string {
   const inCheckout = relative(checkout, path);
   if (folder === undefined || !path.startsWith(folder + sep)) return moduleName(inCheckout);
   // Either directory may contain the other, and the inner one owns the module.

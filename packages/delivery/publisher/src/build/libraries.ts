@@ -14,13 +14,17 @@ export interface Libraries {
 
 /**
  * Compiles the declarations for the libraries of several packages in one tsc run, because they share most of their
- * code.
+ * code. `others` are the absolute paths of further modules for the same run.
  */
-export function typesOfLibraries(checkout: string, directories: readonly string[]): Promise<CompiledTypes> {
-  return compileTypes(
-    checkout,
-    directories.flatMap((directory) => Object.values(entriesIn(directory))),
-  );
+export function typesOfLibraries(
+  checkout: string,
+  directories: readonly string[],
+  others: readonly string[] = [],
+): Promise<CompiledTypes> {
+  return compileTypes(checkout, [
+    ...directories.flatMap((directory) => Object.values(entriesIn(directory))),
+    ...others,
+  ]);
 }
 
 /** Returns the absolute entry path of each library, by name. */

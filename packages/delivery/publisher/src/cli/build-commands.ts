@@ -18,11 +18,12 @@ function addBuild(program: Command, add: AddCommand): void {
   add<{ source: string; version?: string }>(
     program,
     'build [ids...]',
-    'build reproducible packages of the mechanisms and the runtime, or of a mechanism in a folder',
+    'build reproducible packages of the mechanisms, the runtime and the SDK, or of a mechanism in a folder',
     [
       'hyper-publish build',
       'hyper-publish build raft --version 1.1.0',
       'hyper-publish build ./my-mechanism runtime',
+      'hyper-publish build sdk',
       'hyper-publish build runtime --source ~/hypersync',
     ],
     async (context, flags, ids) => {
@@ -31,7 +32,13 @@ function addBuild(program: Command, add: AddCommand): void {
       const version = flags.version === undefined ? {} : { version: flags.version };
       const skipped: PackageVersion[] = [];
       const onSkipped = ({ name, version }: PackageVersion): void => void skipped.push({ name, version });
-      const builds = await buildPackages(workspace, { source: flags.source, only: ids, onSkipped, ...version });
+      const builds = await buildPackages(workspace, {
+        source: flags.source,
+        only: ids,
+        sdk: true,
+        onSkipped,
+        ...version,
+      });
       if (skipped.length > 0 && (ids.length > 0 || flags.version !== undefined)) throw alreadyPublished(skipped);
       for (const { name, version } of skipped) {
         const id = name.replace(/^@hypersync\/(mechanism-)?/, '');
