@@ -17,9 +17,9 @@ import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
+import { findSdkSources } from '../../packages/delivery/publisher/src/build/sdk-sources.ts';
 import { buildable } from '../../packages/delivery/publisher/src/builds.ts';
 import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
-import { writeSequencer } from '../../packages/delivery/publisher/test/mechanism-folder.ts';
 import { BackgroundProcess } from '../harness/process.ts';
 import { IS_LONG } from '../strict.ts';
 import { removeTree } from './harness/shared.ts';
@@ -30,7 +30,7 @@ const NPM_TIMEOUT_MS = 600_000;
 
 /** The environment of a vendor's shell: the system's Node.js and npm, and none of the checkout's programs. */
 const SYSTEM = {
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)/.test(name))),
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(npm_(?!config_)|VITEST)/.test(name))),
   PATH: (process.env['PATH'] ?? '')
     .split(delimiter)
     .filter((folder) => !folder.includes('node_modules'))
@@ -90,7 +90,17 @@ async function serve([program = '', ...args]: readonly string[]): Promise<ChildP
   return server.child;
 }
 
-const serveInstalled = () => serve([installed('hyper-registry'), 'serve', '--tree', 'vendor/tree', '--port', port]);
+const serveInstalled = () =>
+  serve([
+    installed('hyper-registry'),
+    'serve',
+    '--tree',
+    'vendor/tree',
+    '--port',
+    port,
+    '--origin',
+    `http://127.0.0.1:${port}`,
+  ]);
 
 const healthStatus = (): Promise<number | null> =>
   fetch(`http://127.0.0.1:${port}/-/health`).then(
@@ -146,19 +156,26 @@ describe('the npm package', () => {
   it('builds the same packages and installer as the checkout', async () => {
     // A build is skipped if it differs from the published one.
     const { packages, skipped } = JSON.parse(await publisher('build', '--output', 'json'));
-    expect([packages.length, skipped]).toEqual([buildable(CHECKOUT).length, []]);
+    expect([packages.length, skipped]).toEqual([buildable(CHECKOUT).length + findSdkSources(CHECKOUT).length, []]);
     await publisher('installer', '--out', 'dist');
     expect(await run('diff', ['-r', 'dist', 'from-checkout'])).toBe('');
   });
 
-  it('serves a vendor’s own mechanism, which the single-file installer installs and the runtime runs', async () => {
-    await publisher('build', writeSequencer(at('sequencer')), 'runtime', '--version', '9.0.0');
+  it('creates a mechanism whose tests pass with the system’s npm and Node.js', async () => {
+    await serveInstalled();
+    await publisher('new', 'my-register', '--registry', `http://127.0.0.1:${port}`);
+    await run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline'], at('my-register'));
+    expect(await run('npm', ['test'], at('my-register'))).toContain('keeps its guarantee under faults');
+  });
+
+  it('serves that mechanism, which the single-file installer installs and the runtime runs', async () => {
+    await publisher('build', './my-register', 'runtime', '--version', '9.0.0');
     await publisher('publish');
     const file = (await publisher('installer', '--out', 'dist', '--platform', `linux-${process.arch}`)).trim();
     await serveInstalled();
     const flags = ['--tier', 'CORE', '--root', at('host'), '--registry', `http://127.0.0.1:${port}`];
     await run('env', [`XDG_CACHE_HOME=${at('cache')}`, file, ...flags]);
-    const args = ['run', '--mechanism', 'sequencer', '--nodes', '3', '--propose', 'hello'];
+    const args = ['run', '--mechanism', 'my-register', '--nodes', '3', '--propose', 'hello'];
     expect(await run(at('host/bin/hypersync'), args)).toContain('hello');
   });
 

@@ -1,0 +1,116 @@
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
+import { replaceIn } from '../../packages/delivery/publisher/test/mechanism-folder.ts';
+import { serveCluster } from '../../packages/runtime/client/test/served-cluster.ts';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
+import { BackgroundProcess, runToCompletion, type CompletedProcess } from '../harness/process.ts';
+import { Vendor } from './harness/vendor.ts';
+
+const TSC = join(ownCheckout(), 'node_modules/typescript/bin/tsc');
+
+let vendor: Vendor;
+let server: BackgroundProcess;
+let registry = '';
+let mechanism = '';
+
+/** Runs a program with an empty npm cache and no settings. The vendor's registry is the only one that npm knows. */
+function runIn(cwd: string, program: string, ...args: string[]): Promise<CompletedProcess> {
+  const env = {
+    PATH: process.env['PATH'],
+    HOME: vendor.path('home'),
+    npm_config_registry: `${registry}/no-public-packages/`,
+    npm_config_audit: 'false',
+    npm_config_update_notifier: 'false',
+  };
+  return runToCompletion(program, args, { cwd, env });
+}
+
+async function succeedIn(cwd: string, program: string, ...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await runIn(cwd, program, ...args);
+  expect(code, `${program} ${args.join(' ')}\n${stdout}${stderr}`).toBe(0);
+  return stdout;
+}
+
+const installedIn = (folder: string): string[] => readdirSync(join(folder, 'node_modules/@hypersync'));
+
+beforeAll(async () => {
+  vendor = await Vendor.create();
+  const port = String(await freePort());
+  registry = `http://127.0.0.1:${port}`;
+  const args = ['serve', '--tree', vendor.path('vendor/tree'), '--port', port, '--origin', registry];
+  server = new BackgroundProcess(process.execPath, [join(ownCheckout(), 'registry/src/main.ts'), ...args]);
+  await server.until('Serving');
+  mechanism = vendor.path('my-register');
+  await vendor.publish('new', 'my-register', '--out', mechanism, '--registry', registry);
+  await succeedIn(mechanism, 'npm', 'install');
+});
+afterAll(async () => {
+  await server.stop();
+  await vendor.close();
+});
+
+describe('a new mechanism', () => {
+  it('passes the compliance suite with packages from the vendor’s registry alone', async () => {
+    expect(installedIn(mechanism)).toEqual(['base', 'consensus-kit', 'governance', 'interface', 'testkit']);
+    expect(await succeedIn(mechanism, 'npm', 'test')).toContain('keeps its guarantee under faults');
+  });
+
+  it('fails the suite if it does not wait for a majority', async () => {
+    const broken = vendor.path('broken');
+    cpSync(mechanism, broken, { recursive: true });
+    replaceIn(join(broken, 'src/replica.ts'), '!this.#members.hasMajority(answered)', 'answered.length < 1');
+    const { code, stdout } = await runIn(broken, 'npm', 'test');
+    expect(code).toBe(1);
+    expect(stdout).toContain('linearizability');
+    expect(stdout).toMatch(/HYPERSYNC_SEED=\d+ npm test/);
+  });
+
+  it('has the types and the code of every entry point of the SDK', async () => {
+    const specifiers = installedIn(mechanism).flatMap((id) => {
+      const manifest = readFileSync(join(mechanism, 'node_modules/@hypersync', id, 'package.json'), 'utf8');
+      const subpaths = Object.keys((JSON.parse(manifest) as { exports: object }).exports);
+      return subpaths.filter((path) => path !== './package.json').map((path) => join('@hypersync', id, path));
+    });
+    const imports = specifiers.map((specifier, index) => `export * as entry${index} from '${specifier}';\n`);
+    writeFileSync(join(mechanism, 'entries.ts'), imports.join(''));
+    await succeedIn(mechanism, process.execPath, TSC);
+    await succeedIn(mechanism, process.execPath, 'entries.ts');
+  });
+
+  it('builds to the same bytes with and without node_modules', async () => {
+    const bare = vendor.path('bare');
+    cpSync(mechanism, bare, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
+    const { json } = await vendor.publish('build', mechanism, bare, '--output', 'json');
+    expect(json.packages).toEqual([json.packages[1], json.packages[0]]);
+  });
+});
+
+const APPLICATION = `
+import { HyperSyncError } from '@hypersync/base';
+import { connect, type Found } from '@hypersync/client';
+
+declare const process: { readonly argv: readonly string[] };
+
+const client = connect({ addresses: process.argv.slice(2), insecure: true });
+await client.propose('color', 'blue');
+const { value }: Found = await client.read('color');
+// @ts-expect-error A value is not a number, which shows that the types are not any.
+const wrong: number | undefined = value;
+const refusal = await client.propose('k'.repeat(5000), 'blue').catch((error: unknown) => error);
+console.log(value?.text(), refusal instanceof HyperSyncError);
+client.close();
+`;
+
+it('an application talks to a cluster with the client package, without the runtime', async () => {
+  const folder = vendor.path('application');
+  mkdirSync(folder);
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+  writeFileSync(join(folder, 'main.ts'), APPLICATION);
+  await succeedIn(folder, 'npm', 'install', '@hypersync/client', `--@hypersync:registry=${registry}`);
+  expect(installedIn(folder)).toEqual(['base', 'client', 'interface']);
+  await succeedIn(folder, process.execPath, TSC, '--strict', '--module', 'nodenext', '--noEmit', 'main.ts');
+  await using cluster = await serveCluster('raft', 3);
+  expect(await succeedIn(folder, process.execPath, 'main.ts', ...cluster.addresses)).toBe('blue true\n');
+});
