@@ -169,7 +169,7 @@ describe('the npm package', () => {
   });
 
   it('serves that mechanism, which the single-file installer installs and the runtime runs', async () => {
-    await publisher('build', './my-register', 'runtime', '--version', '9.0.0');
+    await publisher('build', './my-register');
     await publisher('publish');
     const file = (await publisher('installer', '--out', 'dist', '--platform', `linux-${process.arch}`)).trim();
     await serveInstalled();

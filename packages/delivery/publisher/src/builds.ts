@@ -108,7 +108,7 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
   }
   if (!made.some(({ kind }) => kind === 'runtime') && !isDeepStrictEqual(catalogOf(workspace), before)) {
     const detail =
-      'the catalog has changed, and the runtime contains it: run hyper-publish build runtime, with a new --version if it is published';
+      'the catalog has changed; if your published runtime is from HyperSync 0.2.0 or earlier, also run hyper-publish build runtime';
     workspace.onProgress({ step: 'note', detail });
   }
   return stored;
