@@ -69,7 +69,7 @@ describe('hyper-publish new', () => {
     },
   );
 
-  it.each(['', 'a', 'Register', '../up', 'a b', "a'b", '-a', 'a-', '1a', 'a'.repeat(49), 'raft'])(
+  it.each(['', 'a', 'Register', '../up', 'a b', "a'b", '-a', 'a-', '1a', 'a'.repeat(49), 'raft', 'client'])(
     'refuses the name "%s"',
     async (name) => {
       expect(await create(name)).toMatchObject({ code: 64, stderr: expect.stringContaining('HS-1770') });

@@ -4,7 +4,8 @@ import type { ErrorTable } from '../entry.ts';
 export const SDK_ERRORS = {
   'HS-1770': {
     title: 'Invalid name for a new mechanism',
-    cause: "The name becomes the mechanism's ID. It does not have the form of an ID, or the catalog already uses it.",
+    cause:
+      "The name becomes the mechanism's ID. It does not have the form of an ID, or a HyperSync package already has it.",
     hint: 'Choose a name of 2 to 48 lower-case letters, digits and single dashes that starts with a letter, such as my-register.',
     exit: 64,
     http: 400,

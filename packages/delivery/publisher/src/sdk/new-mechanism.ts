@@ -21,14 +21,17 @@ const TEMPLATE = 'packages/sdk/template';
 const TEMPLATE_ID = 'my-mechanism';
 /** Leaves room for a version and an extension in the file names of an archive. */
 const MAX_NAME_LENGTH = 48;
+/** Commands such as `yank` accept a mechanism's ID and these short names of other packages in the same place. */
+const RESERVED_NAMES = ['runtime', 'sdk', 'base', 'client', 'consensus-kit', 'governance', 'interface', 'testkit'];
 
 /** @throws HS-1770 if the name cannot be the ID of a vendor's own mechanism. */
 export function checkMechanismName(name: string): void {
   if (name.length < 2 || name.length > MAX_NAME_LENGTH || !/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(name)) {
     throw new HyperSyncError(codes.invalidMechanismName, `${JSON.stringify(name.slice(0, 64))} is not a valid ID.`);
   }
-  if (loadCatalog(join(ownCheckout(), 'manifests')).mechanisms.some(({ id }) => id === name)) {
-    throw new HyperSyncError(codes.invalidMechanismName, `HyperSync already has a mechanism named ${name}.`, {
+  const { mechanisms } = loadCatalog(join(ownCheckout(), 'manifests'));
+  if (RESERVED_NAMES.includes(name) || mechanisms.some(({ id }) => id === name)) {
+    throw new HyperSyncError(codes.invalidMechanismName, `HyperSync already has a package named ${name}.`, {
       hint: `Choose another name, such as my-${name}.`,
     });
   }
