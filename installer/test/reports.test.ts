@@ -5,7 +5,7 @@ import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { createFakeVendor, fakeRegistry, type FakeVendor } from '@hypersync/testkit';
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
-import { Host, ROOT, writeSecret } from './fixture.ts';
+import { failed, Host, passed, ROOT, writeSecret } from './fixture.ts';
 
 interface Sent {
   readonly address: string;
@@ -77,6 +77,31 @@ it('sends nothing before the opt-in or after its withdrawal, and in between exac
   await host.run('rollback');
   expect(host.sent).toHaveLength(2);
   expect(host.disk.readDirectory(`${ROOT}/trust`).filter((name) => name.startsWith('report'))).toEqual([]);
+});
+
+it('reports failed self-tests, failed verification and rollbacks by their codes alone', async () => {
+  const host = await optedIn();
+  await host.publish('1.1.0');
+  await host.run('upgrade');
+  await host.publish('1.2.0');
+  host.selfTest = () => failed;
+  for (let tries = 0; tries < 2; tries++) expect((await host.run('upgrade')).code).toBe(83);
+  host.selfTest = () => passed;
+  await host.publish('1.3.0');
+  const name = '@hypersync/mechanism-gossip@1.3.0';
+  const made = host.vendor.artifacts.get(name)!;
+  host.vendor.artifacts.set(name, { ...made, tarball: made.tarball.with(30, 7) });
+  const { error } = (await host.json('upgrade')).json;
+  expect((await host.run('rollback')).code).toBe(0);
+  expect(host.outcomes).toEqual([
+    'null>1 installed null',
+    '1>2 installed null',
+    '2>3 self-test-failed HS-1608',
+    `2>4 verification-failed ${error.code}`,
+    '2>2 rolled-back null',
+  ]);
+  expect(host.last.release).toBe(1);
+  expect(host.sent.map(({ body }) => body).join()).not.toMatch(/decided nothing|\/var\//);
 });
 
 it('does not blame the release for a network error or a declined prompt', async () => {

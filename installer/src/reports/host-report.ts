@@ -2,6 +2,7 @@ import type { HostReport, Outcome } from '@hypersync/base/host-report';
 import type { LockFile } from '@hypersync/manifest';
 import about from '../../package.json' with { type: 'json' };
 import type { Context } from '../context.ts';
+import { DEFAULT_CHOICE, intactChoice } from '../releases/choice.ts';
 
 /** Returns the lock file of the active generation, or null if there is none or it is damaged. */
 export function activeLock({ store }: Context): LockFile | null {
@@ -11,6 +12,8 @@ export function activeLock({ store }: Context): LockFile | null {
 /** Describes this host. The result has no time of its own, so what the operator is shown is exactly what is sent. */
 export function composeReport(context: Context, installation: string, outcomes: readonly Outcome[]): HostReport {
   const lock = activeLock(context);
+  // A damaged choice stops upgrades, which makes the rest of the report more important.
+  const { channel, pin } = intactChoice(context) ?? DEFAULT_CHOICE;
   const artifacts = lock === null ? [] : [lock.runtime, ...Object.values(lock.plugins)];
   return {
     schemaVersion: 1,
@@ -18,8 +21,8 @@ export function composeReport(context: Context, installation: string, outcomes: 
     installation,
     installer: about.version,
     tier: lock?.tier ?? null,
-    channel: 'stable',
-    pinned: false,
+    channel,
+    pinned: pin !== null,
     release: lock?.manifest.release ?? null,
     packages: Object.fromEntries(artifacts.map(({ name, version }) => [name, version])),
     outcomes,

@@ -16,10 +16,27 @@ export const FLEET_ERRORS = {
     exit: 78,
     http: 409,
   },
+  'HS-1785': {
+    title: 'Cannot read the reports of hosts',
+    cause:
+      'The location is unreachable or unreadable, or no registry stores reports there. No rollout is widened without them.',
+    hint: 'Start the server with hyper-registry serve --reports LOCATION, and pass the same location to hyper-publish fleet --reports LOCATION.',
+    exit: 69,
+    http: 503,
+  },
+  'HS-1786': {
+    title: 'Stored report is damaged',
+    cause: 'A file among the reports of licensed hosts is not a valid report. It may have held a failure.',
+    hint: 'Run hyper-publish fleet to list the damaged files, and delete them. Their hosts report again after their next upgrade check.',
+    exit: 65,
+    http: 500,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
 export const FLEET_CODES = {
   reportsNotAccepted: 'HS-1640',
   reportsDisabled: 'HS-1641',
+  reportsUnreadable: 'HS-1785',
+  reportsDamaged: 'HS-1786',
 } as const satisfies Record<string, keyof typeof FLEET_ERRORS>;

@@ -1,0 +1,48 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+
+/** How rollouts advance. */
+export interface RolloutPolicy {
+  /** The percentages to go through, in ascending order. */
+  readonly steps: readonly number[];
+  /** The least time between two steps. */
+  readonly stepMs: number;
+  /** The number of distinct licensed customers whose failures halt a rollout. */
+  readonly haltAfter: number;
+}
+
+/** What to do with a rollout. `until` is when a rollout that waits can be widened, and `to` is its next percentage. */
+export type NextStep =
+  | { readonly action: 'paused' | 'halt' | 'hold' }
+  | { readonly action: 'wait'; readonly until: string }
+  | { readonly action: 'widen'; readonly to: number };
+
+interface Progress {
+  readonly percent: number;
+  readonly paused: boolean;
+  readonly changed: string;
+}
+
+/** @throws HS-1002 unless the policy is usable. */
+export function checkPolicy({ steps, stepMs, haltAfter }: RolloutPolicy): void {
+  const isAscending = steps.every((step, i) => Number.isInteger(step) && step > (steps[i - 1] ?? 0) && step <= 100);
+  if (steps.length === 0 || !isAscending)
+    throw new HyperSyncError(
+      codes.invalidUsage,
+      '--steps must be ascending whole percentages from 1 to 100, such as 5,25,50,100.',
+    );
+  if (!Number.isSafeInteger(stepMs) || stepMs < 0)
+    throw new HyperSyncError(codes.invalidUsage, '--step-time must be a number and a unit, such as 90m, 24h or 2d.');
+  if (!Number.isInteger(haltAfter) || haltAfter < 1)
+    throw new HyperSyncError(codes.invalidUsage, '--halt-after must be a number of customers, 1 or more.');
+}
+
+/** Decides the next step. Reports can only stop a rollout: the time alone widens it, and by one step at most. */
+export function nextStep(rollout: Progress, failedCustomers: number, policy: RolloutPolicy, now: number): NextStep {
+  if (rollout.paused) return { action: 'paused' };
+  if (failedCustomers >= policy.haltAfter) return { action: 'halt' };
+  const to = policy.steps.find((step) => step > rollout.percent);
+  // A release for named customers reaches others only when the vendor gives it a percentage.
+  if (to === undefined || rollout.percent === 0) return { action: 'hold' };
+  const due = Date.parse(rollout.changed) + policy.stepMs;
+  return now < due ? { action: 'wait', until: new Date(due).toISOString() } : { action: 'widen', to };
+}

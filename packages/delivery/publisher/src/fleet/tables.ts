@@ -1,0 +1,106 @@
+/** @file The tables that the terminal and the page both show. */
+import type { FleetHost, FleetRelease, FleetStatus } from './fleet-status.ts';
+import { customersOf } from './failures.ts';
+
+export type Cell = string | number;
+
+export interface Table {
+  readonly title: string;
+  readonly columns: readonly string[];
+  readonly rows: readonly (readonly Cell[])[];
+}
+
+export function releaseLabel({ number, name }: Pick<FleetRelease, 'number' | 'name'>): string {
+  return name === null ? String(number) : `${number} (${name})`;
+}
+
+export function summaryOf({ hosts, days, silentHosts }: FleetStatus): string {
+  const unlicensed = hosts.filter(({ customer }) => customer === null).length;
+  const silent = silentHosts === 0 ? '' : ` Silent for longer, and not shown: ${silentHosts}.`;
+  return `Hosts that reported in the last ${days} days: ${hosts.length}. Customers: ${customersOf(hosts).length}. Hosts without a license: ${unlicensed}.${silent}`;
+}
+
+export function tablesOf(status: FleetStatus): readonly Table[] {
+  const { hosts, failures, releases, rollouts } = status;
+  const labels = new Map(releases.map((release) => [release.number, releaseLabel(release)]));
+  const label = (release: number | null): string =>
+    release === null ? 'none' : (labels.get(release) ?? String(release));
+  const follows = ({ channel, pinned }: FleetHost): string => (pinned ? `${channel}, pinned` : channel);
+  return [
+    {
+      title: 'Rollouts',
+      columns: ['Channel', 'Release', 'Percent', 'State'],
+      rows: rollouts.map(({ channel, release, percent, paused, reason }) => {
+        const why = reason === null ? '' : `: ${reason}`;
+        return [channel, label(release), percent, paused ? `paused${why}` : 'running'];
+      }),
+    },
+    {
+      title: 'Releases',
+      columns: ['Release', 'Hosts', 'Customers', 'With a recall', 'Failed hosts', 'Failed customers'],
+      rows: releases.map((one) => [
+        releaseLabel(one),
+        one.hosts,
+        one.customers,
+        one.recalledHosts,
+        one.failedHosts,
+        one.failedCustomers,
+      ]),
+    },
+    {
+      title: 'Recalled versions in use',
+      columns: ['Customer', 'Version', 'Level', 'Hosts'],
+      rows: counted(
+        hosts.flatMap(({ customer, recalled }) =>
+          recalled.map((one) => [sender(customer), `${one.package}@${one.version}`, one.level]),
+        ),
+      ),
+    },
+    {
+      title: 'Failures',
+      columns: ['Release', 'Customer', 'Outcome', 'Error', 'Installed since', 'Hosts'],
+      rows: counted(
+        failures.map(({ release, customer, result, code, recovered }) => [
+          label(release),
+          sender(customer),
+          result,
+          code ?? '',
+          recovered ? 'yes' : 'no',
+        ]),
+      ),
+    },
+    {
+      title: 'Who runs what',
+      columns: ['Customer', 'Tier', 'Channel', 'Release', 'Hosts'],
+      rows: counted(
+        hosts.map((host) => [sender(host.customer), host.tier ?? 'none', follows(host), label(host.release)]),
+      ),
+    },
+  ];
+}
+
+const sender = (customer: string | null): string => customer ?? '(no license)';
+
+/** Merges equal rows, and appends how many there were. */
+function counted(rows: readonly (readonly string[])[]): readonly (readonly Cell[])[] {
+  const groups = Map.groupBy(rows, (row) => JSON.stringify(row));
+  return [...groups.values()].map((same) => [...(same[0] ?? []), same.length]);
+}
+
+/** Replaces the characters with which a name could start a new line or reverse the text around it. */
+export function printable(cell: Cell): string {
+  return String(cell).replaceAll(/[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu, '\uFFFD');
+}
+
+export function fleetText(status: FleetStatus): string {
+  return [summaryOf(status), ...tablesOf(status).map(tableText)].join('\n\n');
+}
+
+function tableText({ title, columns, rows }: Table): string {
+  if (rows.length === 0) return `${title}: none`;
+  const lines = [columns, ...rows].map((row) => row.map(printable));
+  const widths = columns.map((_, column) => lines.reduce((most, line) => Math.max(most, line[column]?.length ?? 0), 0));
+  const pad = (text: string, column: number): string =>
+    typeof rows[0]?.[column] === 'number' ? text.padStart(widths[column] ?? 0) : text.padEnd(widths[column] ?? 0);
+  return [title, ...lines.map((line) => `  ${line.map(pad).join('  ')}`.trimEnd())].join('\n');
+}

@@ -1,0 +1,234 @@
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { codes } from '@hypersync/base';
+import { reportName, REPORTS_MARKER, type HostReport, type StoredReport } from '@hypersync/base/host-report';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { advanceRollouts } from '../../src/fleet/advance.ts';
+import { issueWorkspaceLicense, openWorkspace, revokeLicense } from '../../src/index.ts';
+import { changeRollout, setChannel } from '../../src/releases/channels.ts';
+import { readHistory } from '../../src/releases/history.ts';
+import { isInterrupted } from '../../src/tree/tree-transaction.ts';
+import { runCli, runSigning } from '../run-cli.ts';
+import { NOW, readTree, removeTemplates, type VendorBox } from '../test-vendor.ts';
+import { HOUR, reportAfter, vendorWithRollout } from './rollout-vendor.ts';
+
+let template: VendorBox;
+let vendor: VendorBox;
+let folder: string;
+
+beforeAll(async () => void (template = await vendorWithRollout()));
+beforeEach(() => {
+  const directory = mkdtempSync(join(tmpdir(), 'fleet-'));
+  cpSync(template.workspace.directory, directory, { recursive: true });
+  template.clock.set(NOW);
+  vendor = { ...template, workspace: openWorkspace({ directory, clock: template.clock }) };
+  folder = join(directory, 'reports');
+  mkdirSync(folder);
+  writeFileSync(join(folder, REPORTS_MARKER), '{}');
+});
+afterEach(() => rmSync(vendor.workspace.directory, { recursive: true }));
+afterAll(() => {
+  template.remove();
+  removeTemplates();
+});
+
+/** Stores a report as a registry does, and returns its file. */
+function store(customer: string | null, report: HostReport, { serial = 'L-1', received = NOW } = {}): string {
+  const license = customer === null ? null : { customer, serial };
+  const stored: StoredReport = {
+    schemaVersion: 1,
+    kind: 'stored-report',
+    license,
+    received: new Date(received).toISOString(),
+    report,
+  };
+  writeFileSync(join(folder, reportName(stored)), JSON.stringify(stored));
+  return join(folder, reportName(stored));
+}
+
+const rollout = () => readHistory(vendor.workspace).channels['stable']?.rollout;
+const files = () => readTree(vendor.workspace.directory);
+
+async function advance(...flags: readonly string[]): Promise<unknown> {
+  const result = (await runSigning(vendor, 'fleet', 'advance', '--output', 'json', ...flags)).json();
+  return result['kind'] === 'error' ? result['error']!['code'] : result['rollouts']![0]?.['action'];
+}
+
+describe('hyper-publish fleet', () => {
+  it('shows who runs what, who runs a recalled version, and the failures of each release', async () => {
+    await runSigning(vendor, 'yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'slow');
+    store('Globex', reportAfter(1, 'installed'));
+    store('Globex', reportAfter(2, 'self-test-failed', 'installed'));
+    store('Initech', reportAfter(3, 'installed', 'rolled-back'));
+    store(null, reportAfter(3, 'installed'));
+    store(null, reportAfter(4, 'self-test-failed'));
+    store(null, { ...reportAfter(5, 'installed'), release: 999, outcomes: [] });
+    store('Gone', reportAfter(6), { received: NOW - 31 * 24 * HOUR });
+    const status = (await runCli(vendor, ['fleet', '--output', 'json'])).json();
+    expect(status).toMatchObject({
+      silentHosts: 1,
+      releases: [
+        { number: 2, hosts: 2, customers: 1, recalledHosts: 0, failedHosts: 2, failedCustomers: 1, recoveredHosts: 1 },
+        { number: 1, hosts: 2, customers: 1, recalledHosts: 2, failedHosts: 0 },
+      ],
+    });
+    const { stdout } = await runCli(vendor, ['fleet']);
+    expect(stdout).toMatch(/^ +Initech +@hypersync\/mechanism-gossip@1\.0\.0 +warn +1$/m);
+    expect(stdout).toMatch(/^ +2 +Initech +rolled-back +no +1$/m);
+    expect(stdout).toMatch(/^ +Globex +core +stable +2 +2$/m);
+  });
+
+  it("keeps a customer's name as text in the table and on the page, and names damaged files", async () => {
+    store('<img src=x>&\nForged row', reportAfter(1, 'self-test-failed'));
+    const damaged = store('Initech', reportAfter(2));
+    writeFileSync(damaged, readFileSync(damaged, 'utf8').replace('Initech', 'Globex'));
+    const file = join(vendor.workspace.directory, 'fleet.html');
+    const { code, stdout, stderr } = await runCli(vendor, ['fleet', '--html', file]);
+    expect([code, stderr]).toEqual([0, expect.stringContaining(`${damaged} is damaged`)]);
+    expect(stdout).not.toMatch(/^Forged|Globex/m);
+    const page = readFileSync(file, 'utf8');
+    expect(page).toContain('&#60;img src=x&#62;&#38;');
+    expect(page).toMatch(/<svg.*<rect class="failed"[^>]* width="480".*<\/svg>/s);
+    expect(page).not.toMatch(/<img|<script|<link|https?:/);
+  });
+});
+
+describe('hyper-publish fleet advance', () => {
+  it('widens by one step when it is due, keeps the named customers, and changes nothing when repeated', async () => {
+    await setChannel(vendor.workspace, vendor.passphrase, {
+      channel: 'stable',
+      release: '2',
+      percent: 5,
+      customers: ['Globex'],
+    });
+    vendor.clock.set(NOW + 23 * HOUR);
+    expect(await advance()).toBe('wait');
+    vendor.clock.set(NOW + 100 * HOUR);
+    const before = files();
+    const dry = await runCli(vendor, ['fleet', 'advance', '--dry-run']);
+    expect(dry.stdout).toBe('Release 2 on stable would be widened from 5% to 25%.\n');
+    expect(files()).toEqual(before);
+    expect(await advance()).toBe('widen');
+    const widened = files();
+    expect(await advance()).toBe('wait');
+    expect(files()).toEqual(widened);
+    expect(rollout()).toMatchObject({ percent: 25, customers: ['Globex'] });
+    expect(await advance('--steps', '25', '--step-time', '0s')).toBe('hold');
+    expect(await advance('--steps', '100', '--step-time', '0s')).toBe('widen');
+    expect(readHistory(vendor.workspace).channels['stable']).toEqual({ release: 2, rollout: null });
+    expect(await advance()).toBeUndefined();
+  });
+
+  it('counts each licensed customer once, and no unlicensed, revoked, recovered or unrelated failure', async () => {
+    const { workspace, passphrase } = vendor;
+    await issueWorkspaceLicense(workspace, passphrase, { customer: 'Thief', tier: 'core', days: 9, serial: 'L-9' });
+    await revokeLicense(workspace, passphrase, 'L-9');
+    for (const host of [1, 2, 3]) store('Globex', reportAfter(host, 'self-test-failed'), { serial: `L-${host}` });
+    for (const host of [4, 5, 6]) store(null, reportAfter(host, 'self-test-failed'));
+    store('Thief', reportAfter(7, 'self-test-failed'), { serial: 'L-9' });
+    store('Initech', reportAfter(8, 'verification-failed', 'installed'));
+    const other = reportAfter(9, 'rolled-back');
+    store('Hooli', { ...other, outcomes: [{ ...other.outcomes[0]!, release: 1 }] });
+    expect(await advance()).toBe('wait');
+    expect(await advance('--halt-after', '1', '--dry-run')).toBe('halt');
+    expect(rollout()).toMatchObject({ paused: false });
+  });
+
+  it('halts, never resumes, and after the vendor resumes halts only for new failures', async () => {
+    store('Globex', reportAfter(1, 'self-test-failed'));
+    store('Initech', reportAfter(2, 'installed', 'rolled-back'));
+    expect(await advance()).toBe('halt');
+    vendor.clock.set(NOW + 48 * HOUR);
+    expect(await advance()).toBe('paused');
+    expect(rollout()).toMatchObject({ paused: true, percent: 5 });
+    await changeRollout(vendor.workspace, vendor.passphrase, { channel: 'stable', action: 'resume' });
+    expect(await advance('--step-time', '0s')).toBe('widen');
+    store('Globex', reportAfter(3, 'self-test-failed'));
+    store('Hooli', reportAfter(4, 'verification-failed'));
+    expect(await advance()).toBe('halt');
+  });
+
+  it('does not widen if the reports are missing or damaged, but still halts', async () => {
+    vendor.clock.set(NOW + 48 * HOUR);
+    for (const location of [join(folder, 'missing'), vendor.workspace.directory, join(folder, REPORTS_MARKER)])
+      expect(await advance('--reports', location)).toBe(codes.reportsUnreadable);
+    writeFileSync(store(null, reportAfter(1)), '{');
+    expect(await advance('--dry-run')).toBe('widen');
+    writeFileSync(store('Globex', reportAfter(2)), '{');
+    expect(await advance()).toBe(codes.reportsDamaged);
+    expect(rollout()).toMatchObject({ percent: 5 });
+    store('Initech', reportAfter(3, 'self-test-failed'));
+    expect(await advance('--halt-after', '1')).toBe('halt');
+  });
+
+  it('completes a halt that was interrupted', async () => {
+    const { workspace, passphrase } = vendor;
+    const onStep = (step: string): void => {
+      if (step === 'done') throw new RangeError('crash');
+    };
+    await expect(
+      changeRollout(workspace, passphrase, { channel: 'stable', action: 'pause' }, { onStep }),
+    ).rejects.toThrow('crash');
+    expect(await advance()).toBe('paused');
+    expect(isInterrupted(workspace.paths.tree)).toBe(false);
+  });
+
+  it('does not undo a step that the vendor takes at the same time', async () => {
+    const { workspace, passphrase } = vendor;
+    let byVendor: Promise<unknown> | undefined;
+    // The clock is first read after the rollouts, so the vendor gets the lock between the decision and the step.
+    const now = (): number => {
+      byVendor ??= setChannel(workspace, passphrase, { channel: 'stable', release: '2', percent: 80 });
+      return NOW;
+    };
+    const advancing = advanceRollouts({ ...workspace, clock: { now } }, passphrase, {
+      steps: [25],
+      stepMs: 0,
+      haltAfter: 2,
+    });
+    await expect(advancing).rejects.toMatchObject({ code: codes.releaseRefused });
+    await byVendor;
+    expect(rollout()).toMatchObject({ percent: 80 });
+  });
+
+  it('does not open a release for named customers to others', async () => {
+    const { workspace, passphrase } = vendor;
+    await changeRollout(workspace, passphrase, { channel: 'stable', action: 'abort' });
+    await setChannel(workspace, passphrase, { channel: 'stable', release: '2', customers: ['Globex'] });
+    expect(await advance('--step-time', '0s')).toBe('hold');
+  });
+
+  it('refuses a policy that it cannot follow, and applies the flags before its name', async () => {
+    const policies = [
+      '--steps=50,25',
+      '--steps=0,100',
+      '--steps=101',
+      '--steps=',
+      '--step-time=24',
+      '--halt-after=0',
+      '--channel=constructor',
+    ];
+    for (const flag of policies) expect(await advance(flag), flag).toBe(codes.invalidUsage);
+    expect((await runCli(vendor, ['fleet', 'advance'])).stderr).toContain(codes.passphraseRequired);
+    expect((await runCli(vendor, ['fleet', '-w', folder, 'advance', '--dry-run'])).stderr).toContain(
+      codes.notAWorkspace,
+    );
+  });
+
+  it('runs with the command line of the shipped unit', async () => {
+    const unit = readFileSync(
+      new URL('../../../../../deployment/registry/hyper-publish-advance.service', import.meta.url),
+      'utf8',
+    );
+    const { directory } = vendor.workspace;
+    writeFileSync(join(directory, 'passphrase'), vendor.passphrase.reveal(), { mode: 0o600 });
+    const command = /^ExecStart=\S+ \S+ (.*)$/m
+      .exec(unit)![1]!
+      .replace('$OPTIONS', /OPTIONS=(.*)"/.exec(unit)![1]!)
+      .replaceAll(/\/var\/lib\/hypersync-vendor|\$\{CREDENTIALS_DIRECTORY\}/g, directory);
+    expect((await runCli(vendor, command.split(' '))).stdout).toBe(
+      'Release 2 on stable stays at 5% until 2030-01-02T00:00:00.000Z.\n',
+    );
+  });
+});
