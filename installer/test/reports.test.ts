@@ -104,6 +104,15 @@ it('reports failed self-tests, failed verification and rollbacks by their codes 
   expect(host.sent.map(({ body }) => body).join()).not.toMatch(/decided nothing|\/var\//);
 });
 
+it('reports the channel and the pin, and opens no connection for an offline command', async () => {
+  const host = await optedIn();
+  host.file(`${ROOT}/choice.json`, JSON.stringify({ channel: 'beta', pin: 1, declined: [] }));
+  await host.run('upgrade', '--offline', '/tmp/missing.tgz');
+  expect(host.sent).toHaveLength(1);
+  await host.run('reports', 'send');
+  expect(host.last).toMatchObject({ channel: 'beta', pinned: true });
+});
+
 it('does not blame the release for a network error or a declined prompt', async () => {
   const host = await optedIn();
   await host.publish('0.9.0');
@@ -126,7 +135,10 @@ it('gives up on a registry that hangs, sends the report later, and repeats an un
     throw new HyperSyncError(codes.interrupted, 'Aborted.');
   };
   const upgraded = await host.run('upgrade', '--output', 'ndjson');
-  expect(upgraded).toMatchObject({ code: 0, stderr: expect.stringContaining('left for later') });
+  expect(upgraded).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining(`left for later (${codes.registryTimeout})`),
+  });
   expect(JSON.parse(upgraded.stdout.trim().split('\n').at(-1)!).kind).toBe('apply');
   expect((await host.json('reports')).json.pending).toBe(true);
   host.accept = async () => {};

@@ -50,6 +50,8 @@ export async function deliver(
     if (registry.sendReport === undefined) throw notAccepted(address);
     await registry.sendReport(toUtf8(reportText(report)));
   } catch (thrown) {
+    if (options.signal.aborted && !environment.interrupted.aborted)
+      throw new HyperSyncError(codes.registryTimeout, `${address} did not answer within ${DEADLINE_MS} ms.`);
     const status = isHyperSyncError(thrown) ? thrown.details['status'] : null;
     throw status === 404 || status === 405 ? notAccepted(address) : thrown;
   } finally {
