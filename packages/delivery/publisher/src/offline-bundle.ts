@@ -14,11 +14,11 @@ import { packTarball } from './build/tarball.ts';
 import { deferralOf, type PlannedBundle } from './ceremony/deferral.ts';
 import { writeDurably } from './durable-files.ts';
 import { openKeyring } from './keyring.ts';
-import { readRelease } from './publication/read-release.ts';
+import { readRelease, type WantedRelease } from './publication/read-release.ts';
 import { DAY, isoSeconds, signDocument } from './tree/tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
-export interface BundleRequest {
+export interface BundleRequest extends WantedRelease {
   readonly tier: TierId;
   /** The validity period, in days. */
   readonly days: number;
@@ -33,7 +33,7 @@ export interface SignedBundle extends PlannedBundle {
 }
 
 /**
- * Writes an offline bundle of a tier's published release, with a permit that keeps it installable for `request.days`.
+ * Writes an offline bundle of one release of a tier, with a permit that keeps it installable for `request.days`.
  * It needs the targets keys or a ceremony, and does not change the tree.
  * @throws HS-1002 for an invalid period, HS-1711 before the first publication, or HS-12xx if an installer would reject
  * the release.
@@ -41,11 +41,11 @@ export interface SignedBundle extends PlannedBundle {
 export async function makeOfflineBundle(
   workspace: Workspace,
   passphrase: Secret | null,
-  { tier, days, out }: BundleRequest,
+  { tier, days, out, ...wanted }: BundleRequest,
 ): Promise<SignedBundle> {
   if (!Number.isInteger(days) || days < 1 || days > MAX_PERMIT_DAYS)
     throw new HyperSyncError(codes.invalidUsage, `--days must be from 1 to ${MAX_PERMIT_DAYS}, but it is ${days}.`);
-  const { catalog, manifest, metadata, artifacts } = await readRelease(workspace, tier);
+  const { catalog, manifest, metadata, artifacts } = await readRelease(workspace, tier, wanted);
   const now = workspace.clock.now();
   const permit: OfflinePermit = {
     _type: 'offline-permit',

@@ -1,5 +1,5 @@
 import { parseTier, tierName } from '@hypersync/manifest';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { SignedBundle } from '../offline-bundle.ts';
 import { wholeNumber, type AddCommand, type CommandContext } from './command.ts';
 
@@ -7,23 +7,32 @@ const DEFAULT_DAYS = 90;
 
 /** Adds the `bundle` command. */
 export function addBundleCommand(program: Command, add: AddCommand): void {
-  add<{ tier: string; days?: string; out?: string }>(
+  add<{ tier: string; days?: string; out?: string; release?: string; channel?: string }>(
     program,
     'bundle',
     'sign an offline bundle of a published tier that stays valid for up to a year',
     [
       'hyper-publish bundle --tier PRO --days 365 --out pro.tgz --passphrase-file ~/passphrase',
+      'hyper-publish bundle --tier PRO --release 2027.1 --passphrase-file ~/passphrase',
       'hyper-publish keys ceremony start ceremony.json -- bundle --tier PRO --days 365 --out pro.tgz',
     ],
     async (context, flags) => {
       const { makeOfflineBundle } = await import('../offline-bundle.ts');
       const days = wholeNumber('--days', flags.days, DEFAULT_DAYS);
-      const request = { tier: parseTier(flags.tier), days, out: flags.out };
+      const request = {
+        tier: parseTier(flags.tier),
+        days,
+        out: flags.out,
+        release: flags.release,
+        channel: flags.channel,
+      };
       const bundle = await makeOfflineBundle(await context.workspace(), await context.passphrase(), request);
       reportBundle(context, bundle);
     },
   )
     .requiredOption('--tier <tier>', 'tier to include, such as CORE or PRO')
+    .addOption(new Option('--release <release>', 'name or number of the release').conflicts('channel'))
+    .option('--channel <name>', 'channel whose release to include (default: stable)')
     .option('--days <number>', `days of validity, up to a year (default: ${DEFAULT_DAYS})`)
     .option('--out <file>', 'output file (default: hypersync-<tier>-<release>.tgz)');
 }
