@@ -7,13 +7,15 @@ import type { TufHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import type { Ceremony, CeremonyFile } from './ceremony-file.ts';
 import { isOfflineRole, OFFLINE_ROLES } from './deferral.ts';
+import { mergeChange } from './merge.ts';
 import { isOnlyRenewed, readPending, removePending, roleOf } from './pending-change.ts';
 import { rebase } from './rebase.ts';
 import { completedCeremony, signedBytes } from './signatures.ts';
 
 /**
  * Publishes a ceremony's change. Only signatures are taken from the returned file; the documents are the workspace's.
- * @throws HS-1742 if the tree has changed or the metadata has expired, or HS-1743 if a threshold is not met.
+ * What the online keys have published meanwhile is kept.
+ * @throws HS-1742 if that conflicts with the change or it has expired, or HS-1743 if a threshold is not met.
  */
 export async function finishCeremony(
   workspace: Workspace,
@@ -25,8 +27,6 @@ export async function finishCeremony(
   if (pending.bundle !== undefined)
     throw new HyperSyncError(codes.invalidUsage, 'This ceremony signs an offline bundle, and changes no tree.');
   const result = await changeCatalog(workspace, passphrase, options, async (before, context) => {
-    if (!isOnlyRenewed(workspace, pending))
-      throw new HyperSyncError(codes.ceremonyStale, 'The tree or the keys have changed since the ceremony started.');
     const ceremony = completedCeremony(pending.ceremony, returned, context.now);
     checkVersionsUnused(ceremony, context.heads);
     const keyring = openKeyring(workspace, passphrase, pending.keys);
@@ -35,8 +35,12 @@ export async function finishCeremony(
       return isOfflineRole(role) ? { ...file, bytes: signedBytes(ceremony, role) } : file;
     });
     const stateFile = files.find(({ path }) => path === STATE_PATH);
-    const state = stateFile === undefined ? before : (JSON.parse(fromUtf8(stateFile.bytes)) as CatalogState);
-    const change = { state, artifacts: [], signed: await rebase(files, { ...context, keyring }) };
+    const state =
+      stateFile === undefined ? (pending.baseState ?? before) : (JSON.parse(fromUtf8(stateFile.bytes)) as CatalogState);
+    const current = isOnlyRenewed(workspace, pending)
+      ? { state, files: await rebase(files, { ...context, keyring }) }
+      : await mergeChange(workspace, { ceremony, base: pending.baseState, state, keyring, files }, context);
+    const change = { state: current.state, artifacts: [], signed: current.files };
     return keyListDigest(pending.keys) === keyListDigest(context.keyring.records) ? change : { ...change, keyring };
   });
   removePending(workspace, returned.id);

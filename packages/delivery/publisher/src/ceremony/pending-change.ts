@@ -3,10 +3,11 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, LIMITS, sha512Hex, toUtf8 } from '@hypersync/base';
 import { Metadata, MetadataKind } from '@tufjs/models';
-import { readState } from '../tree/catalog-state.ts';
+import { readState, type CatalogState } from '../tree/catalog-state.ts';
 import { readBounded, writeDurably } from '../durable-files.ts';
 import { readKeys, type KeyRecord } from '../keyring.ts';
 import { namesIn, type TreeFile } from '../tree/tree-transaction.ts';
+import { indexDigestsIn, readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import type { CeremonyFile } from './ceremony-file.ts';
 import type { PlannedBundle } from './deferral.ts';
@@ -23,11 +24,14 @@ export interface PendingChange {
   readonly bundle?: PlannedBundle;
   /** Absent in a ceremony that release 0.2.0 started. */
   readonly reserved?: Reservations;
+  /** The state at the start. Absent in a ceremony that release 0.2.0 started, and in a recovery. */
+  readonly baseState?: CatalogState;
 }
 
-/** Digests everything that a change builds on: the catalog state and the key list. No renewal alters them. */
+/** Digests everything that a change builds on: the state, the key list and the indexes. No renewal alters them. */
 export function baseDigest(workspace: Workspace): string {
-  return digestOf([readState(workspace.paths.tree, workspace.vendor), readKeys(workspace)]);
+  const { tree } = workspace.paths;
+  return digestOf([readState(tree, workspace.vendor), readKeys(workspace), indexDigestsIn(readHeads(tree).snapshot)]);
 }
 
 /** Checks that nothing but renewals has been published since a ceremony started. */

@@ -66,7 +66,7 @@ export async function rebase(prepared: readonly TreeFile[], { heads, keyring, no
 }
 
 /** Returns the keys that signed a prepared document, which include the outgoing key of a rotation. */
-function signersOf(file: TreeFile, keyring: Keyring): readonly Signer[] {
+export function signersOf(file: TreeFile, keyring: Keyring): readonly Signer[] {
   const signatures = parse(file)['signatures'] as { keyid: string }[];
   return keyring.records
     .filter(({ spki }) => signatures.some(({ keyid }) => keyid === tufKey(Buffer.from(spki, 'base64')).keyID))

@@ -7,8 +7,9 @@ import { changeCatalog } from '../publication/change-catalog.ts';
 import { readBounded } from '../durable-files.ts';
 import type { KeyRecord } from '../keyring.ts';
 import { requirePublished } from '../publication/publish.ts';
+import { readState } from '../tree/catalog-state.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
-import { readHeads } from '../tree/tuf-author.ts';
+import { readHeads, type TufHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { openCeremony, type Ceremony, type CeremonyFile } from './ceremony-file.ts';
 import { OFFLINE_ROLES, withDeferral, type OfflineRole, type PlannedBundle } from './deferral.ts';
@@ -23,10 +24,15 @@ export async function startCeremony(
   workspace: Workspace,
   change: (deferred: Workspace) => Promise<unknown>,
 ): Promise<Ceremony> {
+  const { tree } = workspace.paths;
   let pending = null as PendingChange | null;
   const stage = (files: readonly TreeFile[], keys: readonly KeyRecord[]): void => {
-    const ceremony = ceremonyFor(workspace.paths.tree, files);
-    pending = { base: baseDigest(workspace), ceremony, keys, files, reserved: reservationsOf(openCeremony(ceremony)) };
+    const ceremony = ceremonyFor(tree, files);
+    const opened = openCeremony(ceremony);
+    pending = { base: baseDigest(workspace), ceremony, keys, files, reserved: reservationsOf(opened) };
+    // A merge numbers the online roles anew, which would undo the numbers that a recovery skips.
+    const skipsVersions = (opened.proposed.targets?.signed.version ?? 0) > (readHeads(tree).targets?.version ?? 0) + 1;
+    if (!skipsVersions) pending = { ...pending, baseState: readState(tree, workspace.vendor) };
   };
   const stageBundle = (bundle: PlannedBundle, contents: ReadonlyMap<string, Uint8Array>): void => {
     const files = [...contents].map(([path, bytes]) => ({ path, bytes }));
@@ -84,6 +90,15 @@ function bundleCeremonyFor(files: readonly TreeFile[]): CeremonyFile {
   };
 }
 
+function isSignedUnder({ root }: TufHeads, targets: string): boolean {
+  try {
+    root?.document.verifyDelegate('targets', Metadata.fromJSON(MetadataKind.Targets, JSON.parse(targets)));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 function newId(): string {
   return randomBytes(8).toString('hex');
 }
@@ -98,7 +113,9 @@ function ceremonyFor(tree: string, files: readonly TreeFile[]): CeremonyFile {
   const heads = readHeads(tree);
   const length = heads.root?.document.signed.version ?? 0;
   const roots = Array.from({ length }, (_, index) => text(`tuf/metadata/${index + 1}.root.json`));
-  const targets = heads.targets === null ? null : text(`tuf/metadata/${heads.targets.version}.targets.json`);
+  const published = heads.targets === null ? null : text(`tuf/metadata/${heads.targets.version}.targets.json`);
+  // A recovery may have imported a root with other targets keys. The holders then see the proposal in full.
+  const targets = published !== null && isSignedUnder(heads, published) ? published : null;
   const proposed: Record<string, string> = {};
   for (const role of OFFLINE_ROLES) {
     const file = files.find((one) => roleOf(one) === role);

@@ -1,13 +1,15 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { sha256Hex } from '@hypersync/base';
+import { sha256Hex, sha512Hex, toUtf8 } from '@hypersync/base';
 import { memoryMetadataStore, OFFLINE_PATHS, OFFLINE_PERMIT, openTrustedCatalog } from '@hypersync/trust';
 import { extract } from 'tar';
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import { readKeys, runPublisher } from '../../src/index.ts';
 import { readBounded } from '../../src/durable-files.ts';
 import { anchorFrom } from '../../src/publication/self-check.ts';
+import { readHistory } from '../../src/releases/history.ts';
+import { readState } from '../../src/tree/catalog-state.ts';
 import { DAY, readHeads } from '../../src/tree/tuf-author.ts';
 import { runCli } from '../run-cli.ts';
 import { readTree, removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
@@ -174,6 +176,19 @@ test.each([
   },
 );
 
+test('a ceremony with the base digest of release 0.2.0 survives the renewal of the tier roles', async () => {
+  await start(...YANK);
+  const { directory, paths } = vendor.workspace;
+  const [file = ''] = readdirSync(join(directory, 'ceremonies')).map((name) => join(directory, 'ceremonies', name));
+  const { ceremony, keys, files } = JSON.parse(readFileSync(file, 'utf8')) as Record<string, unknown>;
+  const parts = [1, ['1.targets.json', '1.tier-core.json'], readState(paths.tree, 'Acme'), readKeys(vendor.workspace)];
+  writeFileSync(file, JSON.stringify({ base: sha512Hex(toUtf8(JSON.stringify(parts))), ceremony, keys, files }));
+  advance(100);
+  expect(await run('publish', '--renew')).toMatchObject(OK);
+  await complete('targets-1', 'targets-2');
+  expect((await vendor.client()).revocations.yanked).toHaveLength(1);
+});
+
 const BUNDLE = (): string[] => ['bundle', '--tier', 'CORE', '--days', '365', '--out', path('core.tgz')];
 
 test('holders sign a bundle that a host accepts for a year, while renewals and releases continue', async () => {
@@ -225,13 +240,75 @@ test('a holder refuses a permit whose manifest is not the one in the file', asyn
   expect(await sign('targets-1')).toMatchObject(refused('manifest.json does not match its digest'));
 });
 
-test('a ceremony is stale after another release', async () => {
+const QUARANTINE = ['yank', 'gossip@1.1.0', '--level', 'quarantine', '--reason', 'bad'];
+
+/** Rolls release 2, which has gossip 1.1.0 and crdt 1.1.0, out to a tenth of stable. */
+async function startRollout(): Promise<void> {
+  await vendor.build('1.1.0', ['gossip', 'crdt']);
+  expect(await run('publish', '--channel', 'beta')).toMatchObject(OK);
+  expect(await run('channel', 'set', 'stable', '2', '--percent', '10')).toMatchObject(OK);
+}
+
+/** Finishes a ceremony after `step`, and returns the index that a host accepts which has seen that step. */
+async function finishAfter(...step: string[]) {
+  expect(await run(...step)).toMatchObject(OK);
+  const store = memoryMetadataStore();
+  await (await vendor.client({ store })).releases?.('core');
+  const numbered = [...tree()].filter(([name]) => /^tuf\/metadata\/\d/.test(name));
+  await complete('targets-1', 'targets-2');
+  expect([...tree()]).toEqual(expect.arrayContaining(numbered));
+  return (await (await vendor.client({ store })).releases?.('core'))?.index ?? expect.unreachable();
+}
+
+test.each([
+  [['set', 'stable', '2', '--percent', '50'], { release: 1, rollout: { release: 3, percent: 50, paused: false } }],
+  [['pause', 'stable'], { release: 1, rollout: { release: 3, percent: 10, paused: true } }],
+  [['abort', 'stable'], { release: 1, rollout: null }],
+  [['set', 'stable', '2'], { release: 3, rollout: null }],
+])('a recall keeps the rollout step %j that was made during its ceremony', async (step, stable) => {
+  await startRollout();
+  await start(...QUARANTINE);
+  expect((await finishAfter('channel', ...step)).channels).toMatchObject({ stable, beta: { release: 3 } });
+  expect(readHistory(vendor.workspace).releases.at(-1)?.packages).toMatchObject({
+    '@hypersync/mechanism-gossip': '1.0.0',
+    '@hypersync/mechanism-crdt': '1.1.0',
+  });
+});
+
+test('the revocation of the package key keeps a pause that was made during its ceremony', async () => {
+  await startRollout();
+  await start('keys', 'rotate', '--role', 'plugins', '--revoke', 'plugins-1');
+  expect((await finishAfter('channel', 'pause', 'stable')).channels['stable']?.rollout).toMatchObject({ paused: true });
+  expect(readKeys(vendor.workspace).at(-1)?.id).toBe('plugins-2');
+});
+
+test('a recall keeps a release that was published during its ceremony', async () => {
   await start(...YANK);
+  await vendor.build('1.1.0', ['crdt']);
+  expect((await finishAfter('publish')).channels).toMatchObject({ stable: { release: 2 } });
+  expect((await vendor.client()).revocations.yanked).toMatchObject([{ level: 'warn' }]);
+});
+
+test('a ceremony that signs packages is stale after another release, which it leaves alone', async () => {
+  await start('keys', 'rotate', '--role', 'plugins', '--revoke', 'plugins-1');
   await vendor.build('1.1.0', ['gossip']);
   expect(await run('publish')).toMatchObject(OK);
+  const before = tree();
   for (const id of ['targets-1', 'targets-2']) await sign(id);
   expect(await finish()).toMatchObject(refused('HS-1742'));
+  expect(tree()).toEqual(before);
 });
+
+test.each([[['--channel', 'beta']], [['--release', '2']]])(
+  'holders sign a bundle of the release that %j names',
+  async (flags) => {
+    await startRollout();
+    await start(...BUNDLE(), ...flags);
+    expect((await sign('targets-1')).stderr).toContain('package: @hypersync/mechanism-gossip@1.1.0');
+    await sign('targets-2');
+    expect((await finish()).stdout).toContain('CORE release 2');
+  },
+);
 
 test('a holder refuses content that the signed digests do not cover, another vendor and an unneeded key', async () => {
   await start(...YANK);

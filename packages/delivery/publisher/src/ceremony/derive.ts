@@ -1,0 +1,40 @@
+import { canonicalJson, type JsonValue } from '@hypersync/base';
+import { keyListDigest } from '../keyring.ts';
+import { signMetadata, type ReleaseRequest } from '../publication/release.ts';
+import { readListed } from '../releases/draft.ts';
+import { STATE_PATH, stateBytes, type CatalogState } from '../tree/catalog-state.ts';
+import { npmMetadataFiles, packagePath } from '../tree/npm-metadata.ts';
+import type { TreeFile } from '../tree/tree-transaction.ts';
+
+/**
+ * Derives all files of a change from its state, in the order in which they must become visible. Unlike `changeCatalog`,
+ * it lets the caller choose the metadata that the change builds on.
+ */
+export async function deriveFiles(request: Omit<ReleaseRequest, 'renewal'>): Promise<readonly TreeFile[]> {
+  const { workspace, keyring, artifacts } = request;
+  const state = { ...request.state, keys: keyListDigest(keyring.records) };
+  const metadata = await signMetadata({ ...request, state, renewal: false });
+  const source = { tree: workspace.paths.tree, artifacts };
+  const npmFiles = npmMetadataFiles(state, workspace, keyring.records, ({ entry }) =>
+    readListed(source, packagePath(entry.name, entry.version, 'tgz'), entry.tarball.sha512),
+  );
+  const isTimestamp = ({ path }: TreeFile): boolean => path === 'tuf/metadata/timestamp.json';
+  const files = [
+    ...artifacts,
+    ...npmFiles,
+    ...metadata.filter((file) => !isTimestamp(file)),
+    { path: STATE_PATH, bytes: stateBytes(state) },
+    ...metadata.filter(isTimestamp),
+  ];
+  return [...new Map(files.map((file) => [file.path, file])).values()];
+}
+
+/**
+ * Returns a state from which `revocations.json` is derived with its published bytes, if it has the same recalls.
+ * Storing a state sorts the fields of each recall, and the file has them in the order in which they were first written.
+ */
+export function withRecallsAsListed(state: CatalogState, listed: CatalogState['yanked']): CatalogState {
+  return canonicalJson(listed as unknown as JsonValue) === canonicalJson(state.yanked as unknown as JsonValue)
+    ? { ...state, yanked: listed }
+    : state;
+}

@@ -1,0 +1,74 @@
+/** @file Combines a ceremony's change of the catalog state with the changes that the online keys made meanwhile. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Draft } from '../releases/draft.ts';
+import { withRecall } from '../releases/recall.ts';
+import type { ChannelRecord } from '../releases/records.ts';
+import type { CatalogState } from '../tree/catalog-state.ts';
+
+export interface StateChange {
+  /** The state when the ceremony started. */
+  readonly base: CatalogState;
+  /** The state that the ceremony prepared. */
+  readonly prepared: CatalogState;
+  /** Whether the ceremony replaces a key that signs packages. */
+  readonly replacesPackageKey: boolean;
+}
+
+/** The part of the state that the online keys can change. */
+function onlinePart({ release, releases, channels, packages }: CatalogState): object {
+  return { release, releases, channels, packages };
+}
+
+/** The part that the root and the targets metadata are derived from, apart from the names of the packages. */
+function offlinePart({ release: _0, releases: _1, channels: _2, packages: _3, ...rest }: CatalogState): object {
+  return rest;
+}
+
+/** Returns the current state with the ceremony's change, or null if one of the two changes would be lost. */
+export function mergeState(current: Draft, change: StateChange): Draft | null {
+  if (!isDeepStrictEqual(offlinePart(current.state), offlinePart(change.base))) return null;
+  return withRolloutSteps(current, change) ?? withChangeRepeated(current, change);
+}
+
+/** Keeps the prepared releases, if rollouts have only been widened, paused, resumed or aborted. */
+function withRolloutSteps(current: Draft, { base, prepared }: StateChange): Draft | null {
+  if (!isDeepStrictEqual({ ...current.state, channels: null }, { ...base, channels: null })) return null;
+  const [before, now] = [base.channels ?? {}, current.state.channels ?? {}];
+  const channels = { ...prepared.channels };
+  for (const name of new Set([...Object.keys(before), ...Object.keys(now)])) {
+    if (isDeepStrictEqual(before[name], now[name])) continue;
+    const merged = mergeChannel(before[name], now[name], channels[name]);
+    if (merged === null) return null;
+    channels[name] = merged;
+  }
+  return { ...current, state: { ...prepared, channels } };
+}
+
+function mergeChannel(base?: ChannelRecord, current?: ChannelRecord, prepared?: ChannelRecord): ChannelRecord | null {
+  if (!base?.rollout || !prepared?.rollout || current?.release !== base.release) return null;
+  // Only a recall may have changed the prepared rollout. The salt tells one rollout from the next.
+  const { release, earlier } = prepared.rollout;
+  if (!isDeepStrictEqual(prepared.rollout, { ...base.rollout, release, earlier })) return null;
+  if (current.rollout === null) return { ...prepared, rollout: null };
+  if (current.rollout.salt !== base.rollout.salt) return null;
+  return { ...prepared, rollout: { ...current.rollout, release, earlier } };
+}
+
+/** Applies a change that signs no package to the current releases. A recall replaces those that it affects now. */
+function withChangeRepeated(current: Draft, { base, prepared, replacesPackageKey }: StateChange): Draft | null {
+  const signsPackages =
+    replacesPackageKey ||
+    !isDeepStrictEqual(prepared.packages, base.packages) ||
+    !isDeepStrictEqual(prepared.evidence, base.evidence);
+  const recalls = [...prepared.yanked, ...base.yanked].filter(
+    (yank) => ![prepared, base].every(({ yanked }) => yanked.some((other) => isDeepStrictEqual(other, yank))),
+  );
+  if (signsPackages || (recalls.length === 0 && !isDeepStrictEqual(onlinePart(prepared), onlinePart(base))))
+    return null;
+  let draft = { ...current, state: { ...prepared, ...onlinePart(current.state) } };
+  for (const { package: name, version } of recalls) {
+    const recalled = draft.state.packages[name]?.[version];
+    if (recalled !== undefined) draft = withRecall(draft, recalled);
+  }
+  return draft;
+}
