@@ -1,5 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { cpSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { toUtf8 } from '@hypersync/base';
 import { commitChange, inParallel, openStore, readObject, readVersion } from '@hypersync/object-store';
@@ -172,6 +174,41 @@ describe('a tree on SeaweedFS', () => {
     }
     await deprecate(vendor, 'second');
     expect(await download(store)).toEqual(workingCopy(vendor));
+  });
+
+  it('is adopted by a restored workspace, which can neither publish nor replace it before', async () => {
+    const { vendor, location, store } = await movedVendor();
+    const { directory } = vendor.workspace;
+    const backup = join(vendor.box, 'backup');
+    cpSync(directory, backup, { recursive: true });
+    await deprecate(vendor, 'first');
+    await rotateKeys(vendor.workspace, vendor.passphrase, { role: 'timestamp' });
+    rmSync(directory, { recursive: true });
+    renameSync(backup, directory);
+    const hint = expect.stringContaining('hyper-publish recover') as unknown;
+    await expect(deprecate(vendor, 'second')).rejects.toMatchObject({ code: 'HS-1824', hint });
+    await expect(moveTree(vendor.workspace, { location, replace: true })).rejects.toMatchObject({ code: 'HS-1745' });
+    expect((await runSigning(vendor, 'recover', '--output', 'json')).json()).toMatchObject({
+      replacedKeys: ['timestamp-2'],
+    });
+    await deprecate(vendor, 'second');
+    expect(await download(store)).toEqual(workingCopy(vendor));
+    expect(await releaseIn(store, vendor)).toBe(1);
+  });
+
+  it('is rebuilt under higher numbers if it was lost together with the workspace', async () => {
+    const { vendor } = await movedVendor();
+    const { directory, paths } = vendor.workspace;
+    const [backup, seen] = [join(vendor.box, 'backup'), join(vendor.box, 'seen')];
+    cpSync(directory, backup, { recursive: true });
+    await rotateKeys(vendor.workspace, vendor.passphrase, { role: 'timestamp' });
+    renameSync(paths.tree, seen);
+    rmSync(directory, { recursive: true });
+    renameSync(backup, directory);
+    const location = server.newLocation();
+    await moveTree(vendor.workspace, { location });
+    expect(await runSigning(vendor, 'recover', '--lost', '--seen', seen)).toMatchObject({ code: 0 });
+    expect(await releaseIn(await openStore({ location, env: server.env }), vendor)).toBe(1002);
   });
 
   it('is accepted after pruning', async () => {

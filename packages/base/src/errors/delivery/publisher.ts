@@ -165,7 +165,7 @@ export const PUBLISHER_ERRORS = {
   },
   'HS-1742': {
     title: 'Ceremony is out of date',
-    cause: 'A ceremony applies only to the workspace and the state in which it was started.',
+    cause: 'The ceremony was started in another workspace, has expired, or conflicts with a later change.',
     hint: 'Nothing was published. Begin again with hyper-publish keys ceremony start.',
     exit: 65,
     http: 409,
@@ -183,6 +183,20 @@ export const PUBLISHER_ERRORS = {
     hint: 'Read the changes. To accept them without a terminal, run the command again with --yes.',
     exit: 64,
     http: 400,
+  },
+  'HS-1745': {
+    title: 'Workspace is out of date',
+    cause: 'A part of the workspace is older than what has been published, as after a restore from a backup.',
+    hint: 'Nothing was changed. Run hyper-publish recover, with --from and the tree that hosts were served last.',
+    exit: 78,
+    http: 409,
+  },
+  'HS-1746': {
+    title: 'Workspace cannot be recovered from this source',
+    cause: 'The source is incomplete, is not signed by this vendor’s keys, or does not continue the workspace’s tree.',
+    hint: 'Name a complete registry tree with --from, or a host’s installation with --lost and --seen.',
+    exit: 65,
+    http: 409,
   },
   'HS-1760': {
     title: 'Invalid Sigstore settings',
@@ -235,6 +249,8 @@ export const PUBLISHER_CODES = {
   ceremonyStale: 'HS-1742',
   ceremonyIncomplete: 'HS-1743',
   ceremonyNotConfirmed: 'HS-1744',
+  workspaceOutdated: 'HS-1745',
+  recoveryRefused: 'HS-1746',
   invalidSigstoreSettings: 'HS-1760',
   sigstoreServiceFailed: 'HS-1761',
   identityTokenUnusable: 'HS-1762',

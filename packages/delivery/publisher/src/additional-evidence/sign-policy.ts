@@ -16,7 +16,20 @@ export async function signPolicy(
   const old = previous === undefined ? undefined : policyIn(previous);
   const isUnchanged = isDeepStrictEqual(old, { ...content, version: old?.version });
   if (previous !== undefined && isUnchanged && isDeepStrictEqual(anchors, previous.anchors)) return previous;
-  const bytes = canonicalJsonBytes({ ...content, version: (old?.version ?? 0) + 1 } as unknown as JsonValue);
+  return signUnder(anchors, { ...content, version: (old?.version ?? 0) + 1 }, keyring);
+}
+
+/** Signs the same policy under another version. */
+export function resignPolicy(previous: SignedEvidence, version: number, keyring: Keyring): Promise<SignedEvidence> {
+  return signUnder(previous.anchors, { ...policyIn(previous), version }, keyring);
+}
+
+async function signUnder(
+  anchors: SignedEvidence['anchors'],
+  content: EvidencePolicy,
+  keyring: Keyring,
+): Promise<SignedEvidence> {
+  const bytes = canonicalJsonBytes(content as unknown as JsonValue);
   const signature = await signBase64(newestSigner(keyring, 'root-ml-dsa'), policyStatement(bytes));
   const policy = Buffer.from(bytes).toString('base64');
   return { schemaVersion: 1, kind: 'signed-evidence', anchors, policy, signature };

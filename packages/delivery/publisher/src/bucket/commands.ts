@@ -1,8 +1,10 @@
 import type { Command } from 'commander';
 import type { AddCommand } from '../cli/command.ts';
+import { addRecoverCommand } from '../recovery/commands.ts';
 
-/** Adds the `tree move` command. */
+/** Adds the `tree move` and `recover` commands. */
 export function addTreeCommands(program: Command, add: AddCommand): void {
+  addRecoverCommand(program, add);
   const tree = program.command('tree').description('store the registry tree in an object store');
   add<{ to: string; endpoint?: string; region?: string; replace?: boolean }>(
     tree,

@@ -4,6 +4,7 @@ import { lockTree } from '../tree/tree-lock.ts';
 import { forgetUpload, readUpload, recoverTree } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 import { readBucketLocation, writeBucketLocation, type BucketLocation } from './location.ts';
+import { checkNotNewer } from './newer-tree.ts';
 import { openBucket, workingFiles } from './working-copy.ts';
 
 export interface MoveRequest {
@@ -28,7 +29,7 @@ export interface MovedTree extends BucketLocation {
 /**
  * Uploads a workspace's tree and records its location, so that every later change is committed there. It can be run
  * again after an interruption.
- * @throws HS-1826 if the location holds a different tree and `replace` is not set.
+ * @throws HS-1826 if the location has another tree and `replace` is not set, or HS-1745 if it holds a later one.
  */
 export async function moveTree(workspace: Workspace, request: MoveRequest): Promise<MovedTree> {
   const { directory, paths, env = process.env } = workspace;
@@ -36,16 +37,11 @@ export async function moveTree(workspace: Workspace, request: MoveRequest): Prom
   const unlock = await lockTree(paths.tree);
   try {
     const previous = previousLocation(directory);
-    const recorded = previous?.location === request.location.replace(/\/$/, '') ? previous : undefined;
-    const { location, endpoint, region } = storeSettings({
-      location: request.location,
-      endpoint: request.endpoint ?? (env['HYPERSYNC_STORE_ENDPOINT'] || recorded?.endpoint),
-      region: request.region ?? (env['AWS_REGION'] || recorded?.region),
-      env,
-    });
+    const { location, endpoint, region } = resolveLocation(workspace, request);
     const store = await openStore({ location, endpoint, region, env });
     recoverTree(paths.tree);
     if (previous !== null && readUpload(paths.tree).size > 0) await completeUpload(workspace, previous, replace);
+    if (replace) await checkNotNewer(store, paths.tree);
     const sources = workingFiles(paths.tree);
     workspace.onProgress({ step: 'upload', detail: `${sources.length} files to ${location}` });
     const stored = await storeTree(store, sources, { replace });
@@ -56,6 +52,19 @@ export async function moveTree(workspace: Workspace, request: MoveRequest): Prom
   } finally {
     unlock();
   }
+}
+
+/** Completes a location with the endpoint and the region, from the request, the environment or `bucket.json`. */
+export function resolveLocation({ directory, env = process.env }: Workspace, request: MoveRequest): BucketLocation {
+  const previous = previousLocation(directory);
+  const recorded = previous?.location === request.location.replace(/\/$/, '') ? previous : undefined;
+  const { location, endpoint, region } = storeSettings({
+    location: request.location,
+    endpoint: request.endpoint ?? (env['HYPERSYNC_STORE_ENDPOINT'] || recorded?.endpoint),
+    region: request.region ?? (env['AWS_REGION'] || recorded?.region),
+    env,
+  });
+  return { location, endpoint, region };
 }
 
 /** A damaged record counts as none, because moving the tree is how it is repaired. */

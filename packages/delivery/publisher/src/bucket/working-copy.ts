@@ -116,7 +116,8 @@ function foreignHead({ location }: ObjectStore, path: string): HyperSyncError {
   const message = `This workspace did not write the tree in ${location}: ${path} differs. Nothing was published.`;
   return new HyperSyncError(codes.storedTreeConflict, message, {
     hint:
-      'If another copy of the workspace has published, continue in that copy, or replace this one with it. ' +
+      'If another copy of the workspace has published, continue in that copy. ' +
+      'If this one was restored from a backup, run hyper-publish recover. ' +
       `Otherwise, overwrite the bucket with this working copy: hyper-publish tree move --to ${location} --replace`,
   });
 }

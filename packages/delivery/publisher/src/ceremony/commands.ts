@@ -9,7 +9,16 @@ import type { Ceremony } from './ceremony-file.ts';
 import { OFFLINE_ROLES, type OfflineRole } from './deferral.ts';
 
 /** The commands that can need the root or targets keys, and that leave their signatures to a ceremony. */
-const COMMANDS = ['publish', 'promote', 'yank', 'license revoke', 'keys rotate', 'installer publish', 'bundle'];
+const COMMANDS = [
+  'publish',
+  'promote',
+  'yank',
+  'license revoke',
+  'keys rotate',
+  'installer publish',
+  'bundle',
+  'recover',
+];
 
 /** Adds the `keys ceremony` commands. */
 export function addCeremonyCommands(keys: Command, add: AddCommand): void {

@@ -1,4 +1,4 @@
-import { readdirSync, renameSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type * as Binding from 'pkcs11js';
@@ -151,6 +151,16 @@ describe('with SoftHSM', { timeout: 120_000 }, () => {
     expect(readHeads(vendor.workspace.paths.tree).targets?.version).toBe(before.targets?.version);
     await succeed('keys', 'rotate', '--role', 'targets', '--revoke', 'targets-3', '--no-token');
     await (await vendor.client()).tierManifest('core');
+  });
+
+  test('a recovery does not drop the demand for an HSM that was made after the backup', async () => {
+    const { keys } = vendor.workspace.paths;
+    cpSync(keys, path('backup'), { recursive: true });
+    await succeed('keys', 'rotate', '--role', 'plugins', '--token', uri);
+    cpSync(path('backup'), keys, { recursive: true });
+    expect(await run('recover')).toMatchObject({ code: 65, stderr: expect.stringContaining('hsm in qm-imperium') });
+    await succeed('recover', '--token', uri);
+    expect(readKeys(vendor.workspace).filter(isInToken)).toMatchObject([{ role: 'plugins', state: 'active' }]);
   });
 
   test.each([

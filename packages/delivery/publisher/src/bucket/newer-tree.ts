@@ -1,0 +1,48 @@
+import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
+import { findVersion, isDamage, readObject, type ObjectStore } from '@hypersync/object-store';
+import { Metadata, MetadataKind, type Root } from '@tufjs/models';
+import { readHeads } from '../tree/tuf-author.ts';
+
+/**
+ * Refuses to overwrite a bucket with an older working copy. Only metadata that this vendor's keys have signed counts,
+ * so a damaged or tampered bucket can still be replaced.
+ * @throws HS-1745 if the bucket has a later root or timestamp.
+ */
+export async function checkNotNewer(store: ObjectStore, tree: string): Promise<void> {
+  const heads = readHeads(tree);
+  const root = heads.root?.document;
+  if (root === undefined) return;
+  const own = { root: root.signed.version, timestamp: heads.timestamp?.version ?? 0 };
+  const paths = { root: `tuf/metadata/${own.root + 1}.root.json`, timestamp: 'tuf/metadata/timestamp.json' };
+  for (const role of ['root', 'timestamp'] as const) {
+    const version = signedVersion(root, role, await readIfIntact(store, paths[role]));
+    if (version <= own[role]) continue;
+    throw new HyperSyncError(
+      codes.workspaceOutdated,
+      `${store.location} has version ${version} of the ${role} metadata, and this workspace only version ${own[role]}.`,
+    );
+  }
+}
+
+async function readIfIntact(store: ObjectStore, path: string): Promise<Uint8Array | null> {
+  try {
+    const ref = (await findVersion(store))?.files.get(path);
+    return ref === undefined ? null : await readObject(store, ref, path);
+  } catch (thrown) {
+    if (isDamage(thrown)) return null;
+    throw thrown;
+  }
+}
+
+/** Returns the version of a document that the role's keys have signed, and 0 for anything else. */
+function signedVersion(root: Metadata<Root>, role: 'root' | 'timestamp', bytes: Uint8Array | null): number {
+  try {
+    const json = JSON.parse(fromUtf8(bytes ?? new Uint8Array())) as Parameters<typeof Metadata.fromJSON>[1];
+    const document =
+      role === 'root' ? Metadata.fromJSON(MetadataKind.Root, json) : Metadata.fromJSON(MetadataKind.Timestamp, json);
+    root.verifyDelegate(role, document);
+    return document.signed.version;
+  } catch {
+    return 0;
+  }
+}

@@ -1,0 +1,84 @@
+/** @file Refuses to sign in a workspace whose parts were restored from different times. */
+import { join } from 'node:path';
+import { codes, fromUtf8, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { readBounded, writeDurably } from '../durable-files.ts';
+import { keyListDigest, type KeyRecord } from '../keyring.ts';
+import { artifactsIn, type CatalogState } from '../tree/catalog-state.ts';
+import type { TufHeads } from '../tree/tuf-author.ts';
+import type { Workspace } from '../workspace.ts';
+import { publishedKeys, rolesAhead, withPublishedKeys } from './published-keys.ts';
+
+/** The SHA-512 of each tarball that was published and then lost with the tree, by `name@version`. */
+export type LostVersions = Readonly<Record<string, string>>;
+
+const LOST_VERSIONS = 'lost-versions.json';
+
+/**
+ * Checks that the key list is the one that the tree was signed with. An older list would put revoked keys back into
+ * use, and a newer one shows that hosts have seen later versions than the tree has.
+ * @throws HS-1745 if it is not.
+ */
+export function checkKeysMatchTree(
+  { paths }: Workspace,
+  records: readonly KeyRecord[],
+  { heads, state, now }: { readonly heads: TufHeads; readonly state: CatalogState; readonly now: number },
+): void {
+  if (heads.root === null) return;
+  const target = (name: string): Uint8Array | undefined => {
+    const path = join(paths.tree, 'tuf', 'targets', `${heads.targets?.targets[name]?.hashes['sha512']}.${name}`);
+    return readBounded(path, LIMITS.policyBytes) ?? undefined;
+  };
+  // The digest also differs after a harmless edit, such as a new module path, so it only says when to look closer.
+  const isSameList = state.keys === keyListDigest(records);
+  const published = publishedKeys({
+    root: heads.root.document.signed,
+    ...(!isSameList && {
+      targets: heads.targets ?? undefined,
+      policy: target('policy.json'),
+      licenseKeys: target('license-keys.json'),
+      evidence: state.evidence?.signed,
+    }),
+  });
+  const outdated = withPublishedKeys(records, published, now).filter((record) => !records.includes(record));
+  const ahead = rolesAhead(records, published);
+  if (outdated.length === 0 && ahead.length === 0) return;
+  const roles = [...new Set([...outdated.map(({ role }) => role), ...ahead])].join(', ');
+  const age = outdated.length > 0 ? 'older' : 'newer';
+  throw new HyperSyncError(
+    codes.workspaceOutdated,
+    `The key list in ${paths.keys} is ${age} than the tree in ${paths.tree}. The keys of these roles differ: ${roles}.`,
+  );
+}
+
+/** Throws HS-1703 if a state gives other bytes to a version that hosts have installed from a lost tree. */
+export function checkLostVersions({ directory }: Workspace, state: CatalogState): void {
+  const lost = readLostVersions(directory);
+  for (const { entry } of artifactsIn(state)) {
+    const id = `${entry.name}@${entry.version}`;
+    if ((lost[id] ?? entry.tarball.sha512) === entry.tarball.sha512) continue;
+    throw new HyperSyncError(
+      codes.versionImmutable,
+      `${id} was published with other content before the tree was lost.`,
+      {
+        hint: 'Build it from the same sources as before, or delete its files from builds/ and use a higher version.',
+      },
+    );
+  }
+}
+
+export function recordLostVersions({ directory }: Workspace, versions: LostVersions): void {
+  const all = { ...readLostVersions(directory), ...versions };
+  const stored = { schemaVersion: 1, kind: 'lost-versions', versions: all };
+  writeDurably(join(directory, LOST_VERSIONS), toUtf8(`${JSON.stringify(stored, null, 2)}\n`));
+}
+
+function readLostVersions(directory: string): LostVersions {
+  const path = join(directory, LOST_VERSIONS);
+  const bytes = readBounded(path, LIMITS.manifestBytes);
+  try {
+    return bytes === null ? {} : { ...(JSON.parse(fromUtf8(bytes)) as { versions: LostVersions }).versions };
+  } catch (cause) {
+    const hint = 'Restore it from a backup. If you delete it, do not reuse the version numbers that it listed.';
+    throw new HyperSyncError(codes.notAWorkspace, `${path} is damaged.`, { cause, hint });
+  }
+}

@@ -1,0 +1,166 @@
+/** @file Makes a workspace that was restored from a backup continue where the served tree left off. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { Secret } from '@hypersync/registry-client';
+import { readBucketLocation, type BucketLocation } from '../bucket/location.ts';
+import { openBucket } from '../bucket/working-copy.ts';
+import { isPresent, keyListDigest, readKeys, writeKeys, type KeyRecord } from '../keyring.ts';
+import type { ChangeOptions } from '../publication/change-catalog.ts';
+import { requirePublished } from '../publication/publish.ts';
+import { readState } from '../tree/catalog-state.ts';
+import { lockTree } from '../tree/tree-lock.ts';
+import { commitFiles, recoverTree, type TreeFile } from '../tree/tree-transaction.ts';
+import { readHeads } from '../tree/tuf-author.ts';
+import type { Workspace } from '../workspace.ts';
+import { adoptTree } from './adopt-tree.ts';
+import { recordLostVersions, type LostVersions } from './continuity.ts';
+import { rolesAhead, withPublishedKeys } from './published-keys.ts';
+import { isHeldElsewhere, lostKeys } from './replace-keys.ts';
+import { readSeenMetadata, recoveryRefused, type SeenMetadata } from './seen-metadata.ts';
+import { signRecovery } from './sign-recovery.ts';
+
+const DEFAULT_SKIP = 1000;
+const MAX_SKIP = 1_000_000;
+
+/** The surviving tree, or the folders with what is left of a lost one. */
+export type RecoverySource =
+  | { readonly tree: string | BucketLocation }
+  | { readonly seen: readonly string[]; readonly skip?: number | undefined };
+
+export interface RecoveryRequest {
+  readonly source: RecoverySource;
+  /** The IDs of TUF keys to replace in addition to the lost online keys. */
+  readonly revoke?: readonly string[] | undefined;
+  /** The URI of the PKCS#11 token for new keys of roles that the backup keeps in files. */
+  readonly token?: string | undefined;
+  readonly allowWeakerEvidence?: boolean | undefined;
+}
+
+export interface Recovery {
+  /** The number of files that were copied into the workspace's tree. */
+  readonly imported: number;
+  /** Whether new metadata was signed, or would be in a dry run. */
+  readonly signed: boolean;
+  /** The highest release number afterwards. In a dry run, the highest that is known. */
+  readonly release: number;
+  /** The IDs of the keys that were replaced. */
+  readonly replacedKeys: readonly string[];
+  /** The IDs of the offline keys that were created after the backup, and that the workspace has no file for. */
+  readonly absentKeys: readonly string[];
+  /** The versions that hosts may have and the tree lacks, as `name@version`. */
+  readonly lostVersions: readonly string[];
+}
+
+/**
+ * Recovers a restored workspace. It can be run again after a failure.
+ * @throws HS-1746 if the source does not continue the workspace's tree, or hosts would refuse the result.
+ */
+export async function recoverWorkspace(
+  workspace: Workspace,
+  passphrase: Secret | null,
+  request: RecoveryRequest,
+  options: ChangeOptions = {},
+): Promise<Recovery> {
+  const { source, token, revoke = [], allowWeakerEvidence = false } = request;
+  const dryRun = options.dryRun ?? false;
+  const found =
+    'tree' in source ? await fromTree(workspace, source.tree, dryRun) : await fromSeen(workspace, source, dryRun);
+  const { seen, records, skip } = found;
+  const stored = readKeys(workspace);
+  const lost = lostKeys(stored, records, [...revoke, ...found.resetKeys]);
+  const signed = skip > 0 || lost.length > 0;
+  if (!dryRun && signed) {
+    await signRecovery(workspace, passphrase, { seen, records, lost, skip, token, allowWeakerEvidence }, options);
+  } else if (!dryRun && keyListDigest(records) !== keyListDigest(stored)) {
+    writeKeys(workspace, records);
+  }
+  const absent = records.filter(
+    (key) =>
+      key.state === 'active' &&
+      isHeldElsewhere(key.role) &&
+      !stored.some(({ id }) => id === key.id) &&
+      !lost.includes(key) &&
+      !isPresent(workspace, key),
+  );
+  return {
+    imported: found.imported,
+    signed,
+    release: Math.max(readState(workspace.paths.tree, workspace.vendor).release, ...seen.map((one) => one.release)),
+    replacedKeys: lost.map(({ id }) => id),
+    absentKeys: absent.map(({ id }) => id),
+    lostVersions: Object.keys(found.lostVersions).sort(),
+  };
+}
+
+interface Findings {
+  readonly seen: readonly SeenMetadata[];
+  readonly records: readonly KeyRecord[];
+  readonly imported: number;
+  readonly skip: number;
+  readonly lostVersions: LostVersions;
+  /** The IDs of keys that are replaced so that hosts forget the snapshot that they have accepted. */
+  readonly resetKeys: readonly string[];
+}
+
+async function fromTree(workspace: Workspace, tree: string | BucketLocation, dryRun: boolean): Promise<Findings> {
+  const { seen, records, files } = await adoptTree(workspace, tree, dryRun);
+  checkNotAhead(records, seen);
+  return { seen: [seen], records, imported: files, skip: 0, lostVersions: {}, resetKeys: [] };
+}
+
+async function fromSeen(
+  workspace: Workspace,
+  source: Extract<RecoverySource, { seen: unknown }>,
+  dryRun: boolean,
+): Promise<Findings> {
+  const { skip = DEFAULT_SKIP } = source;
+  if (!Number.isInteger(skip) || skip < 1 || skip > MAX_SKIP)
+    throw new HyperSyncError(codes.invalidUsage, `--skip must be from 1 to ${MAX_SKIP}, but it is ${skip}.`);
+  const heads = readHeads(workspace.paths.tree);
+  requirePublished(heads);
+  const seen = await Promise.all(source.seen.map((folder) => readSeenMetadata(workspace, folder)));
+  const ordered = seen.toSorted((a, b) => a.root.version - b.root.version || a.targets.version - b.targets.version);
+  const newest = ordered.at(-1);
+  if (newest === undefined) throw new HyperSyncError(codes.invalidUsage, '--lost needs --seen.');
+  const now = workspace.clock.now();
+  const records = ordered.reduce((list, { keys }) => withPublishedKeys(list, keys, now), readKeys(workspace));
+  if (newest.root.version >= (heads.root?.document.signed.version ?? 0)) checkNotAhead(records, newest);
+  const { packages } = readState(workspace.paths.tree, workspace.vendor);
+  const entries = seen.flatMap(({ manifests }) => manifests).flatMap(({ runtime, plugins }) => [runtime, ...plugins]);
+  const lost = entries.filter(({ name, version }) => packages[name]?.[version] === undefined);
+  const lostVersions = Object.fromEntries(
+    lost.map(({ name, version, tarball }) => [`${name}@${version}`, tarball.sha512]),
+  );
+  if (!dryRun) {
+    await importRoots(workspace, newest.newRoots);
+    if (lost.length > 0) recordLostVersions(workspace, lostVersions);
+  }
+  // Hosts refuse a snapshot that drops a role, unless its key has changed.
+  const dropsTier = newest.catalog.tiers.some((tier) => !heads.tiers.has(tier));
+  const resetKeys = records
+    .filter(({ role, state }) => dropsTier && role === 'snapshot' && state === 'active')
+    .map(({ id }) => id);
+  return { seen, records, imported: newest.newRoots.length, skip, lostVersions, resetKeys };
+}
+
+/** A key that the newest known root does not list shows that there is a later root, whose number must not be reused. */
+function checkNotAhead(records: readonly KeyRecord[], { keys, root }: SeenMetadata): void {
+  const roles = rolesAhead(records, keys).filter((role) => role in root.roles);
+  if (roles.length === 0) return;
+  throw recoveryRefused(
+    `The key list has later ${roles.join(' and ')} keys than root ${root.version}, so a later root has been published.`,
+    'Pass --lost, and name a folder that has that root with --seen, such as the installation of a host that has upgraded since.',
+  );
+}
+
+async function importRoots(workspace: Workspace, roots: readonly TreeFile[]): Promise<void> {
+  if (roots.length === 0) return;
+  const unlock = await lockTree(workspace.paths.tree);
+  try {
+    recoverTree(workspace.paths.tree);
+    const location = readBucketLocation(workspace.directory);
+    if (location === null) commitFiles(workspace.paths.tree, roots);
+    else await (await openBucket(workspace, location, undefined)).commit(roots);
+  } finally {
+    unlock();
+  }
+}
