@@ -26,7 +26,6 @@ beforeAll(async () => {
   edit('tiers/core.yaml', /^support: .*/m, 'support: None.');
   edit('defaults/raft.yaml', 'maxPending: 4096', 'maxPending: 100');
   await vendor.publish('publish');
-  checkOutput((await vendor.publish('installer', 'publish', '--output', 'json')).json);
   registry = await vendor.serveAt('127.0.0.1');
   expect(await vendor.install('host', '--tier', 'core', ...registry)).toMatchObject({ code: 0 });
 });
@@ -66,10 +65,16 @@ it('the demo stays within the limit, and its API follows the manifest', async ()
   }
 });
 
-it('the installer updates itself to the published one, and goes back', async () => {
+it('the installer updates to one with a newer root, which rolls back to an older generation', async () => {
+  await vendor.publish('keys', 'rotate', '--role', 'timestamp', '--revoke', 'timestamp-1');
+  edit('tiers/core.yaml', 'None.', 'Some.');
+  await vendor.publish('publish');
+  checkOutput((await vendor.publish('installer', 'publish', '--output', 'json')).json);
   const before = readFileSync(vendor.path('host/bin/hyper-install'), 'utf8');
   expect((await kept('self-update', ...registry)).json).toMatchObject({ outcome: 'updated' });
   expect(readFileSync(vendor.path('host/bin/hyper-install'), 'utf8')).not.toBe(before);
+  expect((await kept('upgrade', ...registry)).json).toMatchObject({ generation: 2 });
+  expect((await kept('rollback')).json).toMatchObject({ generation: 1 });
   expect((await kept('self-update', '--rollback')).json).toMatchObject({ outcome: 'rolled-back' });
   expect(readFileSync(vendor.path('host/bin/hyper-install'), 'utf8')).toBe(before);
 });

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import type { TrustAnchor } from '@hypersync/trust';
 import { withMlDsaKey } from './additional-evidence/anchor-key.ts';
 import { withCheckout } from './build/checkout.ts';
+import { stableNumber } from './releases/history.ts';
 import { readState } from './tree/catalog-state.ts';
 import { writeDeploymentFiles } from './installer/deployment-files.ts';
 import { bundleInstaller, writeInstaller } from './installer/installer-bundle.ts';
@@ -24,12 +25,14 @@ export interface InstallerOptions {
 
 /**
  * Returns the trust anchor for a new installer: the newest root and ML-DSA anchor key, the registry URL, and the
- * current release as the minimum.
+ * stable release as the minimum. With the earlier roots, it still verifies generations that predate a key rotation.
  */
 export function currentAnchor(workspace: Workspace): TrustAnchor {
   const root = readHeads(workspace.paths.tree).root?.document.signed.version ?? 1;
-  const { release } = readState(workspace.paths.tree, workspace.vendor);
-  return withMlDsaKey(anchorFrom(workspace.paths.tree, workspace, root, release), workspace);
+  const release = stableNumber(readState(workspace.paths.tree, workspace.vendor));
+  const anchorAt = (version: number): TrustAnchor => anchorFrom(workspace.paths.tree, workspace, version, release);
+  const earlierRoots = Array.from({ length: root - 1 }, (_, index) => anchorAt(index + 1).root);
+  return withMlDsaKey({ ...anchorAt(root), ...(root > 1 && { earlierRoots }) }, workspace);
 }
 
 /**

@@ -8,6 +8,11 @@ export interface TrustAnchor {
   readonly vendor: string;
   /** The exact text of a TUF root.json. The root chain is verified from it on every start. */
   readonly root: string;
+  /**
+   * The texts of all roots before `root`, from version 1. They verify only what a host stored before it saw `root`,
+   * such as an older generation, and never what a registry or bundle offers.
+   */
+  readonly earlierRoots?: readonly string[];
   /** The registry's base URL, without a trailing slash. */
   readonly registry: string;
   /** The lowest acceptable release number. It limits rollback on a host restored from an old image (attack T33). */
@@ -23,4 +28,11 @@ export interface TrustAnchor {
 export function requireAnchor(anchor: TrustAnchor | null): TrustAnchor {
   if (anchor !== null) return anchor;
   throw new HyperSyncError(codes.noTrustAnchor, 'This program is running from source and has no trust anchor.');
+}
+
+/** Returns the anchor with the newest of its roots that stored files have reached. */
+export function anchorForStored(anchor: TrustAnchor, files: ReadonlyMap<string, Uint8Array>): TrustAnchor {
+  if (anchor.earlierRoots === undefined) return anchor;
+  const root = [...anchor.earlierRoots, anchor.root].findLast((_, index) => files.has(`${index + 1}.root.json`));
+  return { ...anchor, root: root ?? anchor.root };
 }

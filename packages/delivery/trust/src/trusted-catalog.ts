@@ -10,7 +10,7 @@ import {
 } from '@hypersync/manifest';
 import type { Metadata, Root } from '@tufjs/models';
 import type { AdditionalRules } from './additional-bundles.ts';
-import type { TrustAnchor } from './anchor.ts';
+import { anchorForStored, type TrustAnchor } from './anchor.ts';
 import { runWorkflow, type Accepted, type TrustedState } from './client-workflow.ts';
 import { refreshedRules, storedRules, type TopTargets, type WeakerEvidence } from './evidence/tier-rules.ts';
 import { readHighWaterMarks, sameKeys, writeHighWaterMarks, type HighWaterMarks } from './high-water-marks.ts';
@@ -135,7 +135,7 @@ export async function openStoredCatalog(options: {
 }): Promise<TrustedCatalog> {
   const { anchor, files, store } = options;
   const fetcher = storedFetcher(files);
-  const chain = await replayRoots(anchor, fetcher.nextRoot);
+  const chain = await replayRoots(anchorForStored(anchor, files), fetcher.nextRoot);
   const state = await runWorkflow(chain, fetcher, async () => ({ timestamp: null, snapshot: null }), null);
   const signedTime = signedTimeOf(state);
   return catalogOf({
