@@ -148,7 +148,7 @@ async function dispatch(request: InstallationRequest, context: Context): Promise
       return collectGarbage(context, keepCount(request.keep));
     }
     case 'bundle':
-      return (await import('./commands/bundle.ts')).bundle(context, absolute(context, request.out));
+      return (await import('./commands/bundle.ts')).bundle(context, absolute(context, request.out), request.wanted);
     case 'status':
       return (await import('./commands/status.ts')).status(context);
     case 'uninstall':

@@ -1,6 +1,6 @@
 import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
 import type { HostReport } from '@hypersync/base/host-report';
-import { validateDocument, type SchemaId } from '@hypersync/manifest';
+import { validateDocument } from '@hypersync/manifest';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { createFakeVendor, fakeRegistry, type FakeVendor } from '@hypersync/testkit';
 import { once } from 'node:events';
@@ -25,7 +25,7 @@ class ReportingHost extends Host {
       ...fakeRegistry(vendor),
       sendReport: async (body) => {
         await this.accept(signal!);
-        validateDocument('host-report' as SchemaId, JSON.parse(fromUtf8(body)), 'the report');
+        validateDocument('host-report', JSON.parse(fromUtf8(body)), 'the report');
         this.sent.push({ address, token: token?.reveal() ?? null, body: fromUtf8(body) });
       },
     });

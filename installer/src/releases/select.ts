@@ -208,7 +208,7 @@ function chosen(choice: Choice, release: number, isPinned: boolean): Choice {
 
 /** Fetches a manifest, and says so if the source is one that does not have every release. */
 async function manifestOf(
-  { context, bundled, wanted }: Situation,
+  { context, bundled, wanted, choice }: Situation,
   releases: TierReleases,
   entry: ReleaseEntry,
 ): Promise<VerifiedTierManifest> {
@@ -217,7 +217,9 @@ async function manifestOf(
   } catch (cause) {
     if (!isHyperSyncError(cause) || (cause.code !== codes.metadataMismatch && cause.code !== codes.metadataRollback))
       throw cause;
-    if (bundled !== null && bundled !== entry.number) {
+    // A signed bundle that is simply older than what the host has accepted is explained as outdated.
+    const isOutdated = cause.code === codes.metadataRollback && wanted.release === undefined && choice.pin === null;
+    if (bundled !== null && bundled !== entry.number && !isOutdated) {
       const hint = `Use a bundle of release ${entry.number}${wanted.release === undefined ? `, or pass --release ${bundled} to install this one` : ''}.`;
       throw new HyperSyncError(
         codes.releaseUnavailable,

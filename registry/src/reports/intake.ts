@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { codes, HyperSyncError, parseJson, toUtf8, type Clock } from '@hypersync/base';
 import { MAX_REPORT_BYTES, reportName, reportPrefix } from '@hypersync/base/host-report';
 import type { HostReport, StoredReport } from '@hypersync/base/host-report';
-import { validateDocument, type SchemaId } from '@hypersync/manifest';
+import { validateDocument } from '@hypersync/manifest';
 import type { StoreOptions } from '@hypersync/object-store';
 import type { Identity } from '../authentication.ts';
 import { RateLimits } from '../http/rate-limits.ts';
@@ -71,7 +71,7 @@ async function readReport(request: IncomingMessage): Promise<HostReport> {
   }
   try {
     const value = parseJson(await buffer(request), { maxBytes: MAX_REPORT_BYTES, maxDepth: 4, source: 'The report' });
-    validateDocument('host-report' as SchemaId, value, 'The report');
+    validateDocument('host-report', value, 'The report');
     return value as unknown as HostReport;
   } catch (cause) {
     throw new HyperSyncError(codes.reportRejected, (cause as Error).message, { cause });

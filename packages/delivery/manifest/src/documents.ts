@@ -66,6 +66,7 @@ export interface Documents extends InstallationDocuments, NodeDocuments {
     readonly tiers: Readonly<Record<string, Readonly<Record<string, Config>>>>;
   };
   readonly 'validation-rules': Head<'validation-rules'> & Rules;
+  readonly 'host-report': Head<'host-report'>;
   readonly 'multisig-certificate': Head<'multisig-certificate'>;
   readonly 'catalog-entry': CatalogEntry;
   readonly 'registry-info': RegistryInfo;

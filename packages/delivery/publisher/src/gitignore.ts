@@ -4,7 +4,7 @@ import { cannotWrite, LIMITS } from '@hypersync/base';
 import { readBounded } from './durable-files.ts';
 
 const HEADING = '# Signing keys, licenses, passphrases and tokens must never be committed.';
-const PATTERNS = ['/keys/', '/licenses/', '*.jwt', '/pass', '/passphrase', '/passphrase.txt', '/token'];
+const PATTERNS = ['/keys/', '/licenses/', '/reports/', '*.jwt', '/pass', '/passphrase', '/passphrase.txt', '/token'];
 
 /** Adds the patterns for secrets that a workspace's `.gitignore` lacks, and keeps whatever else the file contains. */
 export function ignoreSecrets(directory: string): void {

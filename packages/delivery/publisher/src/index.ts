@@ -42,3 +42,4 @@ export type { PublisherEnvironment } from './cli/console.ts';
 export { makeOfflineBundle, type BundleRequest, type SignedBundle } from './offline-bundle.ts';
 export { workspaceStatus, type LicenseExpiry, type TierStatus, type WorkspaceStatus } from './status.ts';
 export type { RoleExpiry } from './expiry.ts';
+export { recoverWorkspace, type Recovery, type RecoveryRequest } from './recovery/recover.ts';

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
+import { makeTreeReadable } from './tree/tree-modes.ts';
 import { diskError, writeDurably } from './durable-files.ts';
 import { ignoreSecrets } from './gitignore.ts';
 import { checkTokenSupport } from './keys/token-keys.ts';
@@ -69,6 +70,7 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
     const signers = openKeyring({ paths }, options.passphrase, keys).signersOf('root');
     writeDurably(rootPath, await signDocument(rootDocument(1, keys, options.clock.now()), signers));
   }
+  makeTreeReadable(paths.tree);
   writeFacts(directory, facts);
   return openWorkspace({ directory, clock: options.clock });
 }

@@ -5,11 +5,9 @@ import type { CatalogState } from '../tree/catalog-state.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
 import { ML_DSA_ROLES, openKeyring, type KeyRole, type Keyring } from '../keyring.ts';
 import { addMlDsaKeys } from '../keys/ml-dsa.ts';
-import { checkKeysMatchTree, checkLostVersions } from '../recovery/continuity.ts';
 import type { Signer } from '../signer.ts';
 import { readSigstore } from '../sigstore/settings.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
-import type { TufHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { evidencePolicy } from './policy.ts';
 import { signAdditionalBundles } from './sign-bundles.ts';
@@ -28,32 +26,12 @@ interface Change {
 interface Context {
   /** The keys before the change. */
   readonly keyring: Keyring;
-  readonly heads: TufHeads;
-  /** The state before the change. */
-  readonly draft: { readonly state: CatalogState };
   readonly now: number;
   readonly dryRun: boolean;
 }
 
-/**
- * Checks that a change continues what was published, and adds the evidence that it needs.
- * @throws HS-1745 if the keys and the tree are from different times, or HS-1703 if a lost version would change.
- */
-export async function withEvidence<T extends Change>(
-  workspace: Workspace,
-  passphrase: Secret | null,
-  change: T,
-  context: Context,
-): Promise<T> {
-  if (change.signed !== undefined) return change;
-  if (!context.dryRun)
-    checkKeysMatchTree(workspace, context.keyring.records, { ...context, state: context.draft.state });
-  if (change.renewal !== true) checkLostVersions(workspace, change.state);
-  return addEvidence(workspace, passphrase, change, context);
-}
-
 /** Adds the evidence that a change needs. A renewal keeps the published evidence, so it needs no further key. */
-export async function addEvidence<T extends Change>(
+export async function withEvidence<T extends Change>(
   workspace: Workspace,
   passphrase: Secret | null,
   change: T,

@@ -1,10 +1,8 @@
 import type { Command } from 'commander';
 import type { AddCommand } from '../cli/command.ts';
-import { addRecoverCommand } from '../recovery/commands.ts';
 
-/** Adds the `tree move` and `recover` commands. */
+/** Adds the `tree move` command. */
 export function addTreeCommands(program: Command, add: AddCommand): void {
-  addRecoverCommand(program, add);
   const tree = program.command('tree').description('store the registry tree in an object store');
   add<{ to: string; endpoint?: string; region?: string; replace?: boolean }>(
     tree,

@@ -3,7 +3,9 @@ import type { Command } from 'commander';
 import { addTreeCommands } from '../bucket/commands.ts';
 import { addSdkCommands } from '../sdk/commands.ts';
 import { addFleetCommands } from '../fleet/commands.ts';
+import { addInstallerPublication } from '../installer/commands.ts';
 import { addTierCommands } from '../tiers/commands.ts';
+import { addRecoverCommand } from '../recovery/commands.ts';
 import { addReleaseCommands } from '../releases/commands.ts';
 import { addBuildCommands } from './build-commands.ts';
 import { addBundleCommand } from './bundle-command.ts';
@@ -19,6 +21,7 @@ export function addCommands(program: Command, add: AddCommand): void {
   addCatalogCommands(program, add);
   addBuildCommands(program, add);
   addReleaseCommands(program, add);
+  addInstallerPublication(program, add);
   addSdkCommands(program, add);
   addFleetCommands(program, add);
   addTierCommands(program, add);
@@ -27,6 +30,7 @@ export function addCommands(program: Command, add: AddCommand): void {
   addKeyCommands(program, add);
   addSigstoreCommands(program, add);
   addTreeCommands(program, add);
+  addRecoverCommand(program, add);
   addStatusCommand(program, add);
   add(
     program,

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError, parseJson } from '@hypersync/base';
 import { isReportName, MAX_STORED_REPORT_BYTES, reportName, REPORTS_MARKER } from '@hypersync/base/host-report';
 import type { StoredReport } from '@hypersync/base/host-report';
-import { validateDocument, type SchemaId } from '@hypersync/manifest';
+import { validateDocument } from '@hypersync/manifest';
 import { inParallel, isStoreLocation, openStore } from '@hypersync/object-store';
 import { readBucketLocation } from '../bucket/location.ts';
 import { readBounded } from '../durable-files.ts';
@@ -87,7 +87,7 @@ async function readReport(source: Source, name: string): Promise<StoredReport | 
 function parseStoredReport(bytes: Uint8Array, name: string): StoredReport | null {
   const value = parseJson(bytes, { maxBytes: MAX_STORED_REPORT_BYTES, maxDepth: 5, source: name });
   const stored = (value ?? {}) as unknown as StoredReport;
-  validateDocument('host-report' as SchemaId, stored.report, name);
+  validateDocument('host-report', stored.report, name);
   const { kind, license, received } = stored;
   const hasSender = license === null || (typeof license?.customer === 'string' && typeof license.serial === 'string');
   const hasTime = typeof received === 'string' && !Number.isNaN(Date.parse(received));

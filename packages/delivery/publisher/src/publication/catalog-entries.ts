@@ -38,8 +38,9 @@ export function catalogEntries(
       return decide === null ? (placement ?? placementIn(catalog, mechanism)) : decide(mechanism, placement);
     },
     placementOf: ({ entry, facts, placement }) => {
+      if (facts.kind !== 'plugin' || !catalog.mechanisms.some(({ id }) => id === facts.mechanism)) return null;
       const bound = built.get(entry.tarball.sha512);
-      return decide === null || facts.kind !== 'plugin' ? bound : decide(facts.mechanism, bound ?? placement);
+      return decide === null ? bound : decide(facts.mechanism, bound ?? placement);
     },
   };
 }

@@ -13,6 +13,7 @@ import { roleExpiries, type RoleExpiry } from '../expiry.ts';
 import { adoptKeys, keyListDigest, openKeyring, writeKeys, type KeyRole, type Keyring } from '../keyring.ts';
 import { npmMetadataFiles, packagePath } from '../tree/npm-metadata.ts';
 import { ownCheckout } from '../own-checkout.ts';
+import { checkKeysMatchTree, checkLostVersions } from '../recovery/continuity.ts';
 import { withPublishedRelease } from '../releases/adopt.ts';
 import { digestOf, type Draft } from '../releases/draft.ts';
 import { stableRelease } from '../releases/history.ts';
@@ -43,6 +44,8 @@ export interface CatalogChange {
   readonly keyring?: Keyring;
   /** See `ReleaseRequest.renewal`. */
   readonly renewal?: boolean;
+  /** Leaves the evidence policy and the additional bundles alone, so that no offline key or service is needed. */
+  readonly keepsEvidence?: boolean;
   /** All files of a change that a ceremony has signed. They are verified and written, and nothing is derived. */
   readonly signed?: readonly TreeFile[];
 }
@@ -122,7 +125,9 @@ export async function changeCatalog(
     const catalog = (): Catalog => options.catalog ?? usableCatalog(workspace);
     const draft = withPublishedRelease({ tree, now, state: stored, artifacts: [] }, listedManifests(heads), catalog);
     const context = { heads, draft, keyring, now, dryRun };
-    const changed = await withEvidence(workspace, passphrase, await change(draft.state, context), context);
+    const asked = await change(draft.state, context);
+    checkContinuity(workspace, asked, context);
+    const changed = asked.keepsEvidence === true ? asked : await withEvidence(workspace, passphrase, asked, context);
     const { state, artifacts } =
       changed.signed === undefined ? withReplacedSignatures({ ...draft, ...changed }, draft.state) : changed;
     const complete = { ...changed, state, artifacts };
@@ -137,6 +142,14 @@ export async function changeCatalog(
   } finally {
     unlock();
   }
+}
+
+/** @throws HS-1745 if the keys and the tree are from different times, or HS-1703 if a lost version would change. */
+function checkContinuity(workspace: Workspace, change: CatalogChange, context: ChangeContext): void {
+  if (change.signed !== undefined) return;
+  if (!context.dryRun)
+    checkKeysMatchTree(workspace, context.keyring.records, { ...context, state: context.draft.state });
+  if (change.renewal !== true) checkLostVersions(workspace, change.state);
 }
 
 /** Returns the workspace's catalog, or ours if it is invalid. An unfinished edit must not block a recall. */

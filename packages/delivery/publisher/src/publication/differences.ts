@@ -58,6 +58,9 @@ export function otherChanges(before: CatalogState, after: CatalogState): readonl
     ...yankChanges(before.yanked, after.yanked),
     ...serials.map((serial) => `The license ${serial} is revoked.`),
     ...targets.map((name) => `The signed file ${name} changes.`),
+    ...(before.release > 0 && before.evidence?.signed.policy !== after.evidence?.signed.policy
+      ? ['The evidence policy changes.']
+      : []),
     ...remainingAccess(before, after),
   ];
 }

@@ -1,4 +1,14 @@
-import { canonicalJsonBytes, sha512Hex, toUtf8, type JsonObject, type JsonValue } from '@hypersync/base';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  canonicalJsonBytes,
+  fromUtf8,
+  LIMITS,
+  sha512Hex,
+  toUtf8,
+  type JsonObject,
+  type JsonValue,
+} from '@hypersync/base';
 import {
   EVIDENCE_TARGET,
   SIGSTORE_ROOT_TARGET,
@@ -8,6 +18,7 @@ import {
 } from '@hypersync/manifest';
 import type { MetaFile } from '@tufjs/models';
 import type { CatalogState } from '../tree/catalog-state.ts';
+import { readBounded } from '../durable-files.ts';
 import type { KeyRecord, KeyRole, Keyring } from '../keyring.ts';
 import type { Signer } from '../signer.ts';
 import { manifestBytes, tiersOf } from '../releases/draft.ts';
@@ -112,7 +123,9 @@ async function addTargets(
   meta: Record<string, MetaFile>,
 ): Promise<void> {
   const { heads, keyring, now, resign, renewal } = request;
-  const top = topTargets(request, state);
+  const top = new Map(
+    [...topTargets(request, state)].map(([name, bytes]) => [name, asPublished(request, name, bytes)]),
+  );
   const delegations = delegationsTo(slugs, keyring.records);
   const old = heads.targets;
   const same =
@@ -128,6 +141,21 @@ async function addTargets(
   for (const [path, bytes] of top) files.push({ path: `tuf/targets/${sha512Hex(bytes)}.${path}`, bytes });
   files.push({ path: `tuf/metadata/${version}.targets.json`, bytes: signed });
   meta['targets.json'] = metaOf(version, signed);
+}
+
+/**
+ * Returns the published bytes of a target if they have the same content. Storing the state sorts its keys, and a mere
+ * change of order must not call for the offline keys.
+ */
+function asPublished({ workspace, heads }: ReleaseRequest, name: string, bytes: Uint8Array): Uint8Array {
+  const listed = heads.targets?.targets[name]?.hashes['sha512'];
+  if (listed === undefined || listed === sha512Hex(bytes)) return bytes;
+  const published = readBounded(
+    join(workspace.paths.tree, 'tuf', 'targets', `${listed}.${name}`),
+    LIMITS.tufTargetsBytes,
+  );
+  if (published === null || sha512Hex(published) !== listed) return bytes;
+  return isDeepStrictEqual(JSON.parse(fromUtf8(published)), JSON.parse(fromUtf8(bytes))) ? published : bytes;
 }
 
 async function addOnline(
@@ -173,7 +201,7 @@ export function isRenewed(
   if (!needsRenewal(document, role, now)) return false;
   const missing = keyring.missingOf(role);
   if (missing.length === 0 || Date.parse(document.expires) <= now) return true;
-  const detail = `${role} expires on ${document.expires.slice(0, 10)}: mount ${missing.join(' and ')}, then publish again`;
+  const detail = `${role} expires on ${document.expires.slice(0, 10)}: mount ${missing.join(' and ')}, then publish again, or finish a ceremony that renews it`;
   workspace.onProgress({ step: 'note', detail });
   return false;
 }

@@ -3,7 +3,7 @@ import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import { evidencePolicy } from '../additional-evidence/policy.ts';
 import { policyIn, resignPolicy } from '../additional-evidence/sign-policy.ts';
-import { addEvidence } from '../additional-evidence/update.ts';
+import { withEvidence } from '../additional-evidence/update.ts';
 import { deriveFiles, withRecallsAsListed } from '../ceremony/derive.ts';
 import { isTufRole, KEY_ROLES, openKeyring, type KeyRecord, type KeyRole, type Keyring } from '../keyring.ts';
 import {
@@ -77,7 +77,7 @@ async function recoveryChange(
   const current = await withSeenEvidence(workspace, skipped, keyring, plan);
   const reSigned = await reSign(workspace, current.state, keyring);
   const change = { state: reSigned.state, artifacts: [...current.artifacts, ...reSigned.artifacts], keyring };
-  const evidenced = await addEvidence(workspace, passphrase, change, context);
+  const evidenced = await withEvidence(workspace, passphrase, change, context);
   const { state, artifacts } = withReplacedSignatures({ ...current, ...evidenced }, context.draft.state);
   const roles = skip === 0 ? plan.lost.map(({ role }) => role) : KEY_ROLES;
   const files = await deriveFiles({

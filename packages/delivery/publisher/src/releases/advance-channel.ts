@@ -66,8 +66,10 @@ export function withChannelAt(draft: Draft, name: string, record: ReleaseRecord)
   let marked = next.state;
   for (const id of new Set([...Object.keys(old.packages), ...Object.keys(record.packages)])) {
     for (const artifact of Object.values(state.packages[id] ?? {})) {
-      const inChannel = withMembership(state, artifact, name, record);
-      const changed = name === STABLE ? withStablePlacement(inChannel, lineup) : inChannel;
+      // A later release lacks a package because the catalog has dropped it, and an earlier one because it is newer.
+      const isDropped = record.packages[id] === undefined && record.number > old.number;
+      const inChannel = isDropped ? artifact : withMembership(state, artifact, name, record);
+      const changed = name === STABLE ? withStablePlacement(inChannel, lineup, isDropped) : inChannel;
       if (changed !== artifact) marked = withArtifact(marked, changed);
     }
   }
@@ -88,17 +90,17 @@ function withMembership(
     if (isInChannel(artifact, channel)) return artifact;
     return channel === STABLE ? { ...artifact, stage: 'stable' } : { ...artifact, channels: [...others, channel] };
   }
-  const isAhead = released === undefined ? !record.ownTiers : compareVersions(version, released) > 0;
+  const isAhead = released === undefined || compareVersions(version, released) > 0;
   if (!isAhead || yankLevel(state, name, version) > 0 || !isInChannel(artifact, channel)) return artifact;
   return { ...artifact, channels: others, stage: channel === STABLE ? 'candidate' : artifact.stage };
 }
 
 /** Records the catalog entry with which a version has reached all of `stable`. */
-function withStablePlacement(artifact: PublishedArtifact, { plugins, ownTiers }: Lineup): PublishedArtifact {
+function withStablePlacement(artifact: PublishedArtifact, { plugins }: Lineup, isDropped: boolean): PublishedArtifact {
   const released = plugins.get(artifact.entry.name);
   if (released?.artifact.entry.version === artifact.entry.version)
     return { ...artifact, placement: released.placement };
-  if (released !== undefined || !ownTiers) return artifact;
+  if (!isDropped) return artifact;
   const { placement: _dropped, ...inNoTier } = artifact;
   return inNoTier;
 }

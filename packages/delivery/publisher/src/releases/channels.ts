@@ -2,11 +2,11 @@
 import { codes, HyperSyncError, systemRandom, toHex } from '@hypersync/base';
 import { releaseLabel, STABLE } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
-import { changeCatalog, type ChangeOptions, type ChangeResult } from '../publication/change-catalog.ts';
-import { requirePublished } from '../publication/publish.ts';
+import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.ts';
 import { artifactsIn, withArtifact, yankLevel, type CatalogState } from '../tree/catalog-state.ts';
 import type { Workspace } from '../workspace.ts';
 import { checkChannel, requireAllTiers, requireIndexSupport, withChannelAt } from './advance-channel.ts';
+import { changeReleases } from './change-releases.ts';
 import { withChannel, type Draft } from './draft.ts';
 import { channelIn, releaseIn, stableNumber } from './history.ts';
 import type { ChannelRecord, ReleaseRecord, RolloutRecord } from './records.ts';
@@ -51,8 +51,7 @@ export async function setChannel(
       codes.invalidUsage,
       `--percent must be a whole number from 0 to 100, but it is ${percent}.`,
     );
-  return changeCatalog(workspace, passphrase, options, async (state, { heads, draft }) => {
-    requirePublished(heads);
+  return changeReleases(workspace, passphrase, options, (state, { draft }) => {
     checkChannel(state, name);
     if (request.expected !== undefined) rolloutOf(state, request);
     const record = releaseIn(state, request.release);
@@ -89,7 +88,7 @@ export async function changeRollout(
       codes.invalidUsage,
       `--reason must be one line of at most ${MAX_REASON_LENGTH} characters.`,
     );
-  return changeCatalog(workspace, passphrase, options, async (state, { draft, now }) => {
+  return changeReleases(workspace, passphrase, options, (state, { draft, now }) => {
     const { release, rollout } = rolloutOf(state, request);
     if (action === 'abort') return withChannel(draft, channel, { release, rollout: null });
     const paused = action === 'pause';
@@ -112,7 +111,7 @@ export async function removeChannel(
   name: string,
   options: ChangeOptions = {},
 ): Promise<ChangeResult> {
-  return changeCatalog(workspace, passphrase, options, async (before) => {
+  return changeReleases(workspace, passphrase, options, (before) => {
     if (name === STABLE)
       throw refusal(`The channel ${STABLE} cannot be removed.`, 'Point it at another release instead.');
     if (channelIn(before, name) === null)

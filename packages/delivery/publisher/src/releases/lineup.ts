@@ -1,6 +1,6 @@
 /** @file Converts between the contents of a release and its tier manifests. */
 import { canonicalJson, codes, HyperSyncError, type JsonValue } from '@hypersync/base';
-import { tierCovers, type PluginEntry, type TierManifest } from '@hypersync/manifest';
+import type { PluginEntry, TierManifest } from '@hypersync/manifest';
 import { artifactOf, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { placementsIn, settingsIn, type Placement } from './placement.ts';
 
@@ -46,7 +46,7 @@ export function manifestsOf(lineup: Lineup, release: number, issued: string): re
     evidence,
     runtime,
     plugins: plugins
-      .filter(({ placement }) => tierCovers(tier, placement.mechanism.firstTier))
+      .filter(({ placement }) => placement.tiers.includes(tier))
       .map((plugin) => pluginEntry(plugin, tier)),
   }));
 }

@@ -79,7 +79,10 @@ function withVersion(lineup: Lineup, artifact: PublishedArtifact): Lineup {
   const replaced = lineup.plugins.get(name);
   if (replaced === undefined || artifact.placement === undefined) return { ...lineup, runtime: artifact };
   // The vendor's own tiers say where a mechanism belongs, whichever version of it is released.
-  const { firstTier } = (lineup.ownTiers ? replaced.placement : artifact.placement).mechanism;
-  const placement = { ...artifact.placement, mechanism: { ...artifact.placement.mechanism, firstTier } };
+  const {
+    tiers,
+    mechanism: { firstTier },
+  } = lineup.ownTiers ? replaced.placement : artifact.placement;
+  const placement = { ...artifact.placement, tiers, mechanism: { ...artifact.placement.mechanism, firstTier } };
   return { ...lineup, plugins: new Map([...lineup.plugins, [name, { artifact, placement }]]) };
 }

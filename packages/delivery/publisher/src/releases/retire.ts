@@ -1,8 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { releaseLabel } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
-import { changeCatalog, type ChangeOptions, type ChangeResult } from '../publication/change-catalog.ts';
+import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.ts';
 import type { Workspace } from '../workspace.ts';
+import { changeReleases } from './change-releases.ts';
 import { withCurrentSignatures, withRecord } from './draft.ts';
 import { releaseIn, releasesOf } from './history.ts';
 
@@ -25,7 +26,7 @@ export async function retireReleases(
   request: RetireRequest,
   options: ChangeOptions = {},
 ): Promise<ChangeResult> {
-  return changeCatalog(workspace, passphrase, options, async (state, { draft }) => {
+  return changeReleases(workspace, passphrase, options, (state, { draft }) => {
     const channelOf = new Map(
       Object.entries(state.channels ?? {}).flatMap(([name, channel]) =>
         releasesOf(channel).map((number) => [number, name] as const),

@@ -1,7 +1,7 @@
 /** @file Asks each plugin whether it accepts the settings that it is about to be released with. */
 import { spawnSync } from 'node:child_process';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { tierCovers, tierName, type TierId } from '@hypersync/manifest';
+import { tierName, type TierId } from '@hypersync/manifest';
 import { Parser } from 'tar';
 import { isQuarantined } from '../tree/catalog-state.ts';
 import { packagePath } from '../tree/npm-metadata.ts';
@@ -69,7 +69,7 @@ function distinctSettings(
   { placement }: PlacedPlugin,
 ): ReadonlyMap<string, Trial['settings'][number]> {
   const entries = tiers
-    .filter(({ tier }) => tierCovers(tier, placement.mechanism.firstTier))
+    .filter(({ tier }) => placement.tiers.includes(tier))
     .map(({ tier }) => {
       const config = settingsIn(placement, tier);
       return [JSON.stringify([placement.profile.minNodes, config]), { tier, config }] as const;

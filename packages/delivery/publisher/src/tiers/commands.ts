@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import type { AddCommand, CommandContext } from '../cli/command.ts';
-import { addInstallerPublication } from '../installer/commands.ts';
 
 /** Adds the commands for the vendor's own tiers. */
 export function addTierCommands(program: Command, add: AddCommand): void {
@@ -20,7 +19,6 @@ export function addTierCommands(program: Command, add: AddCommand): void {
     ['hyper-publish tiers show', 'hyper-publish tiers show --output json'],
     showTiers,
   );
-  addInstallerPublication(program, add);
 }
 
 async function exportCatalog(context: CommandContext): Promise<void> {
