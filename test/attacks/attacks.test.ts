@@ -10,6 +10,7 @@ import { LICENSE_ROWS } from './license-rows.ts';
 import { NETWORK_ROWS } from './network-rows.ts';
 import { NOT_COVERED } from './not-covered.ts';
 import { REGISTRY_ROWS } from './registry-rows.ts';
+import { RELEASE_ROWS } from './release-rows.ts';
 import { REPLAY_ROWS } from './replay-rows.ts';
 import { SIGNING_ROWS } from './signing-rows.ts';
 import { SIGSTORE_ROWS } from './sigstore-rows.ts';
@@ -20,6 +21,7 @@ const ROWS: readonly AttackRow[] = [
   ...REPLAY_ROWS,
   ...TUF_ROWS,
   ...CEREMONY_ROWS,
+  ...RELEASE_ROWS,
   ...ARTIFACT_ROWS,
   ...REGISTRY_ROWS,
   ...NETWORK_ROWS,
@@ -29,7 +31,7 @@ const ROWS: readonly AttackRow[] = [
 ];
 
 /** The attack catalog: the number of attacks for each prefix. */
-const LIST = { T: 33, N: 33, X: 19, L: 10, C: 8, K: 3, S: 4, E: 6 };
+const LIST = { T: 33, N: 33, X: 19, L: 10, C: 8, K: 3, R: 3, S: 4, E: 6 };
 
 describeAttacks(ROWS);
 

@@ -10,6 +10,7 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   verify: async () => (await import('./verification.ts')).verificationRows(),
   startup: async () => (await import('./startup.ts')).startupRows(),
   install: async () => (await import('./install.ts')).installRows(),
+  releases: async () => (await import('./releases.ts')).releaseRows(),
   server: async () => (await import('./server.ts')).serverRows(),
   fleet: async () => (await import('./registry-fleet.ts')).fleetRows(),
   simulator: async () => (await import('./simulator.ts')).simulatorRows(),

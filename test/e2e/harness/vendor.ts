@@ -16,7 +16,7 @@ import { BackgroundProcess, runToCompletion } from '../../harness/process.ts';
 import { madeOnce, removeTree } from './shared.ts';
 
 const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
-const PASSPHRASE = 'a passphrase for one test run';
+export const PASSPHRASE = 'a passphrase for one test run';
 
 export interface Run {
   readonly code: number | null;
@@ -63,6 +63,13 @@ export class Vendor {
     const built = await madeOnce('vendor', (folder) => new Vendor(folder).#build());
     const vendor = new Vendor(mkdtempSync(join(tmpdir(), 'hypersync e2e ')));
     copyTree(built, vendor.folder);
+    return vendor;
+  }
+
+  /** Creates a vendor that has a workspace, and has built nothing. */
+  static async empty(): Promise<Vendor> {
+    const vendor = new Vendor(mkdtempSync(join(tmpdir(), 'hypersync e2e ')));
+    await vendor.#init();
     return vendor;
   }
 
@@ -169,9 +176,13 @@ export class Vendor {
     removeTree(this.folder);
   }
 
-  async #build(): Promise<void> {
+  async #init(): Promise<void> {
     writeFileSync(this.path('pass'), `${PASSPHRASE}\n`, { mode: 0o600 });
     await this.publish('init', '--vendor', 'End to End', '--registry', `http://127.0.0.1:${await freePort()}`);
+  }
+
+  async #build(): Promise<void> {
+    await this.#init();
     await this.publish('build');
     await this.publish('publish');
     await this.publish('installer', '--out', this.folder);
