@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { LICENSED_PREFIX, reportName, type StoredReport } from '@hypersync/base/host-report';
 import type { Secret } from '@hypersync/registry-client';
-import { changeCatalog } from '../publication/change-catalog.ts';
+import { changeReleases } from '../releases/change-releases.ts';
 import { changeRollout, setChannel } from '../releases/channels.ts';
 import { readHistory, type ReleaseHistory } from '../releases/history.ts';
 import { readState } from '../tree/catalog-state.ts';
@@ -51,7 +51,7 @@ export async function advanceRollouts(
   const isLive = request.dryRun !== true;
   // A halt that was interrupted may be in the publisher's state without having reached the hosts.
   if (isLive && isInterrupted(workspace.paths.tree))
-    await changeCatalog(workspace, passphrase, {}, async (_state, { draft }) => draft);
+    await changeReleases(workspace, passphrase, {}, (_state, { draft }) => draft);
   const { location, reports, damaged } = await readReports(workspace, request.reports, LICENSED_PREFIX);
   // Reading the reports may have taken long, so the rollouts are read after them.
   const history = readHistory(workspace);
