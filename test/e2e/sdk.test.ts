@@ -74,8 +74,9 @@ describe('a new mechanism', () => {
       return subpaths.filter((path) => path !== './package.json').map((path) => join('@hypersync', id, path));
     });
     const imports = specifiers.map((specifier, index) => `export * as entry${index} from '${specifier}';\n`);
-    writeFileSync(join(mechanism, 'entries.ts'), imports.join(''));
     await succeedIn(mechanism, process.execPath, TSC);
+    writeFileSync(join(mechanism, 'entries.ts'), imports.join(''));
+    await succeedIn(mechanism, process.execPath, TSC, '--lib', 'es2024,dom');
     await succeedIn(mechanism, process.execPath, 'entries.ts');
   });
 

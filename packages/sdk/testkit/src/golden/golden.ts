@@ -29,13 +29,11 @@ export function replayScript<G extends Guarantee>(text: string, source: string, 
 }
 
 /**
- * Registers one test per `*.txt` file in `folder`, which is a URL. The test runs the script and expects the output
+ * Registers one test per `*.txt` file in `folder`. The test runs the script and expects the output
  * recorded in the file. With `HYPERSYNC_REWRITE=1`, it rewrites the file instead, so that you can review the diff.
  */
-export function goldenScripts<G extends Guarantee>(
-  options: GoldenOptions<G> & { readonly folder: { readonly href: string } },
-): void {
-  const folder = new URL(options.folder.href);
+export function goldenScripts<G extends Guarantee>(options: GoldenOptions<G> & { readonly folder: URL }): void {
+  const { folder } = options;
   const names = readdirSync(folder).filter((name) => name.endsWith('.txt'));
   describe(`${options.plugin.descriptor.id} golden scripts`, () => {
     for (const name of names) {
