@@ -208,21 +208,28 @@ function storeBuild(workspace: Workspace, build: StoredBuild): void {
  * @throws HS-1710 if a tarball is missing or has changed since it was built.
  */
 export function readBuilds(workspace: Pick<Workspace, 'paths'>): readonly StoredBuild[] {
-  const folder = workspace.paths.builds;
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder)
-    .filter((name) => name.endsWith('.json'))
-    .sort()
-    .map((name) => readBuild(join(folder, name)));
+  return listBuilds(workspace).map((build) => withTarball(workspace, build));
 }
 
-function readBuild(path: string): StoredBuild {
-  const bytes = readBounded(path, LIMITS.manifestBytes) ?? new Uint8Array();
-  const facts = parseJson(bytes, { maxBytes: LIMITS.manifestBytes, maxDepth: 16, source: path }) as unknown as Omit<
-    StoredBuild,
-    'tarball'
-  >;
-  const file = path.replace(/\.json$/, '.tgz');
+/** A build without its tarball. */
+export type BuildFacts = Omit<StoredBuild, 'tarball'>;
+
+/** Lists the builds in the workspace without reading their tarballs. */
+export function listBuilds({ paths }: Pick<Workspace, 'paths'>): readonly BuildFacts[] {
+  if (!existsSync(paths.builds)) return [];
+  return readdirSync(paths.builds)
+    .filter((name) => name.endsWith('.json'))
+    .sort()
+    .map((name) => {
+      const source = join(paths.builds, name);
+      const bytes = readBounded(source, LIMITS.manifestBytes) ?? new Uint8Array();
+      return parseJson(bytes, { maxBytes: LIMITS.manifestBytes, maxDepth: 16, source }) as unknown as BuildFacts;
+    });
+}
+
+/** @throws HS-1710 if the tarball is missing or has changed since it was built. */
+export function withTarball({ paths }: Pick<Workspace, 'paths'>, facts: BuildFacts): StoredBuild {
+  const file = join(paths.builds, `${fileBase(facts.name, facts.version)}.tgz`);
   const tarball = readBounded(file, LIMITS.tarballBytes);
   if (tarball === null || sha512Hex(tarball) !== facts.sha512) {
     throw new HyperSyncError(

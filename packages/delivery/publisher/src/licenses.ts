@@ -120,8 +120,9 @@ export function listLicenses(workspace: Workspace): readonly IssuedLicense[] {
   const folder = workspace.paths.licenses;
   if (!existsSync(folder)) return [];
   const serials = readdirSync(folder).filter((name) => name.endsWith('.json'));
+  const { revokedSerials } = readState(workspace.paths.tree, workspace.vendor);
   return serials
-    .map((name) => showLicense(workspace, name.slice(0, -'.json'.length)))
+    .map((name) => readLicense(workspace, name.slice(0, -'.json'.length), revokedSerials))
     .sort((a, b) => a.terms.issuedAt - b.terms.issuedAt || a.terms.sequence - b.terms.sequence);
 }
 
@@ -130,6 +131,10 @@ export function listLicenses(workspace: Workspace): readonly IssuedLicense[] {
  * @throws HS-1715 if it does not exist.
  */
 export function showLicense(workspace: Workspace, serial: string): IssuedLicense {
+  return readLicense(workspace, serial, readState(workspace.paths.tree, workspace.vendor).revokedSerials);
+}
+
+function readLicense(workspace: Workspace, serial: string, revokedSerials: readonly string[]): IssuedLicense {
   checkSerial(serial);
   const path = recordPath(workspace, serial);
   const bytes = readBounded(path, LIMITS.licenseBytes);
@@ -139,8 +144,7 @@ export function showLicense(workspace: Workspace, serial: string): IssuedLicense
     maxDepth: 4,
     source: path,
   }) as unknown as Omit<IssuedLicense, 'file' | 'revoked'>;
-  const revoked = readState(workspace.paths.tree, workspace.vendor).revokedSerials.includes(serial);
-  return { terms, key, revoked, file: tokenPath(workspace, serial) };
+  return { terms, key, revoked: revokedSerials.includes(serial), file: tokenPath(workspace, serial) };
 }
 
 /** Revokes a license by publishing its serial number in the signed `license-keys.json`. */

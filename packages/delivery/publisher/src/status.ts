@@ -1,5 +1,5 @@
 import type { Revocation, TierId } from '@hypersync/manifest';
-import { readBuilds } from './builds.ts';
+import { listBuilds } from './builds.ts';
 import { readState, type CatalogState } from './tree/catalog-state.ts';
 import { daysUntil, expiryPhrase, expiryWarnings, roleExpiries, type RoleExpiry } from './expiry.ts';
 import { listLicenses, type IssuedLicense } from './licenses.ts';
@@ -60,7 +60,7 @@ export function workspaceStatus(workspace: Workspace): WorkspaceStatus {
     packages: plugins.size + (runtime === null ? 0 : 1),
     missing,
   }));
-  const unpublished = readBuilds(workspace)
+  const unpublished = listBuilds(workspace)
     .filter(({ name, version }) => state.packages[name]?.[version] === undefined)
     .map(({ name, version }) => `${name}@${version}`);
   const warnings = [

@@ -9,7 +9,7 @@ import {
   type SignerPolicy,
 } from '@hypersync/manifest';
 import { verifyEvidence, verifySigstoreBundle, type ArtifactRules, type ExpectedSigner } from '@hypersync/trust';
-import { isQuarantined, type CatalogState } from '../tree/catalog-state.ts';
+import { isQuarantined, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { signStatement } from '../evidence.ts';
 import { matchingBuild, workspaceRules } from '../publication/genuine-tarball.ts';
 import { newestSigner, type Keyring } from '../keyring.ts';
@@ -29,7 +29,7 @@ export interface BundleSigning {
 }
 
 /**
- * Gives every version that is not quarantined its additional bundles. Existing ones are verified and kept, so this
+ * Gives the versions that are not quarantined their additional bundles. Existing ones are verified and kept, so this
  * covers new versions, replaced statements, revoked keys and changed Sigstore settings alike. A version that cannot be
  * shown to be the vendor's is skipped with a note; the self-check fails if a tier needs it.
  * @param pending The files that the change has produced so far.
@@ -37,12 +37,13 @@ export interface BundleSigning {
  */
 export async function signAdditionalBundles(
   state: CatalogState,
+  versions: readonly PublishedArtifact[],
   pending: readonly TreeFile[],
   signing: BundleSigning,
 ): Promise<readonly TreeFile[]> {
   const read = bundlesIn(signing.workspace.paths.tree, pending);
   const files: TreeFile[] = [];
-  for (const { entry } of Object.values(state.packages).flatMap((versions) => Object.values(versions))) {
+  for (const { entry } of versions) {
     if (isQuarantined(state, entry.name, entry.version)) continue;
     for await (const [kind, bytes] of newBundles(entry, read, signing))
       files.push({ path: packagePath(entry.name, entry.version, bundleExtension(kind)), bytes });

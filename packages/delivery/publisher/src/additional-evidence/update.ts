@@ -1,7 +1,13 @@
 /** @file Brings `evidence.json` and the additional bundles in line with a change to the catalog. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { fromUtf8 } from '@hypersync/base';
+import { BUNDLE_KINDS, bundleExtension } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
-import type { CatalogState } from '../tree/catalog-state.ts';
+import { releaseIn, releasesOf } from '../releases/history.ts';
+import { artifactsIn, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import { packagePath } from '../tree/npm-metadata.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
 import { ML_DSA_ROLES, openKeyring, type KeyRole, type Keyring } from '../keyring.ts';
 import { addMlDsaKeys } from '../keys/ml-dsa.ts';
@@ -20,6 +26,7 @@ interface Change {
   readonly keyring?: Keyring;
   readonly resign?: ReadonlyMap<KeyRole, readonly Signer[]>;
   readonly renewal?: boolean;
+  readonly isRoutine?: boolean;
   readonly signed?: readonly TreeFile[];
 }
 
@@ -52,7 +59,9 @@ export async function withEvidence<T extends Change>(
   const isFirstMlDsaKey = !context.keyring.records.some(({ role }) => role === 'plugins-ml-dsa');
   const signing = { workspace, keyring, policy: policyIn(signed), sigstore, isFirstMlDsaKey };
   const evidence = { signed, trustedRoot: sigstore === null ? null : fromUtf8(sigstore.trustedRoot) };
-  const bundles = await signAdditionalBundles(state, artifacts, signing);
+  const isSettled = change.isRoutine === true && isDeepStrictEqual(evidence, state.evidence);
+  const versions = artifactsIn(state).filter(isSettled ? needsCheck(workspace, state, sigstore !== null) : () => true);
+  const bundles = await signAdditionalBundles(state, versions, artifacts, signing);
   // Mirrors keep a version of the metadata package forever, and only a new timestamp gives it a new version.
   const isResigned = bundles.length > 0 && artifacts.length === 0;
   return {
@@ -62,6 +71,24 @@ export async function withEvidence<T extends Change>(
     state: { ...state, evidence },
     artifacts: [...artifacts, ...bundles],
   };
+}
+
+/**
+ * Selects the versions that a channel offers or that lack a bundle. Verifying the others too would make each
+ * publication slower than the one before.
+ */
+function needsCheck(
+  { paths }: Workspace,
+  state: CatalogState,
+  isWitnessed: boolean,
+): (artifact: PublishedArtifact) => boolean {
+  const offered = Object.values(state.channels ?? {})
+    .flatMap(releasesOf)
+    .map((number) => releaseIn(state, number));
+  const kinds = BUNDLE_KINDS.filter((kind) => kind !== 'witnessed' || isWitnessed);
+  return ({ entry: { name, version } }) =>
+    offered.some(({ packages }) => packages[name]?.[0] === version) ||
+    kinds.some((kind) => !existsSync(join(paths.tree, packagePath(name, version, bundleExtension(kind)))));
 }
 
 /**

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readUserText, LIMITS } from '@hypersync/base';
 import { tierCovers, type Catalog } from '@hypersync/manifest';
-import type { StoredBuild } from '../builds.ts';
+import type { BuildFacts } from '../builds.ts';
 import type { NextRelease } from '../releases/next-release.ts';
 import { placementIn, type Placement } from '../releases/placement.ts';
 import { loadWorkspaceCatalog, manifestsOf } from '../workspace-catalog.ts';
@@ -12,7 +12,7 @@ import type { Workspace } from '../workspace.ts';
 export interface CatalogEntries extends NonNullable<NextRelease['entries']> {
   readonly catalog: Catalog;
   /** Returns the entry that a new version is bound to, or null if it is in no tier. */
-  ofBuild(build: StoredBuild): Placement | null;
+  ofBuild(build: BuildFacts): Placement | null;
 }
 
 /** Returns a mechanism's entry, given the one that its version is bound to. */
@@ -25,7 +25,7 @@ type Decide = (id: string, bound: Placement | undefined) => Placement | null;
  */
 export function catalogEntries(
   workspace: Workspace,
-  builds: readonly StoredBuild[],
+  builds: readonly BuildFacts[],
   given: Catalog | undefined,
 ): CatalogEntries {
   const { catalog, decide } = decider(workspace, given);

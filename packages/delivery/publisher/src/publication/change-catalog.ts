@@ -44,6 +44,8 @@ export interface CatalogChange {
   readonly keyring?: Keyring;
   /** See `ReleaseRequest.renewal`. */
   readonly renewal?: boolean;
+  /** Marks a change that cannot invalidate the additional bundles of earlier versions, unless their policy changes. */
+  readonly isRoutine?: boolean;
   /** Leaves the evidence policy and the additional bundles alone, so that no offline key or service is needed. */
   readonly keepsEvidence?: boolean;
   /** All files of a change that a ceremony has signed. They are verified and written, and nothing is derived. */

@@ -1,6 +1,6 @@
 /** @file Resolves the names by which users refer to builds and published versions. */
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { StoredBuild } from '../builds.ts';
+import type { BuildFacts } from '../builds.ts';
 import { artifactOf, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 
 /** Looks up a published `name@version`. @throws HS-1711. */
@@ -23,9 +23,9 @@ function packageName(name: string, known: readonly string[]): string {
 }
 
 /** Selects the builds that `only` names, or all. @throws HS-1711. */
-export function chosen(builds: readonly StoredBuild[], only: readonly string[]): readonly StoredBuild[] {
+export function chosen(builds: readonly BuildFacts[], only: readonly string[]): readonly BuildFacts[] {
   if (only.length === 0) return builds;
-  const found = new Set<StoredBuild>();
+  const found = new Set<BuildFacts>();
   for (const id of only) {
     const matching = builds.filter((build) => {
       const name = packageName(id.replace(/(?!^)@.*$/, ''), [build.name]);

@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { STABLE, type Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { evidencePolicy, unconfiguredEvidence } from '../additional-evidence/policy.ts';
-import { readBuilds, type StoredBuild } from '../builds.ts';
+import { listBuilds, withTarball, type BuildFacts } from '../builds.ts';
 import { checkChannel } from '../releases/advance-channel.ts';
 import { tiersOf, type Draft } from '../releases/draft.ts';
 import { stableRelease } from '../releases/history.ts';
@@ -63,13 +63,15 @@ export async function publish(
       codes.invalidUsage,
       'A candidate is in no release, so it takes no channel, name or notes.',
     );
-  const builds = chosen(readBuilds(workspace), only);
+  const builds = chosen(listBuilds(workspace), only);
   const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
   return changeCatalog(workspace, passphrase, options, async (before, { draft: start, keyring, now, dryRun }) => {
     checkChannel(before, channel);
     const entries = catalogEntries(workspace, builds, options.catalog);
     const { catalog } = entries;
-    const fresh = builds.filter((build) => isNew(build, builds, before, note));
+    const fresh = builds
+      .filter((build) => isNew(build, builds, before, note))
+      .map((build) => withTarball(workspace, build));
     const ids = fresh.map((build) => `${build.name}@${build.version}`);
     if (!dryRun && ids.length > 0)
       workspace.onProgress({ step: 'sign', detail: ids.length > 3 ? `${ids.length} packages` : ids.join(', ') });
@@ -93,14 +95,14 @@ export async function publish(
     if (stable === null && (!dryRun || builds.length === 0)) throw noCompleteTier(draft, catalog);
     const policy = evidencePolicy(keyring.records, readSigstore(workspace.directory)?.settings ?? null);
     for (const detail of unconfiguredEvidence(policy, stable === null ? [] : tiersOf(stable))) note(detail);
-    return { ...draft, catalog };
+    return { ...draft, catalog, isRoutine: true };
   });
 }
 
 /** Adds the builds' versions to the channel. A pre-release version enters `stable` only if that was asked for. */
 function withReleased(
   state: CatalogState,
-  builds: readonly StoredBuild[],
+  builds: readonly BuildFacts[],
   options: PublishOptions,
   note: (detail: string) => void,
 ): CatalogState {
@@ -184,8 +186,8 @@ function isStaged({ stage, channels, entry }: PublishedArtifact): boolean {
  * a later version was also built, and is HS-1703 otherwise.
  */
 function isNew(
-  build: StoredBuild,
-  builds: readonly StoredBuild[],
+  build: BuildFacts,
+  builds: readonly BuildFacts[],
   state: CatalogState,
   note: (detail: string) => void,
 ): boolean {

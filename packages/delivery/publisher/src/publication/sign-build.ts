@@ -8,7 +8,7 @@ import { newestSigner, type Keyring } from '../keyring.ts';
 import type { Placement } from '../releases/placement.ts';
 import { isStableOnlyRuntime } from '../releases/runtime-support.ts';
 import type { PackageFacts, PublishedArtifact } from '../tree/catalog-state.ts';
-import { packagePath } from '../tree/npm-metadata.ts';
+import { packagePath, shasumOf } from '../tree/npm-metadata.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 
@@ -41,6 +41,7 @@ export function unsignedVersion(build: StoredBuild, placement: Placement | null,
     stage: 'candidate',
     ...(placement !== null && { placement }),
     ...(facts.kind === 'runtime' && isStableOnlyRuntime(tarball) && { stableOnly: true }),
+    shasum: shasumOf(tarball),
     published: new Date(now).toISOString(),
     signedBy: '',
     npmSignature: { keyid: '', sig: '' },

@@ -26,6 +26,8 @@ export interface PublishedArtifact {
   readonly placement?: Placement;
   /** Set for a runtime that can load only the manifest in the tier's TUF role. */
   readonly stableOnly?: true;
+  /** The SHA-1 of the tarball, for the packument. Releases 0.1.0 and 0.2.0 did not record it. */
+  readonly shasum?: string;
   readonly published: string;
   /** The ID of the key that signed the Sigstore bundle. */
   readonly signedBy: string;

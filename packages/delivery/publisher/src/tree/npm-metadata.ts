@@ -28,6 +28,11 @@ export function packagePath(
   return `packages/${name}/-/${fileBase(name, version)}.${extension}`;
 }
 
+/** Returns the SHA-1 digest that older npm clients check. */
+export function shasumOf(tarball: Uint8Array): string {
+  return createHash('sha1').update(tarball).digest('hex');
+}
+
 /** Generates the unsigned files: the access tables, npm keys, packuments, tier views and `registry.json`. */
 export function npmMetadataFiles(
   state: CatalogState,
@@ -107,7 +112,7 @@ function packument(
     name,
     'dist-tags': tags,
     versions: Object.fromEntries(
-      sorted.map((artifact) => [artifact.entry.version, versionOf(state, artifact, vendor, tarballOf(artifact))]),
+      sorted.map((artifact) => [artifact.entry.version, versionOf(state, artifact, vendor, tarballOf)]),
     ),
     // npm compares these times with a registry key's expiry. Without them, an expired key would stay valid.
     time: { created: moments[0], modified: moments.at(-1), ...Object.fromEntries(times) },
@@ -119,7 +124,7 @@ function versionOf(
   state: CatalogState,
   artifact: PublishedArtifact,
   vendor: VendorFacts,
-  tarball: Uint8Array,
+  tarballOf: (artifact: PublishedArtifact) => Uint8Array,
 ): unknown {
   const { entry, manifest, npmSignature } = artifact;
   const yank = state.yanked.find(
@@ -132,7 +137,7 @@ function versionOf(
     dist: {
       tarball: `${vendor.registry}/${entry.name}/-/${fileBase(entry.name, entry.version)}.tgz`,
       integrity: sha512Integrity(entry.tarball.sha512),
-      shasum: createHash('sha1').update(tarball).digest('hex'),
+      shasum: artifact.shasum ?? shasumOf(tarballOf(artifact)),
       fileCount: entry.files.length,
       unpackedSize: entry.files.reduce((sum, { size }) => sum + size, 0),
       signatures: [npmSignature],
