@@ -126,7 +126,7 @@ async function dispatch(request: InstallationRequest, context: Context): Promise
     case 'apply': {
       const { applySaved, install } = await import('./commands/install.ts');
       const file = absolute(context, request.file);
-      return file === null ? install(context, request) : applySaved(context, file);
+      return file === null ? install(context, request) : applySaved(context, file, request);
     }
     case 'upgrade':
       return (await import('./commands/install.ts')).upgrade(context, request);

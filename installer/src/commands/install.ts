@@ -39,7 +39,12 @@ export async function upgrade(context: Context, flags: InstallFlags): Promise<nu
  * `hyper-install apply FILE`: applies a saved plan exactly, or fails. It does not prompt, because the plan was
  * reviewed.
  */
-export async function applySaved(context: Context, file: string): Promise<number> {
+export async function applySaved(context: Context, file: string, { wanted }: InstallFlags): Promise<number> {
+  if ((wanted?.release ?? wanted?.channel) !== undefined)
+    throw new HyperSyncError(
+      codes.invalidUsage,
+      'A saved plan already names its release, so it takes no --release or --channel.',
+    );
   const saved = loadPlan(context, file);
   return applyTier(context, parseTier(saved.tier), saved.wanted, {
     action: 'apply',

@@ -5,9 +5,10 @@ import { newestCatalog } from '@hypersync/store';
 import type { TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
 import { licenseFinding, metadataFinding } from '../diagnosis/expiry.ts';
-import { exitCodeOf, failure, findingsText, pass, type Finding } from '../diagnosis/findings.ts';
-import { installationFindings, rootFindings, withdrawnIn } from '../diagnosis/health.ts';
+import { exitCodeOf, failure, findingsText, pass, warning, type Finding } from '../diagnosis/findings.ts';
+import { installationFindings, nextUpgrade, rootFindings, withdrawnIn } from '../diagnosis/health.ts';
 import { withRepairHint } from '../diagnosis/repair-hint.ts';
+import { describeRevokedSigners } from '../diagnosis/revoked-signers.ts';
 import { intactChoice, readChoice } from '../releases/choice.ts';
 
 /**
@@ -28,10 +29,12 @@ export async function status(context: Context): Promise<number> {
   // Loading the manifest adds the tier's role to the catalog. It is absent if the last refresh was for another tier.
   if (lock !== null) await catalog?.tierManifest(lock.tier).catch(() => null);
   const saved = lock === null || catalog === null ? null : await savedLicense(context, lock, catalog);
+  const signers = lock === null || catalog === null ? null : describeRevokedSigners(lock, catalog.policy);
   const findings = [
     ...rootFindings(context),
     ...choiceFindings(context),
     ...(await installationFindings(context, revocations)),
+    ...(signers === null ? [] : [warning('signers', signers, nextUpgrade(context))]),
     ...(saved === null ? [] : [saved.finding]),
     ...(catalog === null ? [] : [metadataFinding(catalog, 'host', now)]),
   ];

@@ -5,6 +5,7 @@ import type { Context } from '../context.ts';
 import { failure, pass, warning, type Finding } from './findings.ts';
 import { installedTier } from '../installed.ts';
 import { expectedLauncher, noexecProblem } from '../launchers.ts';
+import { intactChoice } from '../releases/choice.ts';
 import { repairCommand, withRepairHint } from './repair-hint.ts';
 
 /** Checks the `current` link and the journal. */
@@ -36,10 +37,17 @@ export async function installationFindings(
     await signatureFinding(context),
     ...(health === 'healthy' ? [] : [warning('self-test', untested, `To test it, run: ${repairCommand(context)}`)]),
     ...withdrawnIn(lock, revocations).map(({ package: name, version, level, reason }) =>
-      warning('withdrawn', `${name} ${version} was withdrawn (${level}): ${reason}`, 'Run hyper-install upgrade.'),
+      warning('withdrawn', `${name} ${version} was withdrawn (${level}): ${reason}`, nextUpgrade(context)),
     ),
     ...launcherFindings(context),
   ];
+}
+
+/** Says how this host gets what the vendor offers instead of what it has. */
+export function nextUpgrade(context: Context): string {
+  const choice = intactChoice(context);
+  if (choice?.pin == null) return 'Run hyper-install upgrade, which installs a replacement if the vendor has one.';
+  return `This host is pinned. If hyper-install upgrade does not help, run it with --channel ${choice.channel} or another --release.`;
 }
 
 /** Lists the yanks that affect the packages of a generation. */

@@ -30,31 +30,31 @@ export function planText(plan: Plan, verbs: 'would' | 'will'): string {
   if (plan.damage !== undefined) lines.push(`  ! write the generation again: ${plan.damage}`);
   if (plan.notes !== null) lines.push('Release notes:', notesText(plan.notes));
   // A plan that is being applied has already printed these as warnings.
-  if (verbs === 'would') lines.push(...plan.withdrawn.map(describeWithdrawal), ...choiceLines(plan));
+  if (verbs === 'would') lines.push(...plan.withdrawn.map(describeWithdrawal), ...choiceLines(plan, 'would'));
   if (!plan.pending) lines.push('Nothing to do: this release is already installed.');
   else if (verbs === 'would')
     lines.push(
-      `Nothing was changed. To make these changes, run hyper-install apply with the same --tier${sameChoice(plan)}.`,
+      `Nothing was changed. To make these changes, run: hyper-install apply --tier ${plan.tier}${sameChoice(plan)}`,
     );
   return lines.join('\n');
 }
 
 function sameChoice({ pinned, release, channel }: Plan): string {
-  if (pinned) return ` and --release ${release}`;
-  return channel === STABLE ? '' : ` and --channel ${channel}`;
+  if (pinned) return ` --release ${release}`;
+  return channel === STABLE ? '' : ` --channel ${channel}`;
 }
 
 /** Says that a host is pinned or follows another channel than the default. */
-export function choiceLines({
-  channel,
-  pinned,
-  release,
-}: Pick<Plan, 'channel' | 'pinned' | 'release'>): readonly string[] {
+export function choiceLines(
+  { channel, pinned, release }: Pick<Plan, 'channel' | 'pinned' | 'release'>,
+  verbs: 'would' | 'does' = 'does',
+): readonly string[] {
+  const [stays, follows] = verbs === 'would' ? ['would stay', 'would follow'] : ['stays', 'follows'];
   if (pinned)
     return [
-      `This host stays on release ${release}. To follow its channel again: hyper-install upgrade --channel ${channel}`,
+      `This host ${stays} on release ${release}. To follow its channel again: hyper-install upgrade --channel ${channel}`,
     ];
-  return channel === STABLE ? [] : [`This host follows the channel ${channel}.`];
+  return channel === STABLE ? [] : [`This host ${follows} the channel ${channel}.`];
 }
 
 /** Indents the vendor's notes, and removes what a terminal would interpret. */

@@ -9,9 +9,12 @@ import {
 } from '@hypersync/manifest';
 import { loadGeneration } from '@hypersync/store';
 import { anchorOf, type Context } from '../context.ts';
+import { describeRevokedSigners } from '../diagnosis/revoked-signers.ts';
+import { activeManifest } from '../installed.ts';
 import type { Origin } from '../sources/origin.ts';
 import { preflight, throwFirstFailure } from './preflight.ts';
 import { featureVersionWarning } from './runtime-downgrade.ts';
+import { describeTierChanges } from './tier-changes.ts';
 import { describeWithdrawal, findWithdrawals, withoutLeftOut, type Withdrawal } from './withdrawals.ts';
 
 /**
@@ -78,6 +81,7 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
   const damage = differs ? null : await damageOf(context);
   const pending = differs || damage !== null;
   if (pending && selection.isFrozen) throw cannotRewrite(manifest.release, damage);
+  const signers = lock !== null && selection.isFrozen ? describeRevokedSigners(lock, origin.catalog.policy) : null;
   const untested = !pending && current?.health !== 'healthy';
   const downgrade = featureVersionWarning(lock?.runtime.version ?? null, manifest.runtime.version);
   return {
@@ -101,6 +105,8 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
       downloadBytes: changes.reduce((sum, change) => sum + change.bytes, 0),
       warnings: [
         ...selection.warnings,
+        ...(signers === null ? [] : [signers]),
+        ...describeTierChanges(lock && activeManifest(context), manifest),
         ...withdrawn.filter((one) => isNoteworthy(one, changes)).map(describeWithdrawal),
         ...checks.filter((check) => check.status === 'warn').map((check) => check.message),
         ...(downgrade === null ? [] : [downgrade]),

@@ -31,6 +31,8 @@ export interface SelectionRequest {
   readonly wanted: Wanted;
   /** The release that an offline bundle says it holds. */
   readonly bundled: number | null;
+  /** Whether this host has accepted newer metadata than that bundle's. */
+  readonly isBundleOutdated: boolean;
   /** This host's trust metadata, or null if the release is for another host. */
   readonly metadata: MetadataStore | null;
 }
@@ -90,11 +92,15 @@ function choiceOf(context: Context, { wanted, metadata }: SelectionRequest): Cho
 }
 
 async function withIndex(situation: Situation, releases: TierReleases): Promise<Selection> {
-  const { wanted, choice, tier, lock } = situation;
+  const { wanted, choice, tier, lock, bundled } = situation;
   const pinned = wanted.release ?? choice.pin;
   const { target, warnings } =
     pinned === null ? await followChannel(situation, releases) : { target: pinned, warnings: [] };
   const entry = await releases.find(target);
+  const unused =
+    bundled !== null && entry !== null && bundled !== entry.number
+      ? [`the bundle holds release ${bundled}, which is not installed; to install it, pass --release ${bundled}`]
+      : [];
   const isStable = entry?.number === releases.index.channels[STABLE]?.release;
   const next = (release: number): Choice => chosen(choice, release, pinned !== null);
   if (entry !== null && (entry.state === 'available' || isStable)) {
@@ -105,14 +111,14 @@ async function withIndex(situation: Situation, releases: TierReleases): Promise<
       name: entry.name,
       notes: () => releases.notes(entry),
       isFrozen: false,
-      warnings,
+      warnings: [...warnings, ...unused],
     };
   }
   const number = entry?.number ?? (typeof target === 'number' ? target : releaseNumberIn(target));
   const problem = problemWith(entry, target, tier);
   if (lock?.tier !== tier || lock.manifest.release !== number)
     throw new HyperSyncError(codes.releaseUnavailable, `${problem}.`);
-  const kept = entry?.state === 'retired' ? [`${problem}; this host keeps it, but cannot install it again`] : [];
+  const kept = entry?.state === 'stable-only' ? [] : [`${problem}; this host keeps it, but cannot install it again`];
   return frozen(situation, lock, next(number), [...warnings, ...kept]);
 }
 
@@ -131,10 +137,12 @@ async function followChannel(
   const installed = lock?.manifest.release ?? null;
   const own = await channelRelease(situation, releases);
   // The label of a bundle is unsigned, so it cannot take a host back unless the operator names the release.
-  const target = bundled !== null && bundled >= (installed ?? 0) ? bundled : own;
+  const installedEntry =
+    bundled === null || installed === null ? null : releases.index.current.find(({ number }) => number === installed);
+  const target = bundled !== null && bundled >= (installedEntry?.copyOf ?? installed ?? 0) ? bundled : own;
   const { number, copyOf } = (await releases.find(target)) ?? { number: target, copyOf: null };
   if (installed !== null && isDeclined(situation, number, copyOf))
-    return { target: installed, warnings: [declinedWarning(choice, number)] };
+    return { target: installed, warnings: [declinedWarning(choice, number, copyOf)] };
   return {
     target,
     warnings:
@@ -194,8 +202,10 @@ function isDeclined({ choice, wanted }: Situation, number: number, copyOf: numbe
   return choice.declined.some((declined) => declined === number || declined === copyOf);
 }
 
-function declinedWarning({ channel }: Choice, release: number): string {
-  return `release ${release} was rolled back on this host, so it is not offered; to take it, run hyper-install upgrade --channel ${channel}`;
+function declinedWarning({ channel }: Choice, release: number, copyOf: number | null = null): string {
+  const subject =
+    copyOf === null ? `release ${release}` : `release ${release}, or release ${copyOf} with the same contents,`;
+  return `${subject} was rolled back on this host, so it is not offered; to take it, run hyper-install upgrade --channel ${channel}`;
 }
 
 function chosen(choice: Choice, release: number, isPinned: boolean): Choice {
@@ -208,7 +218,7 @@ function chosen(choice: Choice, release: number, isPinned: boolean): Choice {
 
 /** Fetches a manifest, and says so if the source is one that does not have every release. */
 async function manifestOf(
-  { context, bundled, wanted, choice }: Situation,
+  { context, bundled, wanted, isBundleOutdated }: Situation,
   releases: TierReleases,
   entry: ReleaseEntry,
 ): Promise<VerifiedTierManifest> {
@@ -217,9 +227,7 @@ async function manifestOf(
   } catch (cause) {
     if (!isHyperSyncError(cause) || (cause.code !== codes.metadataMismatch && cause.code !== codes.metadataRollback))
       throw cause;
-    // A signed bundle that is simply older than what the host has accepted is explained as outdated.
-    const isOutdated = cause.code === codes.metadataRollback && wanted.release === undefined && choice.pin === null;
-    if (bundled !== null && bundled !== entry.number && !isOutdated) {
+    if (bundled !== null && bundled !== entry.number && !isBundleOutdated) {
       const hint = `Use a bundle of release ${entry.number}${wanted.release === undefined ? `, or pass --release ${bundled} to install this one` : ''}.`;
       throw new HyperSyncError(
         codes.releaseUnavailable,

@@ -45,9 +45,9 @@ export function outcomeOf({ isRollback, before, after, release, code }: Attempt,
   if (after === null || after.generation === before?.generation) return null;
   const active = after.manifest.release;
   if (isRollback && before !== null && after.generation < before.generation) {
-    // Leaving a generation for one of the same or a newer release is no complaint about the release.
+    // The numbers do not say which release is the later one, because a recall or a copy renumbers `stable`.
     const left = before.manifest.release;
-    if (active < left) return { release: left, from, result: 'rolled-back', code, at };
+    if (active !== left) return { release: left, from, result: 'rolled-back', code, at };
   }
   return { release: active, from, result: 'installed', code, at };
 }

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
+import { bytesEqual, codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
 import {
   decide,
   parseLicenseKeys,
@@ -74,12 +74,16 @@ export async function openOrigin(
   const session = await openSession(context, tier, action, record);
   try {
     const { catalog, license, bundled, metadata } = session;
+    const offered =
+      bundled === null ? null : await session.artifacts.metadata('metadata/timestamp.json', LIMITS.tufTimestampBytes);
+    const isBundleOutdated = offered !== null && !bytesEqual(offered, catalog.files().get('timestamp.json') ?? offered);
     const selection = await selectRelease(context, {
       catalog,
       tier,
       license,
       wanted,
       bundled,
+      isBundleOutdated,
       metadata: record === null ? metadata : null,
     });
     const { manifest } = selection;

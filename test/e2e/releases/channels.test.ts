@@ -113,6 +113,39 @@ test('a recall during a paused rollout reaches the hosts that have the release',
   expect(await world.errorOf('channel', 'set', 'beta', '2')).toContain('which is yanked');
 });
 
+test('the replacement of a recalled release explains itself, and undoing the recall does not bring back a declined one', async () => {
+  await using world = await World.create();
+  const host = await world.installed(await world.license('Globex'));
+  await world.vendor.build('1.1.0', ['gossip']);
+  await world.release('raft', '1.1.0', '--name', 'next', '--notes', world.file('notes.md', 'Faster.'));
+  await host.upgrade();
+  await host.ok('rollback');
+  await world.run('yank', 'gossip@1.1.0', '--level', 'warn', '--reason', 'noisy');
+  expect((await host.ok('plan')).notes).toBe(
+    `This release replaces release 2 (next). It has ${GOSSIP} 1.0.0 instead of 1.1.0.\n\nFaster.`,
+  );
+  await world.run('yank', 'gossip@1.1.0', '--level', 'none');
+  expect(await host.ok('plan')).toMatchObject({
+    release: 1,
+    warnings: [expect.stringContaining('release 4, or release 2')],
+  });
+  expect((await world.release('raft', '1.0.1')).details).toEqual([expect.stringContaining('is in no release')]);
+});
+
+test('a host reports a rollback as a failure even if the release that it returns to has the higher number', async () => {
+  await using world = await World.create();
+  await world.release('raft', '1.1.0', '--channel', 'beta');
+  await world.release('gossip', '1.0.1');
+  const host = await world.installed(await world.license('Globex'));
+  await host.ok('reports', 'enable', '--to', world.url);
+  await host.upgrade('--channel', 'beta');
+  await host.ok('rollback');
+  expect(JSON.parse((await host.run('reports', 'show')).stdout).outcomes.at(-1)).toMatchObject({
+    release: 2,
+    result: 'rolled-back',
+  });
+});
+
 test('a host without a license keeps its place, also between a saved plan and its application', async () => {
   await using world = await World.create();
   await world.release('gossip', '1.1.0', '--channel', 'beta');

@@ -28,6 +28,7 @@ test('a host installs an older release by name or number, and stays on it', asyn
   const host = world.host(await world.license('Globex'));
   const plan = await host.run('plan', '--tier', 'pro', '--release', 'one', '--out', 'plan.json');
   expect(plan.stdout).toMatch(/release 2 \(one\)[^]*Release notes:\n {2}Gossip converges faster/);
+  expect(await host.errorOf('apply', 'plan.json', '--release', 'two')).toBe('HS-1002');
   expect(await host.ok('apply', 'plan.json')).toMatchObject({ release: 2, pinned: true });
   await world.release('raft', '1.1.0');
   expect(await host.ok('upgrade')).toMatchObject({ release: 2, changed: false });
@@ -119,6 +120,10 @@ test('a retired release stays on its hosts, and cannot be installed', async () =
   await world.run('keys', 'rotate', '--role', 'plugins', '--revoke', 'plugins-1');
   await world.run('yank', 'gossip@1.1.0', '--level', 'warn', '--reason', 'slow');
   expect(await host.ok('upgrade')).toMatchObject({ release: 2, withdrawn: [{ level: 'warn' }] });
+  expect((await host.ok('plan')).warnings).toContainEqual(
+    expect.stringContaining('plugins-1, which the vendor has revoked'),
+  );
+  expect((await host.run('status')).stdout).toMatch(/which the vendor has revoked[^]*This host is pinned/);
   await world.run('release', 'retire', 'one', '--undo');
   await world.installed(null, '--release', 'one');
 });
@@ -146,6 +151,12 @@ test('a bundle holds any release, and takes a host back only if the operator nam
 
   const signed = world.file('signed.tgz', '');
   await world.run('bundle', '--tier', 'core', '--release', 'one', '--days', '365', '--out', signed);
+  const ahead = await world.installed();
+  ahead.disk.writeFile('/tmp/b.tgz', readFileSync(signed), 0o644);
+  expect((await ahead.json('upgrade', ...offline)).json.error).toMatchObject({
+    code: 'HS-1621',
+    hint: expect.stringContaining('--release 2'),
+  });
   world.vendor.clock.set(NOW + 300 * 86_400_000);
   const later = world.host();
   later.disk.writeFile('/tmp/b.tgz', readFileSync(signed), 0o644);

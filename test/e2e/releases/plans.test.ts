@@ -102,7 +102,9 @@ test('only publish applies the vendor’s own tiers, and its plan shows them', a
   await world.run('yank', 'raft@1.0.0', '--level', 'warn', '--reason', 'slow');
   expect(await host.upgrade()).toBe(2);
 
+  expect((await world.run('status')).tiers[0].packages).toBe(6);
   const { text } = await world.run('publish');
+  expect((await host.ok('plan')).warnings).toContainEqual(expect.stringMatching(/node limit goes from \d+ to 4/));
   expect(text).toMatch(/CORE +changed, 5 packages\n +maxNodes: \d+ -> 4\n +\S+gossip 1.1.0 leaves the tier/);
   expect(text).toContain(`CORE can still install ${GOSSIP} from earlier releases`);
   expect(await host.upgrade()).toBe(3);

@@ -3,9 +3,10 @@ import { listBuilds } from './builds.ts';
 import { readState, type CatalogState } from './tree/catalog-state.ts';
 import { daysUntil, expiryPhrase, expiryWarnings, roleExpiries, type RoleExpiry } from './expiry.ts';
 import { listLicenses, type IssuedLicense } from './licenses.ts';
+import { readManifests } from './releases/draft.ts';
 import { tierContents } from './tree/tier-contents.ts';
 import { isInterrupted } from './tree/tree-transaction.ts';
-import { readHeads } from './tree/tuf-author.ts';
+import { listedManifests, readHeads } from './tree/tuf-author.ts';
 import { catalogOf } from './workspace-catalog.ts';
 import type { Workspace } from './workspace.ts';
 
@@ -16,7 +17,7 @@ export interface TierStatus {
   readonly tier: TierId;
   readonly title: string;
   readonly published: boolean;
-  /** The number of packages that have a stable version, including the runtime. */
+  /** The number of packages in `stable`, or of those that are ready for an unpublished tier, including the runtime. */
   readonly packages: number;
   /** The IDs of the mechanisms, and `runtime`, that have no stable version. */
   readonly missing: readonly string[];
@@ -53,19 +54,26 @@ export function workspaceStatus(workspace: Workspace): WorkspaceStatus {
   const heads = readHeads(paths.tree);
   const expiries = roleExpiries(heads, now);
   const licenses = listLicenses(workspace).map((license, _, all) => licenseExpiry(license, all, now));
-  const tiers = tierContents(state, catalogOf(workspace)).map(({ tier, runtime, plugins, missing }) => ({
-    tier: tier.id,
-    title: tier.title,
-    published: heads.tiers.has(tier.id),
-    packages: plugins.size + (runtime === null ? 0 : 1),
-    missing,
-  }));
+  const released = new Map(
+    readManifests({ tree: paths.tree, artifacts: [] }, { manifests: listedManifests(heads) }).map((manifest) => [
+      manifest.tier,
+      manifest,
+    ]),
+  );
+  const tiers = tierContents(state, catalogOf(workspace)).map(({ tier, runtime, plugins, missing }) => {
+    const manifest = released.get(tier.id);
+    const packages = manifest === undefined ? plugins.size + (runtime === null ? 0 : 1) : manifest.plugins.length + 1;
+    return { tier: tier.id, title: tier.title, published: manifest !== undefined, packages, missing };
+  });
   const unpublished = listBuilds(workspace)
     .filter(({ name, version }) => state.packages[name]?.[version] === undefined)
     .map(({ name, version }) => `${name}@${version}`);
   const warnings = [
     ...(isInterrupted(paths.tree) ? ['A publication is running or was interrupted. The next one completes it.'] : []),
     ...expiryWarnings(expiries),
+    ...Object.entries(state.channels ?? {}).flatMap(([name, { rollout }]) =>
+      rollout?.paused === true ? [`The rollout of release ${rollout.release} to ${name} is paused.`] : [],
+    ),
     ...licenses
       .filter((license) => license.state === 'due' || license.state === 'expired')
       .map((license) => `The license ${license.serial} of ${license.customer} ${expiryPhrase(license)}.`),

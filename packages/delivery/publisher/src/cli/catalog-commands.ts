@@ -168,7 +168,7 @@ function addPromote(program: Command, add: AddCommand): void {
 }
 
 function addYank(program: Command, add: AddCommand): void {
-  const command = add<ChangeFlags & { level: YankLevel | 'none'; reason: string; use?: string }>(
+  const command = add<ChangeFlags & { level: YankLevel | 'none'; reason?: string; use?: string }>(
     program,
     'yank <package>',
     'withdraw a version (name@version), or undo that with --level none',
@@ -178,7 +178,9 @@ function addYank(program: Command, add: AddCommand): void {
     ],
     async (context, flags, [id = '']) => {
       const { yank } = await import('../publication/yank.ts');
-      const request = { package: id, level: flags.level, reason: flags.reason, replacement: flags.use ?? null };
+      if (flags.reason === undefined && flags.level !== 'none')
+        throw new HyperSyncError(codes.invalidUsage, 'A yank needs --reason, which customers see.');
+      const request = { package: id, level: flags.level, reason: flags.reason ?? '', replacement: flags.use ?? null };
       const options = changeOptions(context, flags);
       report(context, await yank(await context.workspace(), await context.passphrase(), request, options), flags);
     },
@@ -191,7 +193,7 @@ function addYank(program: Command, add: AddCommand): void {
         .choices(['hidden', 'warn', 'block', 'quarantine', 'none'])
         .makeOptionMandatory(),
     )
-    .requiredOption('--reason <text>', 'reason to show to customers')
+    .option('--reason <text>', 'reason to show to customers; required unless the level is none')
     .option('--use <version>', 'replacement version to recommend');
   withDryRun(command);
 }

@@ -45,7 +45,7 @@ function channelOutlook(before: Draft, after: Draft, channel: string): readonly 
   const pairs: (readonly [number, number])[] = [[start, to.release]];
   const [was, is] = [from?.rollout?.release, to.rollout?.release];
   if (was !== undefined && was !== is) pairs.push([was, is ?? to.release]);
-  else if (is !== undefined) pairs.push([to.release, is]);
+  else if (is !== undefined && to.rollout?.paused === false) pairs.push([to.release, is]);
   const moves = pairs
     .filter(([a, b]) => a !== b)
     .map(([a, b]) => ({

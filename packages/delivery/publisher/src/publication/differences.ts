@@ -88,10 +88,16 @@ function versionChanges(before: CatalogState, after: CatalogState): readonly str
     const old = before.packages[entry.name]?.[entry.version];
     if (old === undefined && stage === 'candidate' && channels === undefined)
       lines.push(`${id} is served as a candidate, and is in no release.`);
+    else if (old === undefined && facts.kind !== 'library' && before.release > 0 && !isReleased(after, entry))
+      lines.push(`${id} is in no release, because the channel has a higher version or no published tier includes it.`);
     else if (facts.kind === 'library' && old?.stage !== stage) lines.push(`${id} is served to every tier.`);
     if (old !== undefined && old.entry.bundle.sha512 !== entry.bundle.sha512) resigned++;
   }
   return resigned === 0 ? lines : [...lines, `${resigned} versions are signed again.`];
+}
+
+function isReleased({ releases = [] }: CatalogState, { name, version }: { name: string; version: string }): boolean {
+  return releases.at(-1)?.packages[name]?.[0] === version;
 }
 
 function yankChanges(before: readonly Revocation[], after: readonly Revocation[]): readonly string[] {

@@ -81,7 +81,9 @@ function tierLines(tier: TierOutlook): readonly string[] {
 
 function channelLines({ channel, from, to, moves }: ChannelOutlook): readonly string[] {
   if (to === null) return [`The channel ${channel} is removed.`];
-  const lines = [`Channel ${channel}: ${describeChannel(to)}${from === null ? '' : ` (was ${describeChannel(from)})`}`];
+  const lines = [
+    `Channel ${channel}: ${describeChannel(to)}${from === null ? ' (a new channel)' : ` (was ${describeChannel(from)})`}`,
+  ];
   for (const move of moves) {
     // The table above already shows what changes for all of stable.
     if (move.tiers.length === 0 || (channel === STABLE && move.from === from?.release && move.to === to.release))

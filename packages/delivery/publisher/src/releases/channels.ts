@@ -54,12 +54,15 @@ export async function setChannel(
   return changeReleases(workspace, passphrase, options, (state, { draft }) => {
     checkChannel(state, name);
     if (request.expected !== undefined) rolloutOf(state, request);
-    const record = releaseIn(state, request.release);
     const channel = channelIn(state, name) ?? { release: stableNumber(state), rollout: null };
+    const named = releaseIn(state, request.release);
+    const rolling = releaseIn(state, channel.rollout?.release ?? named.number);
+    const record = isSameRelease(rolling, named) ? rolling : named;
     const current = releaseIn(state, channel.release);
     const isForAll = percent === 100 || (percent === undefined && customers.length === 0);
     checkOpenRollout(state, name, record);
-    if (isSameRelease(current, record)) {
+    // A recall can leave a rollout with the contents that the channel already has. It is completed like any other.
+    if (channel.rollout === null && isSameRelease(current, record)) {
       if (!isForAll)
         throw refusal(
           `Every host of ${name} already gets release ${releaseLabel(record)}.`,

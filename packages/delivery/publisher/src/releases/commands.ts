@@ -47,7 +47,11 @@ function releasesText(history: ReleaseHistory): readonly string[] {
       .filter(([id, version]) => earlier?.[id] !== version)
       .map(([id, version]) => `${id.replace(/^@hypersync\/(mechanism-)?/, '')} ${version}`);
     const contents = changed.length > 4 ? `${changed.length} packages` : changed.join(', ');
-    const remarks = [copyOf === null ? contents : `the contents of release ${copyOf}`, retired ? '(retired)' : ''];
+    const since = earlier === undefined ? '' : `against release ${history.releases[index - 1]?.number}: `;
+    const remarks = [
+      copyOf === null ? since + (contents || 'other limits or settings') : `the contents of release ${copyOf}`,
+      retired ? '(retired)' : '',
+    ];
     return `${String(number).padStart(5)}  ${(name ?? '').padEnd(width)}  ${issued.slice(0, 10)}  ${remarks.join(' ').trim()}`.trimEnd();
   });
   return [...lines, ...channelsText(history)];

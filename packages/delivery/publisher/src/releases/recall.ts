@@ -1,5 +1,7 @@
 /** @file Replaces the releases of the channels after a version was yanked or restored. */
-import { STABLE } from '@hypersync/manifest';
+import { isDeepStrictEqual } from 'node:util';
+import { fromUtf8, toUtf8 } from '@hypersync/base';
+import { MAX_NOTES_BYTES, releaseLabel, STABLE } from '@hypersync/manifest';
 import {
   bestVersion,
   isInChannel,
@@ -7,9 +9,10 @@ import {
   type CatalogState,
   type PublishedArtifact,
 } from '../tree/catalog-state.ts';
-import { readLineup, withChannel, withRelease, type Draft } from './draft.ts';
+import { readLineup, readNotes, withChannel, withCopy, withRelease, type Draft } from './draft.ts';
 import { releaseIn } from './history.ts';
-import type { Lineup } from './lineup.ts';
+import { isSameLineup, type Lineup } from './lineup.ts';
+import type { ReleaseRecord } from './records.ts';
 
 /** A place in a channel that points to a release. */
 interface Pointer {
@@ -28,7 +31,7 @@ export function withRecall(start: Draft, recalled: PublishedArtifact): Draft {
     if (replacement === null) return pointer.release;
     const key = `${pointer.release} ${replacement.entry.version}`;
     if (!successors.has(key)) {
-      draft = withRelease(draft, withVersion(readLineup(draft, releaseIn(draft.state, pointer.release)), replacement));
+      draft = withSuccessor(draft, releaseIn(draft.state, pointer.release), replacement);
       successors.set(key, draft.state.release);
     }
     return successors.get(key) ?? pointer.release;
@@ -48,6 +51,31 @@ export function withRecall(start: Draft, recalled: PublishedArtifact): Draft {
     draft = withChannel(draft, channel, { release, rollout });
   }
   return draft;
+}
+
+/**
+ * Adds a release that differs from `old` by one version. If an earlier release has those contents, the new one is its
+ * copy, so that a host that has rolled it back is not offered it again.
+ */
+function withSuccessor(draft: Draft, old: ReleaseRecord, replacement: PublishedArtifact): Draft {
+  const { name, version } = replacement.entry;
+  const lineup = withVersion(readLineup(draft, old), replacement);
+  const versions = (packages: ReleaseRecord['packages']): string[] =>
+    Object.entries(packages)
+      .map(([id, [listed]]) => `${id}@${listed}`)
+      .sort();
+  const wanted = versions({ ...old.packages, [name]: [version, 'core'] });
+  const same = draft.state.releases?.findLast(
+    (record) => record.packages[name]?.[0] === version && isDeepStrictEqual(versions(record.packages), wanted),
+  );
+  if (same !== undefined && same.ownTiers === lineup.ownTiers && isSameLineup(readLineup(draft, same), lineup))
+    return withCopy(draft, same);
+  const heading = `This release replaces release ${releaseLabel(old)}. It has ${name} ${version} instead of ${old.packages[name]?.[0]}.`;
+  const inherited = readNotes(draft, old);
+  const text = inherited === null ? heading : `${heading}\n\n${JSON.parse(fromUtf8(inherited)) as string}`;
+  return withRelease(draft, lineup, {
+    notes: toUtf8(JSON.stringify(toUtf8(text).length > MAX_NOTES_BYTES ? heading : text)),
+  });
 }
 
 /** Returns the version that a pointer's release should have instead, or null if it keeps its own. */
