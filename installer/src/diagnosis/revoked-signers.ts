@@ -1,6 +1,6 @@
 import type { LockFile, SignerPolicy } from '@hypersync/manifest';
 
-/** Describes the installed packages whose signing key the vendor has since revoked, or returns null if there is none. */
+/** Describes the installed packages whose signing key the vendor has since revoked, if there are any. */
 export function describeRevokedSigners(lock: LockFile, { keys }: SignerPolicy): string | null {
   const revoked = new Set(keys.filter((key) => key.revoked).map(({ id }) => id));
   const affected = [lock.runtime, ...Object.values(lock.plugins)].filter(({ evidence }) =>
