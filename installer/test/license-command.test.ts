@@ -65,6 +65,13 @@ it('takes a license that a rotated key signed only after a refresh', async () =>
   expect([await savedSerial(), host.current]).toEqual(['L-0002', 'generations/1']);
 });
 
+it('asks for a later bundle if the given one predates the key of the license', async () => {
+  expect((await host.run('bundle', '--tier', 'core', '--out', '/tmp/old.tgz')).code).toBe(0);
+  vendor.licenseKeyring.push(fakeSigningKey('licenses-2', 'ed25519'));
+  const { error } = (await host.json('license', await renewal(), '--offline', '/tmp/old.tgz')).json;
+  expect(error).toMatchObject({ code: 'HS-1306', hint: expect.stringContaining('bundle that was made after') });
+});
+
 it('says that CORE needs no license, and creates no installation', async () => {
   const fresh = new Host(vendor);
   expect((await fresh.json('license', await renewal())).json.error.code).toBe('HS-1501');

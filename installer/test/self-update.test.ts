@@ -72,7 +72,7 @@ it('offers an installer that was rolled back only with --force, and offers the n
   await update();
   expect([await update('--rollback'), await update('--rollback'), await update()]).toEqual([
     'rolled-back',
-    'rolled-back',
+    'already-rolled-back',
     'declined',
   ]);
   expect(await update('--force')).toBe('updated');
@@ -81,6 +81,19 @@ it('offers an installer that was rolled back only with --force, and offers the n
   expect([await update(), kept()]).toEqual(['updated', 'third']);
   await host.run('uninstall', '--yes');
   expect(existsSync(host.root)).toBe(false);
+});
+
+it('checks without writing, and labels two builds of one version differently', async () => {
+  const trust = (): string[] =>
+    readdirSync(join(host.root, 'trust')).map((name) => readFileSync(join(host.root, 'trust', name), 'utf8'));
+  const build = async (...flags: string[]): Promise<string | undefined> =>
+    /build (\w{8})/.exec((await host.run('self-update', ...flags)).stdout)?.[1];
+  publish('second', 1);
+  const before = trust();
+  const offered = await build('--check');
+  expect(trust()).toEqual(before);
+  expect(await build()).toBe(offered);
+  expect(await build('--rollback')).not.toBe(offered);
 });
 
 it('refuses a list that is older than one it has accepted', async () => {

@@ -43,7 +43,7 @@ export async function license(
     'license',
     async (session) => {
       const known = await readKnown(context);
-      const renewed = await verifyNew(token, known.keys, refresh);
+      const renewed = await verifyNew(token, known.keys, { refresh, bundle: settings.offline });
       const kept = store.readLicense();
       const before = kept === null ? null : signedLicense(kept, known.keys);
       if (kept !== null) refuseSuperseded(renewed, kept, known.keys);
@@ -83,11 +83,26 @@ async function show(context: Context, known: Known): Promise<number> {
   throw new HyperSyncError(codes.notEntitled, `There is no saved license in ${context.store.root}.`);
 }
 
-async function verifyNew(token: string, keys: LicenseKeySet, isRefreshed: boolean): Promise<License> {
+async function verifyNew(
+  token: string,
+  keys: LicenseKeySet,
+  { refresh, bundle }: { readonly refresh: boolean; readonly bundle: string | null },
+): Promise<License> {
   try {
     return await verifyLicense(token, keys);
   } catch (thrown) {
-    if (isRefreshed || !isHyperSyncError(thrown) || thrown.details['reason'] !== 'unknown-key') throw thrown;
+    if (!isHyperSyncError(thrown) || thrown.details['reason'] !== 'unknown-key') throw thrown;
+    if (refresh && bundle === null) throw thrown;
+    if (refresh) {
+      throw new HyperSyncError(
+        thrown.code,
+        `The license is signed by a key that neither this host nor ${bundle} knows.`,
+        {
+          hint: 'Your vendor may have changed its key. Get a bundle that was made after the change, and pass it to --offline.',
+          cause: thrown,
+        },
+      );
+    }
     throw new HyperSyncError(thrown.code, 'The license is signed by a key that this host does not know.', {
       hint: 'Your vendor may have changed its key. Add --refresh to fetch the current keys, or --offline with a bundle that was made after the change.',
       cause: thrown,

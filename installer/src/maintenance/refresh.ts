@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { parseAddress } from '@hypersync/registry-client';
 import { fileMetadataStore } from '@hypersync/store';
-import { OFFLINE_PERMIT, openTrustedCatalog, type TrustedCatalog } from '@hypersync/trust';
+import { OFFLINE_PERMIT, openTrustedCatalog, type MetadataStore, type TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
 import { closeRegistries, openRegistries } from '../sources/registries.ts';
 import { noteRefresh } from '../sources/revocations.ts';
@@ -12,13 +12,24 @@ export function requireInstallation({ store }: Context): void {
   throw new HyperSyncError(codes.notInstalled, `There is no installation in ${store.root}.`);
 }
 
+function withChangesInMemory(stored: MetadataStore): MetadataStore {
+  const changes = new Map<string, Uint8Array | null>();
+  return {
+    read: async (name) => (changes.has(name) ? (changes.get(name) ?? null) : stored.read(name)),
+    write: async (name, bytes) => void changes.set(name, bytes),
+    remove: async (name) => void changes.set(name, null),
+  };
+}
+
 /**
  * Refreshes the top-level metadata from the registry or the offline bundle, and passes it to `use`. That metadata is
  * public, so no license is sent or needed.
+ * @param readOnly Verifies against the host's trust metadata, but writes nothing.
  */
 export async function withRefreshedCatalog<T>(
   context: Context,
   use: (catalog: TrustedCatalog) => Promise<T>,
+  { readOnly = false }: { readonly readOnly?: boolean } = {},
 ): Promise<T> {
   const { environment, settings, store, report } = context;
   const anchor = anchorOf(context);
@@ -36,15 +47,16 @@ export async function withRefreshedCatalog<T>(
   try {
     const fetch = (path: string, maxBytes: number): Promise<Uint8Array | null> =>
       registries.open.metadata(path, maxBytes);
+    const trust = fileMetadataStore(`${store.root}/trust`, environment.fs);
     const catalog = await openTrustedCatalog({
       anchor,
       source: { fetch },
-      store: fileMetadataStore(`${store.root}/trust`, environment.fs),
+      store: readOnly ? withChangesInMemory(trust) : trust,
       clock: environment.clock,
       // A permit from a registry would let it freeze this host, so only a bundle is asked for one.
       offlinePermit: settings.offline === null ? null : await fetch(OFFLINE_PERMIT, LIMITS.tufTimestampBytes),
     });
-    await noteRefresh(context, catalog);
+    if (!readOnly) await noteRefresh(context, catalog);
     return await use(catalog);
   } finally {
     await closeRegistries(registries);

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Hex, toUtf8 } from '@hypersync/base';
 import { isOlderVersion } from '@hypersync/manifest';
 import { readInstaller, type InstallerBundle, type WriteSession } from '@hypersync/store';
 import type { TrustedCatalog } from '@hypersync/trust';
@@ -8,7 +8,14 @@ import { fetchInstallerFiles, fetchInstallerList, hasFiles, type PublishedInstal
 import { requireInstallation, withRefreshedCatalog } from './refresh.ts';
 import { tryInstaller } from './trial.ts';
 
-type Outcome = 'updated' | 'rolled-back' | 'available' | 'up-to-date' | 'declined' | 'not-published';
+type Outcome =
+  | 'updated'
+  | 'rolled-back'
+  | 'already-rolled-back'
+  | 'available'
+  | 'up-to-date'
+  | 'declined'
+  | 'not-published';
 type Identity = Pick<InstallerBundle, 'version' | 'release'>;
 
 const EXIT_UPDATE_AVAILABLE = 2;
@@ -25,7 +32,7 @@ export async function selfUpdate(
       hint: 'Copy the new installer from your vendor to this host, and run hyper-install validate with it. The installation then keeps it.',
     });
   }
-  return withRefreshedCatalog(context, async (catalog) => {
+  const use = async (catalog: TrustedCatalog): Promise<number> => {
     const published = await fetchInstallerList(catalog);
     if (published === null) return print(context, 'not-published', null);
     if (check) return print(context, judge(context, published, force), published);
@@ -43,24 +50,27 @@ export async function selfUpdate(
       return outcome;
     };
     return print(context, await store.write('self-update', update, { waitMs: settings.waitMs }), published);
-  });
+  };
+  return withRefreshedCatalog(context, use, { readOnly: check });
 }
 
 /** `hyper-install self-update --rollback`: selects the installer that was in use before the last update. */
 export async function rollBackInstaller(context: Context): Promise<number> {
   const { store, settings } = context;
   requireInstallation(context);
-  const rollBack = async (session: WriteSession): Promise<void> => {
+  const rollBack = async (session: WriteSession): Promise<Outcome> => {
     const { active, previous, updates } = store.installers();
     // Repeating a rollback completes it, in case it was interrupted.
-    if (active !== null && active.name === updates.active && updates.declined !== null)
-      return select(context, session, active, updates);
+    if (active !== null && active.name === updates.active && updates.declined !== null) {
+      await select(context, session, active, updates);
+      return 'already-rolled-back';
+    }
     if (active === null || previous === null)
       throw new HyperSyncError(codes.noEarlierInstaller, `${store.root} has no earlier installer to go back to.`);
     await select(context, session, previous, { sequence: updates.sequence, previous: null, declined: active.name });
+    return 'rolled-back';
   };
-  await store.write('self-update', rollBack, { waitMs: settings.waitMs });
-  return print(context, 'rolled-back', null);
+  return print(context, await store.write('self-update', rollBack, { waitMs: settings.waitMs }), null);
 }
 
 /** @throws HS-1630 if the list is older than one that this host has accepted. */
@@ -113,12 +123,13 @@ function select(
   return session.selectInstaller({ ...expectedLauncher(context), installer }, updates);
 }
 
-function print({ store, report }: Context, outcome: Outcome, published: Identity | null): number {
+function print({ store, report }: Context, outcome: Outcome, published: PublishedInstaller | null): number {
   const { active } = store.installers();
   const launcher = `${store.root}/bin/hyper-install`;
   const texts: Readonly<Record<Outcome, string>> = {
     updated: `${launcher} is now ${label(active)}. To go back, run: hyper-install self-update --rollback`,
     'rolled-back': `${launcher} is ${label(active)} again.`,
+    'already-rolled-back': `The last update is already rolled back. ${launcher} stays ${label(active)}.`,
     available: `The vendor has published another installer, ${label(published)}. To install it, run: hyper-install self-update`,
     'up-to-date': `${launcher} is up to date: ${label(active)}.`,
     declined: `The published installer, ${label(published)}, was rolled back on this host. To install it again, add --force.`,
@@ -133,6 +144,13 @@ function identityOf(installer: Identity | null): Identity | null {
   return installer === null ? null : { version: installer.version, release: installer.release };
 }
 
-function label(installer: Identity | null): string {
-  return installer === null ? 'missing' : `version ${installer.version} (built at release ${installer.release})`;
+/** Two builds can have the same version and release, so the label ends in a digest of the files. */
+function label(installer: InstallerBundle | PublishedInstaller | null): string {
+  if (installer === null) return 'missing';
+  const digests =
+    'sequence' in installer
+      ? Object.values(installer.files)
+      : [...installer.files.values()].map((bytes) => sha512Hex(bytes));
+  const build = sha512Hex(toUtf8(digests.toSorted().join(''))).slice(0, 8);
+  return `version ${installer.version} (build ${build}, made at release ${installer.release})`;
 }

@@ -1,5 +1,5 @@
 import { createPublicKey } from 'node:crypto';
-import { existsSync, renameSync, statSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   canonicalJsonBytes,
@@ -203,6 +203,11 @@ export function makeKey(
   return { ...record, spki };
 }
 
+/** Deletes the files of keys that `makeKey` has just generated and that nothing lists. Keys in a token stay there. */
+export function discardKeys(workspace: Pick<Workspace, 'paths'>, keys: readonly KeyRecord[]): void {
+  for (const { id } of keys) rmSync(keyPath(workspace, id), { force: true });
+}
+
 /** Checks whether a key was generated in a PKCS#11 token, which reported it as never extractable. */
 export function isInToken(key: KeyRecord): boolean {
   return key.token !== undefined;
@@ -280,6 +285,12 @@ function deferredSigner({ id, algorithm, spki }: KeyRecord): Signer {
  * together.
  */
 function missingKey(path: string, role: KeyRole, ids: readonly string[]): HyperSyncError {
+  const { keys, threshold } = shapeOf(role);
+  if (role === 'root' && ids.length > keys - threshold) {
+    return new HyperSyncError(codes.keyFileUnreadable, `${path} is missing.`, {
+      hint: `A new root needs ${threshold} of the ${keys} root keys, but ${ids.join(', ')} are absent. Mount the storage that holds them, or collect the signatures with: hyper-publish keys ceremony start FILE -- COMMAND`,
+    });
+  }
   // Suggest --revoke only for TUF roles: existing licenses and packages remain valid if their key is merely lost.
   const replace = `hyper-publish keys rotate --role ${role}${isTufRole(role) ? ` --revoke ${ids.join(' ')}` : ''}`;
   const ceremony = isOfflineRole(role) ? 'If its holder signs elsewhere, use hyper-publish keys ceremony start. ' : '';

@@ -6,6 +6,7 @@ import {
   codes,
   fromUtf8,
   HyperSyncError,
+  isHyperSyncError,
   LIMITS,
   parseJson,
   systemRandom,
@@ -21,8 +22,11 @@ import { stableNumber } from './releases/history.ts';
 import { readState } from './tree/catalog-state.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from './publication/change-catalog.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
-import { newestSigner, openKeyring } from './keyring.ts';
-import { DAY } from './tree/tuf-author.ts';
+import { adoptKeys, newestSigner, openKeyring, readKeys, type KeyRecord } from './keyring.ts';
+import { checkKeysMatchTree } from './recovery/continuity.ts';
+import { lockTree } from './tree/tree-lock.ts';
+import { recoverTree } from './tree/tree-transaction.ts';
+import { DAY, readHeads } from './tree/tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 export interface LicenseRequest {
@@ -60,7 +64,8 @@ export interface IssuedLicense {
 
 /**
  * Issues a license and stores its token in the workspace with mode 0600.
- * @throws HS-1308 for invalid terms, or HS-1730 if `request.out` already has content.
+ * @throws HS-1308 for invalid terms, HS-1730 if `request.out` already has content, or HS-1745 if the key list and the
+ * tree are from different times.
  */
 export async function issueWorkspaceLicense(
   workspace: Workspace,
@@ -69,7 +74,7 @@ export async function issueWorkspaceLicense(
   random: Random = systemRandom,
 ): Promise<IssuedLicense & { readonly token: Secret }> {
   if (request.out !== undefined) refuseOverwrite(request.out);
-  const signer = newestSigner(openKeyring(workspace, passphrase), 'licenses');
+  const signer = newestSigner(openKeyring(workspace, passphrase, await currentKeys(workspace)), 'licenses');
   const now = workspace.clock.now();
   const serial = request.serial ?? `L-${toHex(random.bytes(8))}`;
   checkSerial(serial);
@@ -100,6 +105,30 @@ export async function issueWorkspaceLicense(
   return { terms, key: signer.id, revoked: false, file, token: secret };
 }
 
+/** Returns the key list if it matches the tree. The two also differ during a rotation, and after an interrupted one. */
+async function currentKeys(workspace: Workspace): Promise<readonly KeyRecord[]> {
+  const { tree } = workspace.paths;
+  const checked = (): readonly KeyRecord[] => {
+    const records = readKeys(workspace);
+    const state = readState(tree, workspace.vendor);
+    checkKeysMatchTree(workspace, records, { heads: readHeads(tree), state, now: workspace.clock.now() });
+    return records;
+  };
+  try {
+    return checked();
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown) || thrown.code !== codes.workspaceOutdated) throw thrown;
+  }
+  const unlock = await lockTree(tree);
+  try {
+    recoverTree(tree);
+    adoptKeys(workspace, readState(tree, workspace.vendor).keys);
+    return checked();
+  } finally {
+    unlock();
+  }
+}
+
 function refuseOverwrite(path: string): void {
   if (!existsSync(path)) return;
   const present = statSync(path);
@@ -124,6 +153,21 @@ export function listLicenses(workspace: Workspace): readonly IssuedLicense[] {
   return serials
     .map((name) => readLicense(workspace, name.slice(0, -'.json'.length), revokedSerials))
     .sort((a, b) => a.terms.issuedAt - b.terms.issuedAt || a.terms.sequence - b.terms.sequence);
+}
+
+/** Lists the licenses that a revoked key has signed, except those that are revoked or superseded by a later one. */
+export function licensesToReissue(workspace: Workspace, keys = readKeys(workspace)): readonly IssuedLicense[] {
+  if (!keys.some(({ role, state }) => role === 'licenses' && state === 'revoked')) return [];
+  const licenses = listLicenses(workspace).filter(({ revoked }) => !revoked);
+  return [...Map.groupBy(licenses, ({ terms }) => terms.customer).values()].flatMap((own) => {
+    const latest = Math.max(...own.map(({ terms }) => terms.sequence));
+    return own.filter((license) => license.terms.sequence === latest && hasRevokedKey(license, keys));
+  });
+}
+
+/** Checks whether the key that signed a license is revoked, so that registries and hosts refuse the license. */
+export function hasRevokedKey({ key }: IssuedLicense, keys: readonly KeyRecord[]): boolean {
+  return keys.some(({ id, state }) => id === key && state === 'revoked');
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   shapeOf,
   type KeyRecord,
   type KeyRole,
+  type Keyring,
 } from './keyring.ts';
 import { deferralOf } from './ceremony/deferral.ts';
 import { readHolderKeys } from './keys/holder-keys.ts';
@@ -110,6 +111,7 @@ function planRotation(
     return next;
   });
   if (dryRun) return { records: keyring.records, made: [], changed };
+  openRootKeys(role, keyring);
   const made: KeyRecord[] = [];
   // A workspace of release 0.1.0 has no ML-DSA keys, so the first rotation of such a role creates one.
   const needed = active.length === 0 ? 1 : leaving.length;
@@ -123,6 +125,13 @@ function planRotation(
       }),
     );
   return { records: [...records, ...made], made, changed };
+}
+
+/** Fails before a key is generated if the rotation needs a new root, and too few root keys are there. */
+function openRootKeys(role: KeyRole, keyring: Keyring): void {
+  if (!isTufRole(role) || role.startsWith('tier-')) return;
+  const { keys, threshold } = shapeOf('root');
+  if (keys - keyring.missingOf('root').length < threshold) keyring.signersOf('root');
 }
 
 function retiring({ role, retire = [] }: RotateRequest, active: readonly KeyRecord[]): readonly string[] {

@@ -3,6 +3,8 @@ import { seededRandom } from '@hypersync/base';
 import { parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { issueWorkspaceLicense, licenseToken, listLicenses, revokeLicense, showLicense } from '../src/index.ts';
+import { licensesToReissue } from '../src/licenses.ts';
+import { runCli, runSigning } from './run-cli.ts';
 import { NOW, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
@@ -55,6 +57,27 @@ describe('a license', () => {
     await expect(issue({ serial: 'one' })).rejects.toMatchObject({ code: 'HS-1703' });
     await expect(issue({ days: 0 })).rejects.toMatchObject({ code: 'HS-1308' });
     await expect(issue({ serial: '../../etc' })).rejects.toMatchObject({ code: 'HS-1715' });
+  });
+
+  it('is listed for reissue after its key is revoked, unless it is revoked or superseded', async () => {
+    await issue({ serial: 'superseded' });
+    await issue({ serial: 'current' });
+    await issue({ serial: 'revoked', customer: 'Initech' });
+    await revokeLicense(vendor.workspace, vendor.passphrase, 'revoked');
+    const rotate = ['keys', 'rotate', '--role', 'licenses', '--revoke', 'licenses-1'];
+    const planned = await runSigning(vendor, ...rotate, '--dry-run', '--output', 'json');
+    expect(planned.json()).toMatchObject({ reissue: ['current'] });
+    expect((await runSigning(vendor, ...rotate)).stderr).toContain('License current of Globex is invalid');
+    expect((await runCli(vendor, ['license', 'show', 'current'])).stdout).toContain('INVALID: licenses-1 is revoked');
+    await issue({ serial: 'new' });
+    const shown = await runCli(vendor, ['license', 'show', 'new', '--output', 'json']);
+    expect(shown.json()).toMatchObject({ licenses: [{ keyRevoked: false }] });
+    expect(licensesToReissue(vendor.workspace)).toEqual([]);
+  });
+
+  it('is issued with a warning if it names more nodes than its tier allows', async () => {
+    const issued = await runSigning(vendor, 'license', 'issue', '--customer', 'G', '--tier', 'Basic', '--nodes', '500');
+    expect(issued).toMatchObject({ code: 0, stderr: expect.stringContaining('500 has no effect') });
   });
 
   it('is rejected once it is revoked', async () => {

@@ -4,6 +4,7 @@ import { reportBundle } from '../cli/bundle-command.ts';
 import { report } from '../cli/catalog-commands.ts';
 import { readLine } from '../cli/passphrase.ts';
 import type { AddCommand, CommandContext } from '../cli/command.ts';
+import { warnAboutReissues } from '../cli/reissue-warning.ts';
 import type { Signer } from '../signer.ts';
 import type { Ceremony } from './ceremony-file.ts';
 import { OFFLINE_ROLES, type OfflineRole } from './deferral.ts';
@@ -35,8 +36,9 @@ export function addCeremonyCommands(keys: Command, add: AddCommand): void {
       const { file } = (await import('./ceremony-file.ts')).readCeremony(path);
       const workspace = await context.workspace();
       const bundle = await (await import('./finish-bundle.ts')).finishBundleCeremony(workspace, file);
-      if (bundle === null) report(context, await finishCeremony(workspace, await context.passphrase(), file), {});
-      else reportBundle(context, bundle);
+      if (bundle !== null) return reportBundle(context, bundle);
+      report(context, await finishCeremony(workspace, await context.passphrase(), file), {});
+      await warnAboutReissues(context, workspace);
     },
   );
   add<{ token?: string; role: OfflineRole }>(
@@ -112,11 +114,12 @@ function addSign(ceremony: Command, add: AddCommand): void {
     ['hyper-publish keys ceremony sign ceremony.json --key holder-a.pem --passphrase-file ~/passphrase'],
     async (context, flags, [path = '']) => {
       const { invalidCeremony, readCeremony } = await import('./ceremony-file.ts');
-      const { dutiesOf, signCeremony } = await import('./sign.ts');
+      const { dutiesOf, refuseExpired, signCeremony } = await import('./sign.ts');
       const { changesOf } = await import('./changes.ts');
       const opened = readCeremony(path);
       if (flags.firstRoot !== undefined && flags.firstRoot.toLowerCase() !== opened.firstRoot)
         throw invalidCeremony(`The first root in ${path} has the digest ${opened.firstRoot}, not the expected one.`);
+      refuseExpired(opened, context.environment.clock.now());
       const duties = dutiesOf(opened, await holderSigners(context, flags));
       const changes = [...new Set(duties.map(({ role }) => role))].flatMap((role) => changesOf(opened, role));
       // A note would redact whatever resembles a secret, but a signer must see everything.

@@ -1,4 +1,4 @@
-import { fromUtf8 } from '@hypersync/base';
+import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
 import type { Signer } from '../signer.ts';
 import { signDocument, tufKey } from '../tree/tuf-author.ts';
 import { invalidCeremony, openCeremony, type Ceremony } from './ceremony-file.ts';
@@ -23,6 +23,14 @@ export function dutiesOf(ceremony: Ceremony, signers: readonly Signer[]): readon
   });
   if (duties.length === 0) throw invalidCeremony('This ceremony needs no signature from the given key.');
   return duties;
+}
+
+/** Throws HS-1741 if the ceremony is for an offline permit that has expired. */
+export function refuseExpired({ bundle }: Ceremony, now: number): void {
+  if (bundle === null || Date.parse(bundle.permit.expires) > now) return;
+  throw new HyperSyncError(codes.ceremonyInvalid, `The permit of this bundle expired at ${bundle.permit.expires}.`, {
+    hint: 'Nothing was signed. Check this machine’s clock, or ask for a new ceremony file.',
+  });
 }
 
 /** Returns the ceremony with the signatures added. */

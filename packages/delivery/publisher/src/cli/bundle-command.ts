@@ -1,4 +1,4 @@
-import { parseTier, tierName } from '@hypersync/manifest';
+import { parseTier, tierName, TIERS } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import type { SignedBundle } from '../offline-bundle.ts';
 import { wholeNumber, type AddCommand, type CommandContext } from './command.ts';
@@ -40,11 +40,12 @@ export function addBundleCommand(program: Command, add: AddCommand): void {
 /** Prints a bundle that was written. */
 export function reportBundle(context: CommandContext, bundle: SignedBundle): void {
   const { tier, release, artifacts, file, expires } = bundle;
+  const license = tier === TIERS[0] ? '' : ' --license FILE';
   context.console.result(
     { kind: 'bundle', ...bundle },
     [
       `Wrote ${tierName(tier)} release ${release} (${artifacts - 1} plugins and the runtime) to ${file}.`,
-      `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${file}`,
+      `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${file}${license}`,
     ].join('\n'),
   );
 }

@@ -4,6 +4,7 @@ import { formatPlan } from '../publication/publication-plan.ts';
 import { exportPublicKey, KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { report } from './catalog-commands.ts';
 import type { AddCommand } from './command.ts';
+import { warnAboutReissues } from './reissue-warning.ts';
 
 interface RotateFlags {
   readonly role: KeyRole;
@@ -67,11 +68,15 @@ function addRotate(keys: Command, add: AddCommand): void {
       };
       const onPlan = (plan: Parameters<typeof formatPlan>[0]): void => context.console.note(formatPlan(plan));
       const options = { dryRun: flags.dryRun ?? false, onPlan };
-      const result = await rotateKeys(await context.workspace(), await context.neededPassphrase(), request, options);
+      const workspace = await context.workspace();
+      const result = await rotateKeys(workspace, await context.neededPassphrase(), request, options);
       const changed = result.changed.map(({ id, state }) => ({ id, state }));
       for (const { id } of result.made) context.console.note(`new key ${id}`);
       for (const { id, state } of changed) context.console.note(`${id} is ${state}`);
-      report(context, result, flags, { made: result.made.map(({ id }) => id).join(' ') || null, changed });
+      // A dry run has not written the changed records.
+      const records = [...readKeys(workspace), ...result.changed];
+      const more = flags.role === 'licenses' ? { reissue: await warnAboutReissues(context, workspace, records) } : {};
+      report(context, result, flags, { made: result.made.map(({ id }) => id).join(' ') || null, changed, ...more });
     },
   )
     .addOption(new Option('--role <role>', 'role whose key to replace').choices([...KEY_ROLES]).makeOptionMandatory())

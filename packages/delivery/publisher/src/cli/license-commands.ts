@@ -1,8 +1,11 @@
+import { isHyperSyncError } from '@hypersync/base';
 import { parseTier, tierName } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
+import { readKeys } from '../keyring.ts';
 import type { IssuedLicense } from '../licenses.ts';
+import type { Workspace } from '../workspace.ts';
 import { report } from './catalog-commands.ts';
-import { wholeNumber, type AddCommand } from './command.ts';
+import { wholeNumber, type AddCommand, type CommandContext } from './command.ts';
 
 interface IssueFlags {
   readonly customer: string;
@@ -40,6 +43,7 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
         out: flags.out,
       });
       const file = flags.out ?? issued.file;
+      await warnAboutNodes(context, workspace, issued);
       context.console.result({ kind: 'license', ...shown(issued), file }, `${describe(issued)}\n${file}`);
     },
   )
@@ -51,19 +55,7 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
     .option('--serial <text>', 'serial number (default: random)')
     .option('--floor <number>', 'lowest release number that the customer’s hosts accept (default: the current release)')
     .option('--out <file>', 'also write the token to this new file; a copy is always kept in the workspace');
-  add(
-    license,
-    'show [serial]',
-    'show the terms of one license, or list all; tokens are never printed',
-    ['hyper-publish license show', 'hyper-publish license show L-0a1b2c3d4e5f6071 --output json'],
-    async (context, _flags, [serial]) => {
-      const { listLicenses, showLicense } = await import('../licenses.ts');
-      const workspace = await context.workspace({ readOnly: true });
-      const licenses = serial === undefined ? listLicenses(workspace) : [showLicense(workspace, serial)];
-      const text = licenses.length === 0 ? 'No licenses have been issued yet.' : licenses.map(describe).join('\n');
-      context.console.result({ kind: 'licenses', licenses: licenses.map(shown) }, text);
-    },
-  );
+  addShow(license, add);
   add<{ dryRun?: boolean }>(
     license,
     'revoke <serial>',
@@ -80,6 +72,44 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
       );
     },
   ).option('--dry-run', 'check the request without writing anything');
+}
+
+function addShow(license: Command, add: AddCommand): void {
+  add(
+    license,
+    'show [serial]',
+    'show the terms of one license, or list all; tokens are never printed',
+    ['hyper-publish license show', 'hyper-publish license show L-0a1b2c3d4e5f6071 --output json'],
+    async (context, _flags, [serial]) => {
+      const { hasRevokedKey, listLicenses, showLicense } = await import('../licenses.ts');
+      const workspace = await context.workspace({ readOnly: true });
+      const licenses = serial === undefined ? listLicenses(workspace) : [showLicense(workspace, serial)];
+      const keys = readKeys(workspace);
+      const lines = licenses.map(
+        (one) => `${describe(one)}${hasRevokedKey(one, keys) ? `, INVALID: ${one.key} is revoked` : ''}`,
+      );
+      const body = licenses.map((one) => ({ ...shown(one), keyRevoked: hasRevokedKey(one, keys) }));
+      context.console.result(
+        { kind: 'licenses', licenses: body },
+        lines.join('\n') || 'No licenses have been issued yet.',
+      );
+    },
+  );
+}
+
+async function warnAboutNodes(context: CommandContext, workspace: Workspace, { terms }: IssuedLicense): Promise<void> {
+  if (terms.nodes === 0) return;
+  const { catalogOf } = await import('../workspace-catalog.ts');
+  try {
+    const tier = catalogOf(workspace).tiers.find(({ id }) => id === terms.tier);
+    if (tier === undefined || tier.maxNodes === 0 || terms.nodes <= tier.maxNodes) return;
+    context.console.warning(
+      `${tier.title} allows ${tier.maxNodes} nodes. A license can only lower that limit, so ${terms.nodes} has no effect.`,
+    );
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    context.console.warning(`The node limit was not compared with the tier’s: ${thrown.message}`);
+  }
 }
 
 function shown({ terms, key, revoked, file }: IssuedLicense): Readonly<Record<string, unknown>> {

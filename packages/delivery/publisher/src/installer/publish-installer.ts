@@ -11,6 +11,7 @@ import { requirePublished } from '../publication/publish.ts';
 import { currentAnchor } from '../vendor-installer.ts';
 import type { Workspace } from '../workspace.ts';
 import { bundleInstaller } from './installer-bundle.ts';
+import { INSTALLER_ARCHIVE, INSTALLER_LIST, INSTALLER_SEQUENCE, lastSequence } from './sequence.ts';
 
 /** The contents of `installers.json`, which `hyper-install self-update` reads. */
 interface InstallerList {
@@ -34,10 +35,6 @@ export interface InstallerPlan {
   readonly changed: boolean;
 }
 
-const LIST = 'installers.json';
-/** A gzipped tarball of the installer, in base64, as one JSON string, which any registry or mirror serves. */
-const ARCHIVE = 'installer-archive.json';
-
 /**
  * Builds `hyper-install` and has the `targets` role sign it, so that hosts can update to it. It changes no release.
  * @throws HS-1780 if a higher version is published, and the errors of `changeCatalog`.
@@ -51,17 +48,18 @@ export async function publishInstaller(
   const result = await changeCatalog(workspace, passphrase, options, async (before, { heads }) => {
     requirePublished(heads);
     const { archive, ...built } = await build(workspace, resolve(source));
-    const listed = before.targets?.[LIST];
+    const listed = before.targets?.[INSTALLER_LIST];
     const last = listed === undefined ? null : (JSON.parse(listed) as InstallerList);
     if (last !== null && isOlderVersion(built.version, last.version)) {
       const message = `${source} has hyper-install ${built.version}, but ${last.version} is published.`;
       throw new HyperSyncError(codes.installerOlderThanPublished, message);
     }
     const changed = !isDeepStrictEqual(last?.files, built.files);
-    const sequence = (last?.sequence ?? 0) + (changed ? 1 : 0);
+    const sequence = lastSequence(before) + (changed ? 1 : 0);
     installer = { version: built.version, sequence, bytes: archive.length, changed };
     const list: InstallerList = { schemaVersion: 1, kind: 'installer-list', sequence, ...built };
-    const targets = { ...before.targets, [LIST]: JSON.stringify(list), [ARCHIVE]: archive };
+    const { [INSTALLER_SEQUENCE]: _skipped, ...others } = before.targets ?? {};
+    const targets = { ...others, [INSTALLER_LIST]: JSON.stringify(list), [INSTALLER_ARCHIVE]: archive };
     return { state: changed ? { ...before, targets } : before, artifacts: [] };
   });
   if (installer === undefined) throw new TypeError('the change was not computed');

@@ -26,12 +26,14 @@ export interface AdoptedTree {
 
 /**
  * Verifies a tree in a folder or a bucket, and copies what is new into the workspace's tree.
+ * @param beforeImport Runs after the verification. If it throws, nothing is imported.
  * @throws HS-1746 if it is not a continuation of the workspace's tree.
  */
 export async function adoptTree(
   workspace: Workspace,
   source: string | BucketLocation,
   dryRun: boolean,
+  beforeImport: (tree: AdoptedTree) => void,
 ): Promise<AdoptedTree> {
   const { tree } = workspace.paths;
   const name = typeof source === 'string' ? source : source.location;
@@ -47,12 +49,14 @@ export async function adoptTree(
     const now = workspace.clock.now();
     const records = withNpmKeys(withPublishedKeys(readKeys(workspace), seen.keys, now), copy, now);
     await verifyState({ ...workspace, paths: { ...workspace.paths, tree: copy } }, records, seen, name);
+    const adopted = { seen, records, files: files.length };
+    beforeImport(adopted);
     if (!dryRun) {
       if (files.length > 0) commitFiles(tree, files);
       forgetUpload(tree);
       if (typeof source !== 'string') writeBucketLocation(workspace.directory, source);
     }
-    return { seen, records, files: files.length };
+    return adopted;
   } finally {
     rmSync(copy, { recursive: true, force: true });
     unlock();

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { releaseLabel } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import { wholeNumber, type AddCommand } from '../cli/command.ts';
 import { formatPlan } from '../publication/publication-plan.ts';
@@ -85,6 +86,14 @@ function describe(recovery: Recovery, licenses: readonly string[], dryRun: boole
     ...list('Lost keys, which get a successor', recovery.replacedKeys),
     ...list('Offline keys that are newer than the backup', recovery.absentKeys),
     ...list('Lost versions, to build and publish again', recovery.lostVersions),
+    ...list('Lost releases', recovery.lostReleases.map(releaseLabel)),
+    ...list(
+      'Channels to set again',
+      recovery.lostChannels.map(({ name, release }) => `${name} (had release ${release})`),
+    ),
+    ...(recovery.lostInstaller
+      ? ['The published installer is lost. Publish it again with hyper-publish installer publish.']
+      : []),
     ...list('Licenses recorded', licenses),
     dryRun ? 'Dry run: nothing was written.' : `The workspace continues after release ${recovery.release}.${next}`,
   ].join('\n');

@@ -1,7 +1,7 @@
 /** @file Finds the files of a TUF repository in a registry tree, an unpacked offline bundle or an installation. */
 import { globSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { fromUtf8, LIMITS } from '@hypersync/base';
+import { fromUtf8, LIMITS, sha512Hex } from '@hypersync/base';
 import { OFFLINE_PATHS, type MetadataSource } from '@hypersync/trust';
 import { readBounded } from '../durable-files.ts';
 
@@ -33,7 +33,12 @@ export function openFolder(folder: string, tree: string): MetadataFolder {
       ...hostRoots.filter((root) => basename(root) === local).map((root) => join(folder, root)),
     ];
     if (local.endsWith('.root.json') && Number.parseInt(local) <= newestRoot) candidates.push(join(tree, 'tuf', path));
-    return readFirst(candidates, maxBytes);
+    // A host stores the manifest of a release other than stable's under another name.
+    const others = local.endsWith('.manifest.json') ? inTrustStore(local.replace('.manifest.', '.release.')) : [];
+    const listed = others
+      .map((other) => readBounded(other, LIMITS.manifestBytes))
+      .find((bytes) => bytes !== null && path.includes(sha512Hex(bytes)));
+    return listed ?? readFirst(candidates, maxBytes);
   };
   return { fetch, newestRoot };
 }

@@ -1,19 +1,23 @@
 /** @file Makes a workspace that was restored from a backup continue where the served tree left off. */
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import { readBucketLocation, type BucketLocation } from '../bucket/location.ts';
 import { openBucket } from '../bucket/working-copy.ts';
+import { INSTALLER_ARCHIVE } from '../installer/sequence.ts';
 import { isPresent, keyListDigest, readKeys, writeKeys, type KeyRecord } from '../keyring.ts';
 import type { ChangeOptions } from '../publication/change-catalog.ts';
 import { requirePublished } from '../publication/publish.ts';
 import { readState } from '../tree/catalog-state.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { commitFiles, recoverTree, type TreeFile } from '../tree/tree-transaction.ts';
-import { readHeads } from '../tree/tuf-author.ts';
+import { readHeads, type TufHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
-import { adoptTree } from './adopt-tree.ts';
-import { recordLostVersions, type LostVersions } from './continuity.ts';
+import { adoptTree, type AdoptedTree } from './adopt-tree.ts';
+import { recordLostVersions } from './continuity.ts';
+import { findLosses, NO_LOSSES, type Losses } from './lost-releases.ts';
+import { checkNeededKeys } from './needed-keys.ts';
 import { rolesAhead, withPublishedKeys } from './published-keys.ts';
+import type { RecoveryPlan } from './recovery-plan.ts';
 import { isHeldElsewhere, lostKeys } from './replace-keys.ts';
 import { readSeenMetadata, recoveryRefused, type SeenMetadata } from './seen-metadata.ts';
 import { signRecovery } from './sign-recovery.ts';
@@ -48,10 +52,14 @@ export interface Recovery {
   readonly absentKeys: readonly string[];
   /** The versions that hosts may have and the tree lacks, as `name@version`. */
   readonly lostVersions: readonly string[];
+  readonly lostReleases: Losses['releases'];
+  readonly lostChannels: Losses['channels'];
+  /** Whether hosts have been offered an installer that the tree lacks. */
+  readonly lostInstaller: boolean;
 }
 
 /**
- * Recovers a restored workspace. It can be run again after a failure.
+ * Recovers a restored workspace. It opens the keys before it changes anything, and can be run again after a failure.
  * @throws HS-1746 if the source does not continue the workspace's tree, or hosts would refuse the result.
  */
 export async function recoverWorkspace(
@@ -60,16 +68,44 @@ export async function recoverWorkspace(
   request: RecoveryRequest,
   options: ChangeOptions = {},
 ): Promise<Recovery> {
-  const { source, token, revoke = [], allowWeakerEvidence = false } = request;
+  try {
+    return await recover(workspace, passphrase, request, options);
+  } catch (cause) {
+    if (!isHyperSyncError(cause) || cause.code !== codes.keyFileUnreadable) throw cause;
+    const hint =
+      'Check the passphrase, mount the key, or run this command in a ceremony with hyper-publish keys ceremony start. ' +
+      'If a targets key or one root key is lost, pass its ID to --revoke.';
+    throw new HyperSyncError(cause.code, cause.message, { hint, cause });
+  }
+}
+
+async function recover(
+  workspace: Workspace,
+  passphrase: Secret | null,
+  { source, token, revoke = [], allowWeakerEvidence = false }: RecoveryRequest,
+  options: ChangeOptions,
+): Promise<Recovery> {
   const dryRun = options.dryRun ?? false;
+  const planFor = ({ seen, records, skip, resetKeys }: Findings): RecoveryPlan => {
+    const lost = lostKeys(readKeys(workspace), records, [...revoke, ...resetKeys]);
+    return { seen, records, lost, skip, token, allowWeakerEvidence };
+  };
+  const isSigned = ({ skip, lost }: RecoveryPlan): boolean => skip > 0 || lost.length > 0;
+  const check = (findings: Findings): void => {
+    const planned = planFor(findings);
+    if (!dryRun && isSigned(planned)) checkNeededKeys(workspace, passphrase, planned);
+  };
   const found =
-    'tree' in source ? await fromTree(workspace, source.tree, dryRun) : await fromSeen(workspace, source, dryRun);
-  const { seen, records, skip } = found;
+    'tree' in source
+      ? await fromTree(workspace, source.tree, dryRun, check)
+      : await fromSeen(workspace, source, dryRun, check);
+  const plan = planFor(found);
+  const { seen, records, lost, skip } = plan;
   const stored = readKeys(workspace);
-  const lost = lostKeys(stored, records, [...revoke, ...found.resetKeys]);
-  const signed = skip > 0 || lost.length > 0;
-  if (!dryRun && signed) {
-    await signRecovery(workspace, passphrase, { seen, records, lost, skip, token, allowWeakerEvidence }, options);
+  const signed = isSigned(plan);
+  // A dry run imports nothing, so it can show a plan only if the change builds on the workspace's own tree.
+  if (dryRun ? skip > 0 : signed) {
+    await signRecovery(workspace, passphrase, plan, options);
   } else if (!dryRun && keyListDigest(records) !== keyListDigest(stored)) {
     writeKeys(workspace, records);
   }
@@ -87,7 +123,10 @@ export async function recoverWorkspace(
     release: Math.max(readState(workspace.paths.tree, workspace.vendor).release, ...seen.map((one) => one.release)),
     replacedKeys: lost.map(({ id }) => id),
     absentKeys: absent.map(({ id }) => id),
-    lostVersions: Object.keys(found.lostVersions).sort(),
+    lostVersions: Object.keys(found.losses.versions).sort(),
+    lostReleases: found.losses.releases,
+    lostChannels: found.losses.channels,
+    lostInstaller: found.lostInstaller,
   };
 }
 
@@ -96,21 +135,42 @@ interface Findings {
   readonly records: readonly KeyRecord[];
   readonly imported: number;
   readonly skip: number;
-  readonly lostVersions: LostVersions;
+  readonly losses: Losses;
+  readonly lostInstaller: boolean;
   /** The IDs of keys that are replaced so that hosts forget the snapshot that they have accepted. */
   readonly resetKeys: readonly string[];
 }
 
-async function fromTree(workspace: Workspace, tree: string | BucketLocation, dryRun: boolean): Promise<Findings> {
-  const { seen, records, files } = await adoptTree(workspace, tree, dryRun);
-  checkNotAhead(records, seen);
-  return { seen: [seen], records, imported: files, skip: 0, lostVersions: {}, resetKeys: [] };
+/** Runs before anything is written, and throws to prevent that. */
+type Check = (findings: Findings) => void;
+
+async function fromTree(
+  workspace: Workspace,
+  tree: string | BucketLocation,
+  dryRun: boolean,
+  check: Check,
+): Promise<Findings> {
+  const findingsIn = ({ seen, records, files }: AdoptedTree): Findings => ({
+    seen: [seen],
+    records,
+    imported: files,
+    skip: 0,
+    losses: NO_LOSSES,
+    lostInstaller: false,
+    resetKeys: [],
+  });
+  const adopted = await adoptTree(workspace, tree, dryRun, (verified) => {
+    checkNotAhead(verified.records, verified.seen);
+    check(findingsIn(verified));
+  });
+  return findingsIn(adopted);
 }
 
 async function fromSeen(
   workspace: Workspace,
   source: Extract<RecoverySource, { seen: unknown }>,
   dryRun: boolean,
+  check: Check,
 ): Promise<Findings> {
   const { skip = DEFAULT_SKIP } = source;
   if (!Number.isInteger(skip) || skip < 1 || skip > MAX_SKIP)
@@ -124,22 +184,26 @@ async function fromSeen(
   const now = workspace.clock.now();
   const records = ordered.reduce((list, { keys }) => withPublishedKeys(list, keys, now), readKeys(workspace));
   if (newest.root.version >= (heads.root?.document.signed.version ?? 0)) checkNotAhead(records, newest);
-  const { packages } = readState(workspace.paths.tree, workspace.vendor);
-  const entries = seen.flatMap(({ manifests }) => manifests).flatMap(({ runtime, plugins }) => [runtime, ...plugins]);
-  const lost = entries.filter(({ name, version }) => packages[name]?.[version] === undefined);
-  const lostVersions = Object.fromEntries(
-    lost.map(({ name, version, tarball }) => [`${name}@${version}`, tarball.sha512]),
-  );
-  if (!dryRun) {
-    await importRoots(workspace, newest.newRoots);
-    if (lost.length > 0) recordLostVersions(workspace, lostVersions);
-  }
+  const losses = await findLosses(workspace, source.seen, seen);
   // Hosts refuse a snapshot that drops a role, unless its key has changed.
   const dropsTier = newest.catalog.tiers.some((tier) => !heads.tiers.has(tier));
   const resetKeys = records
     .filter(({ role, state }) => dropsTier && role === 'snapshot' && state === 'active')
     .map(({ id }) => id);
-  return { seen, records, imported: newest.newRoots.length, skip, lostVersions, resetKeys };
+  const lostInstaller = hasLaterInstaller(newest, heads);
+  const findings = { seen, records, imported: newest.newRoots.length, skip, losses, lostInstaller, resetKeys };
+  check(findings);
+  if (!dryRun) {
+    await importRoots(workspace, newest.newRoots);
+    if (Object.keys(losses.versions).length > 0) recordLostVersions(workspace, losses.versions);
+  }
+  return findings;
+}
+
+function hasLaterInstaller({ targets }: SeenMetadata, { targets: own }: TufHeads): boolean {
+  const digest = targets.targets[INSTALLER_ARCHIVE]?.hashes['sha512'];
+  if (digest === undefined || digest === own?.targets[INSTALLER_ARCHIVE]?.hashes['sha512']) return false;
+  return own?.targets[INSTALLER_ARCHIVE] === undefined || targets.version > own.version;
 }
 
 /** A key that the newest known root does not list shows that there is a later root, whose number must not be reused. */

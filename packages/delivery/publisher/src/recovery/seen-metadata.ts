@@ -2,14 +2,20 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { codes, fixedClock, fromUtf8, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
-import { EVIDENCE_TARGET, parseSignedEvidence, type SignedEvidence, type TierManifest } from '@hypersync/manifest';
+import {
+  EVIDENCE_TARGET,
+  parseSignedEvidence,
+  type ReleaseIndex,
+  type SignedEvidence,
+  type TierManifest,
+} from '@hypersync/manifest';
 import { memoryMetadataStore, openTrustedCatalog, type TrustedCatalog } from '@hypersync/trust';
 import { Metadata, MetadataKind, type Root, type Snapshot, type Targets, type Timestamp } from '@tufjs/models';
 import { readBounded } from '../durable-files.ts';
 import { anchorFrom } from '../publication/self-check.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
-import { openFolder } from './metadata-folder.ts';
+import { openFolder, type MetadataFolder } from './metadata-folder.ts';
 import { publishedKeys, type PublishedKeys } from './published-keys.ts';
 
 /** Verified metadata, which may have expired. */
@@ -23,7 +29,11 @@ export interface SeenMetadata {
   readonly timestamp: Timestamp;
   readonly keys: PublishedKeys;
   readonly evidence: SignedEvidence | undefined;
-  /** The manifests that are there. A host has only those of its own tier. */
+  /** Reads a file of the source without verifying it. */
+  readonly fetch: MetadataFolder['fetch'];
+  /** The release indexes that are there. A host has only that of its own tier. */
+  readonly indexes: readonly ReleaseIndex[];
+  /** The manifests of `stable` that are there. */
   readonly manifests: readonly TierManifest[];
   /** The highest release number. */
   readonly release: number;
@@ -66,7 +76,7 @@ export async function readSeenMetadata(workspace: Workspace, folder: string, nam
       if (own === null) newRoots.push({ path: `tuf/metadata/${file}`, bytes });
       else if (!isDeepStrictEqual(parse(own)['signed'], parse(bytes)['signed'])) throw forked(name, file);
     }
-    return { ...(await contentsOf(catalog)), catalog, newRoots };
+    return { ...(await contentsOf(catalog)), catalog, newRoots, fetch };
   } catch (cause) {
     if (!isHyperSyncError(cause) || cause.code === codes.recoveryRefused) throw cause;
     throw recoveryRefused(`${name} has no valid metadata of this vendor: ${cause.message}`, undefined, cause);
@@ -81,7 +91,7 @@ export function forked(name: string, file: string): HyperSyncError {
   );
 }
 
-async function contentsOf(catalog: TrustedCatalog): Promise<Omit<SeenMetadata, 'catalog' | 'newRoots'>> {
+async function contentsOf(catalog: TrustedCatalog): Promise<Omit<SeenMetadata, 'catalog' | 'newRoots' | 'fetch'>> {
   const files = catalog.files();
   const document = (name: string): Json => parse(files.get(name) ?? new Uint8Array());
   const root = Metadata.fromJSON(MetadataKind.Root, document(`${catalog.rootVersion}.root.json`)).signed;
@@ -89,15 +99,14 @@ async function contentsOf(catalog: TrustedCatalog): Promise<Omit<SeenMetadata, '
   const evidenceBytes = await ifPresent(async () => catalog.target?.(EVIDENCE_TARGET, LIMITS.manifestBytes));
   const evidence = evidenceBytes === undefined ? undefined : parseSignedEvidence(evidenceBytes, EVIDENCE_TARGET);
   const manifests: TierManifest[] = [];
-  let release = 0;
+  const indexes: ReleaseIndex[] = [];
   for (const tier of catalog.tiers) {
     const releases = await ifPresent(async () => catalog.releases?.(tier));
-    const verified = [await ifPresent(() => catalog.tierManifest(tier))];
-    for (const entry of releases?.index.current ?? [])
-      verified.push(await ifPresent(async () => releases?.manifest(entry)));
-    manifests.push(...verified.flatMap((one) => one?.manifest ?? []));
-    release = Math.max(release, releases?.index.latest ?? 0, ...manifests.map((manifest) => manifest.release));
+    if (releases !== undefined) indexes.push(releases.index);
+    const stable = await ifPresent(() => catalog.tierManifest(tier));
+    if (stable !== undefined) manifests.push(stable.manifest);
   }
+  const release = Math.max(0, ...indexes.map(({ latest }) => latest), ...manifests.map((one) => one.release));
   const { licenseKeys } = catalog;
   return {
     root,
@@ -106,6 +115,7 @@ async function contentsOf(catalog: TrustedCatalog): Promise<Omit<SeenMetadata, '
     timestamp: Metadata.fromJSON(MetadataKind.Timestamp, document('timestamp.json')).signed,
     keys: publishedKeys({ root, targets, policy: files.get('policy.json'), licenseKeys, evidence }),
     evidence,
+    indexes,
     manifests,
     release,
   };

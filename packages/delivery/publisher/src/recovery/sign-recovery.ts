@@ -1,11 +1,11 @@
 /** @file The one change to the tree that completes a recovery. */
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import { evidencePolicy } from '../additional-evidence/policy.ts';
 import { policyIn, resignPolicy } from '../additional-evidence/sign-policy.ts';
 import { withEvidence } from '../additional-evidence/update.ts';
 import { deriveFiles, withRecallsAsListed } from '../ceremony/derive.ts';
-import { isTufRole, KEY_ROLES, openKeyring, type KeyRecord, type KeyRole, type Keyring } from '../keyring.ts';
+import { withSequence } from '../installer/sequence.ts';
+import { discardKeys, isTufRole, KEY_ROLES, openKeyring, shapeOf, type Keyring } from '../keyring.ts';
 import {
   changeCatalog,
   type CatalogChange,
@@ -22,41 +22,31 @@ import type { TreeFile } from '../tree/tree-transaction.ts';
 import { needsRenewal, rootDocument, signDocument } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { checkDemands, newestEvidence } from './evidence.ts';
+import { signingRootKeys, TOP_LEVEL_ROLES } from './needed-keys.ts';
+import type { RecoveryPlan } from './recovery-plan.ts';
 import { replaceKeys } from './replace-keys.ts';
-import type { SeenMetadata } from './seen-metadata.ts';
 import { skipReleases, skipVersions } from './skip-numbers.ts';
 
-export interface RecoveryPlan {
-  readonly seen: readonly SeenMetadata[];
-  /** The key list with the published keys, and those of them that need a successor. */
-  readonly records: readonly KeyRecord[];
-  readonly lost: readonly KeyRecord[];
-  /** How many numbers to leave unused, or 0 if the workspace has the newest tree. */
-  readonly skip: number;
-  readonly token: string | undefined;
-  readonly allowWeakerEvidence: boolean;
-}
-
-const TOP_LEVEL_ROLES: readonly KeyRole[] = ['root', 'targets', 'snapshot', 'timestamp'];
-
 /** Replaces the lost keys and, if the tree was lost, signs every role again under higher numbers. */
-export async function signRecovery(
+export function signRecovery(
   workspace: Workspace,
   passphrase: Secret | null,
   plan: RecoveryPlan,
   options: ChangeOptions,
 ): Promise<ChangeResult> {
-  try {
-    return await changeCatalog(workspace, passphrase, options, (_state, context) =>
-      recoveryChange(workspace, passphrase, plan, context),
-    );
-  } catch (cause) {
-    if (!isHyperSyncError(cause) || cause.code !== codes.keyFileUnreadable) throw cause;
-    const hint =
-      'Check the passphrase, mount the key, or run this command in a ceremony with hyper-publish keys ceremony start. ' +
-      'If a root or targets key is lost, pass its ID to --revoke.';
-    throw new HyperSyncError(cause.code, cause.message, { hint, cause });
-  }
+  return changeCatalog(workspace, passphrase, options, async (_state, context) => {
+    requirePublished(context.heads);
+    const draft = plan.skip === 0 ? context.draft : skipReleases(context.draft, plan.seen, plan.skip);
+    if (context.dryRun) return { state: draft.state, artifacts: draft.artifacts };
+    const records = replaceKeys(workspace, plan.records, plan.lost, { passphrase, token: plan.token });
+    try {
+      const keyring = openKeyring(workspace, passphrase, records);
+      return await recoveryChange(workspace, passphrase, plan, context, { draft, keyring });
+    } catch (thrown) {
+      discardKeys(workspace, records.slice(plan.records.length));
+      throw thrown;
+    }
+  });
 }
 
 async function recoveryChange(
@@ -64,16 +54,13 @@ async function recoveryChange(
   passphrase: Secret | null,
   plan: RecoveryPlan,
   context: ChangeContext,
+  { draft, keyring }: { readonly draft: Draft; readonly keyring: Keyring },
 ): Promise<CatalogChange> {
   const { seen, skip } = plan;
-  const { heads, now } = context;
-  requirePublished(heads);
-  const keyring = openKeyring(
-    workspace,
-    passphrase,
-    replaceKeys(workspace, plan.records, plan.lost, { passphrase, token: plan.token }),
-  );
-  const skipped = skip === 0 ? context.draft : skipReleases(context.draft, seen, skip);
+  const { now } = context;
+  const heads = skip === 0 ? context.heads : skipVersions(context.heads, seen, skip);
+  // Each installer took a version of the targets role, so no host has seen a sequence number above that version.
+  const skipped = skip === 0 ? draft : { ...draft, state: withSequence(draft.state, heads.targets?.version ?? skip) };
   const current = await withSeenEvidence(workspace, skipped, keyring, plan);
   const reSigned = await reSign(workspace, current.state, keyring);
   const change = { state: reSigned.state, artifacts: [...current.artifacts, ...reSigned.artifacts], keyring };
@@ -83,7 +70,7 @@ async function recoveryChange(
   const files = await deriveFiles({
     workspace,
     keyring: evidenced.keyring,
-    heads: skip === 0 ? heads : skipVersions(heads, seen, skip),
+    heads,
     state: withRecallsAsListed(state, seen[0]?.catalog.revocations.yanked ?? []),
     artifacts,
     now,
@@ -93,7 +80,7 @@ async function recoveryChange(
     state,
     artifacts: [],
     keyring: evidenced.keyring,
-    signed: [...files, ...(await newRoot(plan, keyring, context))],
+    signed: [...files, ...(await newRoot(workspace, plan, keyring, context))],
   };
 }
 
@@ -121,16 +108,20 @@ async function withSeenEvidence(
 
 /** Signs a root if one of its keys is replaced, or if it is due and its keys are there. */
 async function newRoot(
+  workspace: Workspace,
   { lost }: RecoveryPlan,
   keyring: Keyring,
   { heads, now }: ChangeContext,
 ): Promise<readonly TreeFile[]> {
   const root = heads.root?.document.signed;
   if (root === undefined) return [];
-  const canRenew = keyring.missingOf('root').length === 0 || root.isExpired(new Date(now));
+  const { keys, threshold } = shapeOf('root');
+  const canRenew = keys - keyring.missingOf('root').length >= threshold || root.isExpired(new Date(now));
   if (!lost.some(({ role }) => TOP_LEVEL_ROLES.includes(role)) && !(needsRenewal(root, 'root', now) && canRenew))
     return [];
   const version = root.version + 1;
-  const bytes = await signDocument(rootDocument(version, keyring.records, now), keyring.signersOf('root'));
+  const active = keyring.records.filter(({ role, state }) => role === 'root' && state === 'active');
+  const signers = signingRootKeys(workspace, active).map(({ id }) => keyring.signer(id));
+  const bytes = await signDocument(rootDocument(version, keyring.records, now), signers);
   return [{ path: `tuf/metadata/${version}.root.json`, bytes }];
 }

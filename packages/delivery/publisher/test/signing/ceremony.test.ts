@@ -191,6 +191,12 @@ test('a ceremony with the base digest of release 0.2.0 survives the renewal of t
 
 const BUNDLE = (): string[] => ['bundle', '--tier', 'CORE', '--days', '365', '--out', path('core.tgz')];
 
+test('a holder cannot sign a permit that has expired', async () => {
+  expect(await start(...BUNDLE())).toMatchObject(OK);
+  advance(366);
+  expect(await sign('targets-1')).toMatchObject(refused('HS-1741.*expired'));
+});
+
 test('holders sign a bundle that a host accepts for a year, while renewals and releases continue', async () => {
   expect(await run(...BUNDLE())).toMatchObject(refused('keys ceremony start'));
   expect(await start(...BUNDLE())).toMatchObject(OK);

@@ -193,6 +193,15 @@ describe('rotation', () => {
       await expect(client.tierManifest('core')).resolves.toMatchObject({ manifest: { release: 2 } });
   });
 
+  it.each<KeyRole>(['targets', 'root'])('of %s asks for the root keys if too few are there', async (role) => {
+    for (const id of ['root-1', 'root-2']) rmSync(keyFile(id));
+    const before = readdirSync(vendor.workspace.paths.keys);
+    const rotation = rotate(role, [`${role}-1`]);
+    await expect(rotation).rejects.toMatchObject({ code: 'HS-1705', hint: expect.stringMatching(/Mount.*ceremony/) });
+    await expect(rotation).rejects.toMatchObject({ hint: expect.not.stringContaining('--revoke') });
+    expect(readdirSync(vendor.workspace.paths.keys)).toEqual(before);
+  });
+
   it('of the license key replaces a lost one, and its licenses stay valid', async () => {
     const issue = () =>
       issueWorkspaceLicense(vendor.workspace, vendor.passphrase, { customer: 'Globex', tier: 'pro', days: 30 });

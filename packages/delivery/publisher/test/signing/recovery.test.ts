@@ -144,6 +144,7 @@ describe('if the served tree survives', () => {
     await workAfterBackup(...ROTATIONS);
     cpSync(path('served'), vendor.workspace.paths.tree, { recursive: true });
     expect(await run('publish')).toMatchObject(refused('HS-1745.*older than the tree'));
+    expect(await run('license', 'issue', '--customer', 'Initech', '--tier', 'PRO')).toMatchObject(refused('HS-1745'));
     const { replacedKeys } = await succeed('recover');
     expect(replacedKeys).toEqual([
       'timestamp-2',
@@ -158,6 +159,23 @@ describe('if the served tree survives', () => {
     expect(catalog.policy.keys.map(({ revoked }) => revoked)).toEqual([true, false, false]);
     expectRevocationsKept(catalog);
     expectNoVersionReused();
+  });
+
+  test('a wrong passphrase or a missing key changes nothing', async () => {
+    await workAfterBackup(...ROTATIONS);
+    const { directory, paths } = vendor.workspace;
+    const files = () => readTree(directory, (name) => name.includes('lock'));
+    const before = files();
+    const wrong = await runCli(
+      vendor,
+      ['recover', '--from', path('served'), '--passphrase-stdin'],
+      'another passphrase\n',
+    );
+    expect(wrong).toMatchObject(refused('HS-1705.*this passphrase'));
+    renameSync(join(paths.keys, 'targets-2.pem'), path('key'));
+    expect(await run('recover', '--from', path('served'))).toMatchObject(refused('HS-1705.*targets-2.pem is missing'));
+    renameSync(path('key'), join(paths.keys, 'targets-2.pem'));
+    expect(files()).toEqual(before);
   });
 
   test.each([
@@ -180,7 +198,64 @@ describe('if the served tree survives', () => {
   });
 });
 
+test.each([
+  ['--from', 'served'],
+  ['--lost --seen', 'host'],
+])('recover %s signs a root without the root key that is newer than the backup', async (flags, source) => {
+  await workAfterBackup(['root'], ['timestamp']);
+  const recovery = await succeed('recover', ...flags.split(' '), path(source));
+  expect(recovery).toMatchObject({ replacedKeys: ['timestamp-2'], absentKeys: ['root-4'] });
+  await refreshHost();
+});
+
 describe('if the served tree is lost', () => {
+  test.each(['trust', 'generations/1/metadata'])(
+    'lists a release outside stable that a host has in %s',
+    async (place) => {
+      backUp();
+      await publishGossip('1.1.0', '--channel', 'beta', '--name', 'preview');
+      // No channel has release 2 any more, so only a page of the index lists it.
+      await publishGossip('1.2.0', '--channel', 'beta');
+      const catalog = await vendor.client(place === 'trust' ? { store: hostStore } : {});
+      const releases = await catalog.releases?.('core');
+      await releases?.manifest((await releases.find(2))!);
+      mkdirSync(path(`host/${place}`), { recursive: true });
+      for (const [name, bytes] of catalog.files()) writeFileSync(path(`host/${place}/${name}`), bytes);
+      await restore();
+      const { stdout, stderr } = await run('recover', '--lost', '--seen', path('host'), '--dry-run');
+      expect(stdout).toContain('Lost releases: 2 (preview), 3\nChannels to set again: beta (had release 3)');
+      expect(stderr).toContain('1004');
+      const lost = '@hypersync/mechanism-gossip@1.1.0';
+      expect(await succeed('recover', '--lost', '--seen', path('host'))).toMatchObject({ lostVersions: [lost] });
+      expect(readFileSync(path('vendor/lost-versions.json'), 'utf8')).toContain(lost);
+    },
+  );
+
+  test.each([true, false])('installer numbers continue above the lost ones (backup has one: %s)', async (hasOne) => {
+    const source = join(vendor.checkout, 'installer');
+    mkdirSync(join(source, 'src'), { recursive: true });
+    writeFileSync(join(source, 'package.json'), '{"name":"@hypersync/installer","version":"0.1.0","type":"module"}');
+    writeFileSync(join(source, 'src/anchor.ts'), 'export const anchor = null;\n');
+    const publishInstaller = async (text: string): Promise<number | undefined> => {
+      writeFileSync(
+        join(source, 'src/main.ts'),
+        `import { anchor } from './anchor.ts';\nconsole.log(anchor, '${text}');`,
+      );
+      return (await succeed('installer', 'publish', '--source', vendor.checkout))['sequence'];
+    };
+    const offered = async (): Promise<unknown> => {
+      const bytes = await (await refreshHost()).catalog.target?.('installers.json', 1 << 20);
+      return bytes && JSON.parse(Buffer.from(bytes).toString()).sequence;
+    };
+    if (hasOne) await publishInstaller('first');
+    backUp();
+    await publishInstaller('second');
+    await restore();
+    expect(await succeed('recover', '--lost', '--seen', path('host'))).toMatchObject({ lostInstaller: true });
+    expect(await offered()).toBe(hasOne ? 1003 : null);
+    expect(await publishInstaller('first')).toBe(hasOne ? 1004 : 1003);
+  });
+
   test.each(['host', 'served'])('the workspace continues above what the folder "%s" has seen', async (seen) => {
     await workAfterBackup(...ROTATIONS);
     const recovery = await succeed('recover', '--lost', '--seen', path(seen));
@@ -212,7 +287,7 @@ describe('if the served tree is lost', () => {
     for (const name of readdirSync(keys).filter((one) => /^(root|targets)-\d/.test(one))) rmSync(join(keys, name));
     const recover = ['recover', '--lost', '--seen', path('host')];
     expect(await run(...recover)).toMatchObject(refused('HS-1705.*in a ceremony'));
-    expect(await run('publish', '--renew')).toMatchObject(refused('HS-1745'));
+    expect(readHeads(vendor.workspace.paths.tree).root?.document.signed.version).toBe(1);
     const start = ['keys', 'ceremony', 'start', path('c.json'), '--passphrase-file', path('pass'), '--', ...recover];
     expect(await runCli(vendor, start)).toMatchObject({ code: 0 });
     for (const id of ['targets-2', 'targets-3'])
