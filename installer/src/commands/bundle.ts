@@ -47,7 +47,7 @@ export async function bundle(context: Context, out: string | null, wanted: Wante
       },
       [
         `Wrote ${tierName(tier)} release ${release} (${artifacts.length - 1} plugins and the runtime, ${size(packed.length)}) to ${file}.`,
-        `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${file}`,
+        `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${file}${origin.license === null ? '' : ' --license FILE'}`,
       ].join('\n'),
     );
     return 0;

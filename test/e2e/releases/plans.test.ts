@@ -131,6 +131,15 @@ test('an invalid manifests/ blocks a publication, but no recall or renewal', asy
   );
 });
 
+test('status names the licenses whose key is revoked', async () => {
+  await using world = await World.create();
+  await world.license('Globex');
+  await world.run('keys', 'rotate', '--role', 'licenses', '--revoke', 'licenses-1');
+  expect((await world.run('status')).warnings).toEqual([
+    expect.stringContaining('of Globex is signed by a revoked key'),
+  ]);
+});
+
 test('refuses invalid names, notes and channels, and never reuses a name', async () => {
   await using world = await World.create();
   const notes = world.file('notes.txt', Buffer.from('\ufeffFirst line\r\nSecond line\r\n', 'utf16le'));

@@ -2,7 +2,7 @@ import type { Revocation, TierId } from '@hypersync/manifest';
 import { listBuilds } from './builds.ts';
 import { readState, type CatalogState } from './tree/catalog-state.ts';
 import { daysUntil, expiryPhrase, expiryWarnings, roleExpiries, type RoleExpiry } from './expiry.ts';
-import { listLicenses, type IssuedLicense } from './licenses.ts';
+import { licensesToReissue, listLicenses, type IssuedLicense } from './licenses.ts';
 import { readManifests } from './releases/draft.ts';
 import { tierContents } from './tree/tier-contents.ts';
 import { isInterrupted } from './tree/tree-transaction.ts';
@@ -71,6 +71,9 @@ export function workspaceStatus(workspace: Workspace): WorkspaceStatus {
   const warnings = [
     ...(isInterrupted(paths.tree) ? ['A publication is running or was interrupted. The next one completes it.'] : []),
     ...expiryWarnings(expiries),
+    ...licensesToReissue(workspace).map(
+      ({ terms }) => `The license ${terms.serial} of ${terms.customer} is signed by a revoked key. Issue a new one.`,
+    ),
     ...Object.entries(state.channels ?? {}).flatMap(([name, { rollout }]) =>
       rollout?.paused === true ? [`The rollout of release ${rollout.release} to ${name} is paused.`] : [],
     ),
