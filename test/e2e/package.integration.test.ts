@@ -90,8 +90,10 @@ async function serve([program = '', ...args]: readonly string[]): Promise<ChildP
   return server.child;
 }
 
-const serveInstalled = () =>
-  serve([
+/** Each server gets a new port, because another test file can take one that has been free for a while. */
+async function serveInstalled(): Promise<ChildProcess> {
+  port = String(await freePort());
+  return serve([
     installed('hyper-registry'),
     'serve',
     '--tree',
@@ -101,6 +103,7 @@ const serveInstalled = () =>
     '--origin',
     `http://127.0.0.1:${port}`,
   ]);
+}
 
 const healthStatus = (): Promise<number | null> =>
   fetch(`http://127.0.0.1:${port}/-/health`).then(
@@ -192,6 +195,7 @@ describe('the npm package', () => {
   it('runs the commands of the systemd units', async () => {
     const [node = '', ...renew] = commandOf('hyper-publish-renew.service');
     expect(await run(node, renew)).toContain('Nothing to do');
+    port = String(await freePort());
     await serve(commandOf('hyper-registry.service'));
     expect(await healthStatus()).toBe(200);
   });
@@ -201,6 +205,7 @@ describe('the npm package', () => {
     await run('tar', ['-xzf', tarball, '-C', at('image')]);
     const [, entry = ''] =
       /^ENTRYPOINT \["node", "\/opt\/hypersync\/(.*)"\]$/m.exec(deploymentFile('Containerfile')) ?? [];
+    port = String(await freePort());
     await serve([process.execPath, at('image', entry), 'serve', '--tree', 'vendor/tree', '--port', port]);
     expect(await healthStatus()).toBe(200);
   });
