@@ -56,6 +56,7 @@ export function isSaved(place: Place, choice: Choice): boolean {
  * between, the next upgrade completes what the operator asked for. The caller holds the installation lock.
  */
 export async function withChoice<T>(place: Place, choice: Choice, action: () => Promise<T>): Promise<T> {
+  removeTemporaryFiles(place);
   if (isSaved(place, choice)) return action();
   const files = fileMetadataStore(place.store.root, place.environment.fs);
   const old = await files.read(FILE);
@@ -79,6 +80,11 @@ export function afterRollback(
     pin: choice.pin === null ? null : to,
     declined: declined.filter((release) => release !== to).slice(-MAX_DECLINED),
   };
+}
+
+/** Removes what a command that was killed while it saved a choice has left behind. */
+function removeTemporaryFiles({ environment: { fs }, store: { root } }: Place): void {
+  for (const name of fs.readDirectory(root)) if (/^\.new-\d+-choice\.json$/.test(name)) fs.remove(`${root}/${name}`);
 }
 
 function serialize({ channel, pin, declined }: Choice): string {

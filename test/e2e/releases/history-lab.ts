@@ -95,10 +95,11 @@ const [young, old] = [await Vendor.create(), await Vendor.create()];
 const open = (vendor: Vendor) => openWorkspace({ directory: vendor.path('vendor'), clock: systemClock });
 const initialBuilds = mkdtempSync(join(tmpdir(), 'builds-'));
 cpSync(young.path('vendor/builds'), initialBuilds, { recursive: true });
-await addHistory(open(old));
 const customers = Array.from({ length: COUNT }, (_, index) => `Customer ${index}`);
 for (const customer of customers)
   await issueWorkspaceLicense(open(old), passphrase, { customer, tier: 'pro', days: 365 });
+
+await addHistory(open(old));
 
 const times = { first: [] as number[], second: [] as number[], late: [] as number[] };
 for (let round = 0; round < ROUNDS; round++) {
