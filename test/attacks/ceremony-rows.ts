@@ -88,7 +88,7 @@ export const CEREMONY_ROWS: readonly AttackRow[] = [
     id: 'K03',
     name: 'a signed ceremony is held back',
     cases: [
-      attack('to undo a later yank', 'HS-1742', /have changed/, {
+      attack('to undo a later yank', 'HS-1742', /targets metadata has been published since/, {
         meanwhile: ({ workspace, passphrase }) =>
           yank(workspace, passphrase, { package: 'gossip@1.0.0', level: 'warn', reason: 'slow', replacement: null }),
       }),
