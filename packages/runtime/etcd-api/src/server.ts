@@ -100,8 +100,9 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
     unsupported: () => backend.unsupported,
     metrics: () => metrics.text(),
     async close({ drainMs = 1000 } = {}) {
+      const until = performance.now() + drainMs;
       await calls.close(drainMs);
-      await listener.close();
+      await listener.close(until - performance.now());
     },
   };
 }

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { Client, credentials, status } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
 import { tlsOptions } from '../src/tls/credentials.ts';
-import { listen } from '../src/grpc/listener.ts';
+import { failCall, listen, type Call } from '../src/grpc/listener.ts';
 import { freePort } from '../src/index.ts';
 import { credentialsOf } from './members.ts';
 
@@ -57,6 +58,41 @@ it('refuses a second connection from the same address and port, whose calls woul
   const second = as('n2', '127.0.0.2');
   await expect.poll(() => second.destroyed).toBe(true);
   expect(refusals).toEqual([expect.stringContaining('same address and port')]);
+});
+
+/** Opens a listener and a call to it that has received its first message. */
+async function openCall() {
+  const accepted = Promise.withResolvers<Call>();
+  const listener = await listen({
+    address: '127.0.0.1:0',
+    tls: null,
+    certificateNeeded: false,
+    path: '/a/b',
+    frameBytes: 100,
+    connections: 4,
+    accept: (call) => (accepted.resolve(call), call.write(Buffer.from('first')), true),
+    refused: () => {},
+  });
+  const client = new Client(listener.address, credentials.createInsecure(), { 'grpc.enable_http_proxy': 0 });
+  onTestFinished(() => client.close());
+  const same = (bytes: Buffer): Buffer => bytes;
+  const stream = client.makeBidiStreamRequest('/a/b', same, same);
+  await once(stream, 'data');
+  return { listener, call: await accepted.promise, failure: once(stream, 'error') };
+}
+
+it('delivers the status of a call that ended just before the listener closes', async () => {
+  const { listener, call, failure } = await openCall();
+  failCall(call, status.ABORTED, 'the last word');
+  await once(call, 'finish').catch(() => {});
+  await listener.close(60_000);
+  expect(await failure).toMatchObject([{ code: status.ABORTED, details: 'the last word' }]);
+});
+
+it('drops a call that is still open at the end of the grace period', async () => {
+  const { listener, failure } = await openCall();
+  await listener.close(20);
+  expect(await failure).toMatchObject([{ code: status.UNAVAILABLE }]);
 });
 
 it('rejects an empty or truncated CA file, as seen while it is being written', () => {

@@ -35,7 +35,11 @@ export interface GrpcListener {
   readonly address: string;
   /** Replaces the certificates for new connections. Open connections are kept. */
   reload(tls: SecureContextOptions): void;
-  close(): Promise<void>;
+  /**
+   * Closes all connections. A call emits `close` before its status is on the wire, so a caller that has ended its calls
+   * passes `graceMs`, the longest time that the connections get to deliver what was sent.
+   */
+  close(graceMs?: number): Promise<void>;
 }
 
 /** Defines a bidirectional streaming method whose messages are already encoded. */
@@ -132,13 +136,24 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
   return {
     address: formatAddress({ host: wanted.host, port: (server.address() as AddressInfo).port }),
     reload: (next) => 'setSecureContext' in server && server.setSecureContext(next),
-    async close() {
+    async close(graceMs = 0) {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+      if (graceMs > 0) await shutDownGracefully(grpc, closed, graceMs);
       grpc.forceShutdown();
       limiter.clear();
       await closed;
     },
   };
+}
+
+/** Sends GOAWAY on every connection, and waits at most `graceMs` until all have finished their streams and closed. */
+async function shutDownGracefully(grpc: Server, closed: Promise<void>, graceMs: number): Promise<void> {
+  // Its callback does not wait for the streams, because Node.js has already marked the sessions as closed.
+  grpc.tryShutdown(() => {});
+  const expired = Promise.withResolvers<void>();
+  const timer = setTimeout(expired.resolve, graceMs);
+  await Promise.race([closed, expired.promise]);
+  clearTimeout(timer);
 }
 
 /**

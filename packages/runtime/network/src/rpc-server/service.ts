@@ -149,13 +149,14 @@ export async function openClientService(options: ClientServiceOptions): Promise<
     },
     refusals: () => refusals.counts,
     async close({ drainMs = 1000 } = {}) {
+      const until = time.monotonic() + drainMs * 1000;
       const over = new Promise<void>((resolve) => {
-        const cancel = time.wake(time.monotonic() + drainMs * 1000, resolve);
+        const cancel = time.wake(until, resolve);
         const ending = [health.close(), ...[...sessions.keys()].map((session) => session.end())];
         void Promise.all(ending).then(() => (cancel(), resolve()));
       });
       await over;
-      await listener.close();
+      await listener.close((until - time.monotonic()) / 1000);
     },
   };
 }
