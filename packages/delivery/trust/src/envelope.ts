@@ -1,5 +1,5 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
 import type { PackageRule, SignerKey, SignerPolicy } from '@hypersync/manifest';
 import {
   BUNDLE_V03_MEDIA_TYPE,
@@ -11,6 +11,7 @@ import {
 import { TrustedRoot } from '@sigstore/protobuf-specs';
 import { toSignedEntity, toTrustMaterial, Verifier } from '@sigstore/verify';
 import { withTrustError } from './trust-error.ts';
+import { verifyOnce } from './verify-once.ts';
 
 const PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 
@@ -29,13 +30,17 @@ export function openEnvelope(name: string, bytes: Uint8Array, rule: PackageRule,
   const what = `The signature bundle of ${name}`;
   const bundle = parseBundle(bytes, what);
   const { hint, envelope } = checkMode(bundle, rule, what);
-  const key = signerKey(hint, rule, policy, name);
+  const key = allowedKey(hint, rule, policy, name);
+  verifyOnce(['dsse', key.algorithm, key.spki, sha512Hex(bytes)], () => checkSignature(bundle, publicKeyOf(key), what));
+  return { keyId: hint, payload: envelope.payload };
+}
+
+function checkSignature(bundle: Bundle, publicKey: KeyObject, what: string): void {
   withTrustError(codes.invalidSignature, what, () => {
-    const material = toTrustMaterial(TrustedRoot.fromJSON({}), () => ({ publicKey: key, validFor: () => true }));
+    const material = toTrustMaterial(TrustedRoot.fromJSON({}), () => ({ publicKey, validFor: () => true }));
     // Public-key mode uses no transparency log or timestamp, and `checkMode` has rejected bundles that contain them.
     new Verifier(material, { tlogThreshold: 0, timestampThreshold: 0 }).verify(toSignedEntity(bundle));
   });
-  return { keyId: hint, payload: envelope.payload };
 }
 
 function parseBundle(bytes: Uint8Array, what: string): Bundle {
@@ -71,6 +76,10 @@ function isEnvelope(bundle: Bundle): bundle is BundleWithDsseEnvelope {
 
 /** Returns the key that a bundle names. Throws HS-1214 unless it may sign the package. */
 export function signerKey(hint: string, rule: PackageRule, policy: SignerPolicy, name: string): KeyObject {
+  return publicKeyOf(allowedKey(hint, rule, policy, name));
+}
+
+function allowedKey(hint: string, rule: PackageRule, policy: SignerPolicy, name: string): SignerKey {
   const refuse = (problem: string) =>
     new HyperSyncError(
       codes.signerNotAllowed,
@@ -81,11 +90,25 @@ export function signerKey(hint: string, rule: PackageRule, policy: SignerPolicy,
   const [key] = keys;
   if (key === undefined || keys.length !== 1) throw refuse(`which the policy lists ${keys.length} times`);
   if (key.revoked) throw refuse('which is revoked');
-  return withTrustError(codes.signerNotAllowed, `The key ${key.id}`, () => publicKeyOf(key));
+  return key;
+}
+
+const MAX_IMPORTED_KEYS = 64;
+
+/** Public keys by their SPKI. Importing a key takes about as long as verifying a signature with it. */
+const importedKeys = new Map<string, KeyObject>();
+
+function importKey(spki: string): KeyObject {
+  const known = importedKeys.get(spki);
+  if (known !== undefined) return known;
+  const key = createPublicKey({ key: Buffer.from(spki, 'base64'), format: 'der', type: 'spki' });
+  if (importedKeys.size >= MAX_IMPORTED_KEYS) importedKeys.clear();
+  importedKeys.set(spki, key);
+  return key;
 }
 
 function publicKeyOf(key: SignerKey): KeyObject {
-  const object = createPublicKey({ key: Buffer.from(key.spki, 'base64'), format: 'der', type: 'spki' });
+  const object = withTrustError(codes.signerNotAllowed, `The key ${key.id}`, () => importKey(key.spki));
   const curve = object.asymmetricKeyDetails?.namedCurve;
   const fits = {
     'ecdsa-p256-sha256': object.asymmetricKeyType === 'ec' && curve === 'prime256v1',

@@ -2,6 +2,7 @@ import { createPublicKey } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
 import { Metadata, MetadataKind, type Root, type Snapshot, type Targets, type Timestamp } from '@tufjs/models';
 import { withTrustError } from './trust-error.ts';
+import { verifyOnce } from './verify-once.ts';
 
 /**
  * A kind of TUF metadata.
@@ -32,6 +33,15 @@ const MAX_BYTES = {
   targets: LIMITS.tufTargetsBytes,
 } as const;
 
+/** The digest of the file that each document was parsed from. Parsed documents are never modified. */
+const sourceDigests = new WeakMap<object, string>();
+
+/** Records the file that a document was parsed from, so that its signatures are verified only once. */
+export function withSource<T extends object>(document: T, bytes: Uint8Array): T {
+  sourceDigests.set(document, sha512Hex(bytes));
+  return document;
+}
+
 export function maxBytesOf(kind: RoleKind): number {
   return MAX_BYTES[kind];
 }
@@ -51,7 +61,7 @@ export function parseRole<K extends RoleKind>(kind: K, bytes: Uint8Array, what: 
       listingOf((metadata.signed as unknown as Timestamp).snapshotMeta, `${what}: snapshot.json`);
     if (kind === 'snapshot') checkSnapshot(metadata.signed as unknown as Snapshot, what);
     if (kind === 'targets') checkTargets(metadata.signed as unknown as Targets, what);
-    return metadata;
+    return withSource(metadata, bytes);
   });
 }
 
@@ -208,7 +218,12 @@ export function checkSignatures(
   document: Metadata<Root | Timestamp | Snapshot | Targets>,
   what: string,
 ): void {
-  withTrustError(codes.signatureThresholdNotMet, what, () => delegator.verifyDelegate(role, document));
+  const verify = (): void =>
+    withTrustError(codes.signatureThresholdNotMet, what, () => delegator.verifyDelegate(role, document));
+  const delegatorDigest = sourceDigests.get(delegator);
+  const documentDigest = sourceDigests.get(document);
+  if (delegatorDigest === undefined || documentDigest === undefined) verify();
+  else verifyOnce(['tuf', delegatorDigest, role, documentDigest], verify);
 }
 
 /** Checks expiry (TUF 5.3.10, 5.4.4, 5.5.6, 5.6.5). A null `reference` skips the check, as for stored generations. */

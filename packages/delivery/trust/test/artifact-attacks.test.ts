@@ -1,5 +1,5 @@
 import { sha512Hex, toUtf8 } from '@hypersync/base';
-import type { EvidenceDemand } from '@hypersync/manifest';
+import type { EvidenceDemand, SignerKey } from '@hypersync/manifest';
 import {
   createFakeVendor,
   fakeSigningKey,
@@ -35,6 +35,21 @@ test('a valid artifact is admitted, and reports its keys and provenance', async 
     provenance: { builder: 'https://vendor.example/builders/release', source: 'https://vendor.example/hypersync' },
   });
   expect(check(await made(), {}, { ...STRICT, provenance: false }).evidence.provenance).toBeNull();
+});
+
+test('a signature that has been verified is refused once its key is revoked or replaced', async () => {
+  const artifact = await made();
+  check(artifact);
+  const revocations = { schemaVersion: 1, kind: 'revocations', yanked: [] } as const;
+  const checkWith = (change: Partial<SignerKey>) => () => {
+    const policy = { ...vendor.policy, keys: vendor.policy.keys.map((key) => ({ ...key, ...change })) };
+    return verifyEvidence(artifact.entry, artifact.bundle, { policy, evidence: STRICT, revocations });
+  };
+  await expectRefusal(checkWith({ revoked: true }), 'HS-1214', 'revoked');
+  const withAnotherKey = checkWith({ spki: fakeSigningKey('plugins-2').spki });
+  await expectRefusal(withAnotherKey, 'HS-1215', 'signature');
+  // A failed check must not count as a verification either.
+  await expectRefusal(withAnotherKey, 'HS-1215', 'signature');
 });
 
 test.each(['ed25519', 'ml-dsa-87'] as const)(
