@@ -62,9 +62,10 @@ function checkStructure(text: string, limits: JsonLimits): void {
 }
 
 function endOfString(text: string, start: number): number {
-  for (let i = start + 1; i < text.length; i++) {
-    if (text[i] === '\\') i++;
-    else if (text[i] === '"') return i;
+  for (let end = text.indexOf('"', start + 1); end !== -1; end = text.indexOf('"', end + 1)) {
+    let backslashes = 0;
+    while (text[end - 1 - backslashes] === '\\') backslashes++;
+    if (backslashes % 2 === 0) return end;
   }
   return text.length;
 }
@@ -78,7 +79,7 @@ function isKey(text: string, end: number): boolean {
 function addKey(keys: Set<string>, literal: string, source: string): void {
   let key: string;
   try {
-    key = JSON.parse(literal) as string;
+    key = literal.includes('\\') ? (JSON.parse(literal) as string) : literal.slice(1, -1);
   } catch (cause) {
     throw new HyperSyncError(codes.malformedJson, `${source}: the key ${literal.slice(0, 40)} is malformed.`, {
       cause,

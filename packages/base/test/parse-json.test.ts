@@ -19,6 +19,12 @@ describe('untrusted JSON', () => {
     expect(() => parse('["a","a"]')).not.toThrow();
   });
 
+  it('finds the end of a string that contains escaped quotes or ends in a backslash', () => {
+    expect(() => parse(String.raw`{"a":"\\","a":2}`)).toThrow(refused('HS-1003', 'twice'));
+    expect(() => parse(String.raw`{"a":"\\\"","a":2}`)).toThrow(refused('HS-1003', 'twice'));
+    expect(parse(String.raw`{"a":"\",\"a\":[[[[["}`)).toEqual({ a: '","a":[[[[[' });
+  });
+
   it('refuses __proto__ in every spelling', () => {
     expect(() => parse('{"__proto__":{}}')).toThrow(refused('HS-1003', '__proto__'));
     expect(() => parse('{"a":{"__pr\\u006fto__":1}}')).toThrow(refused('HS-1003', '__proto__'));
