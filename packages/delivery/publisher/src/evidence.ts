@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { sha256Hex, sha512Hex, sha512Integrity, toUtf8 } from '@hypersync/base';
 import { bundleBytes, packageUrl, PREDICATE_TYPE, STATEMENT_TYPE } from '@hypersync/trust';
-import { DSSEBundleBuilder } from '@sigstore/sign';
+// The package's index also loads an HTTP client, which would slow down the start of every command.
+import { DSSEBundleBuilder } from '@sigstore/sign/dist/bundler/dsse.js';
 import type { Signer } from './signer.ts';
 import type { VendorFacts } from './workspace.ts';
 

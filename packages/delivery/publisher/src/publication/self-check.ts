@@ -5,6 +5,7 @@ import {
   memoryMetadataStore,
   openTrustedCatalog,
   verifyArtifact,
+  verifyEvidence,
   type MetadataSource,
   type TrustAnchor,
   type TrustedCatalog,
@@ -43,7 +44,6 @@ export async function verifyAsClient(
   const store = memoryMetadataStore();
   const mlDsaKey = records.find(({ role }) => role === 'root-ml-dsa')?.spki;
   const anchor = { ...anchorFrom(tree, vendor, 1, 0), ...(mlDsaKey === undefined ? {} : { mlDsaKey }) };
-  const readBundle = bundlesIn(tree, files);
   const options = { anchor, store, clock: fixedClock(now) };
   if ((await present.fetch('metadata/timestamp.json', 1024 * 1024)) !== null) {
     // Expired current metadata must not block the next publication.
@@ -51,31 +51,7 @@ export async function verifyAsClient(
   }
   try {
     const catalog = await openTrustedCatalog({ ...options, source: sourceOf(tree, overlay) });
-    const { policy, revocations } = catalog;
-    const verified = new Set<string>();
-    for await (const manifest of currentManifests(catalog)) {
-      const { tier } = manifest;
-      const rules = {
-        policy,
-        evidence: manifest.evidence,
-        revocations,
-        additional: await catalog.additionalRules?.(tier),
-      };
-      for (const entry of [manifest.runtime, ...manifest.plugins]) {
-        // A manifest lists a quarantined version if there is no other. Installers leave it out, and its key may be
-        // revoked.
-        if (yankOf(revocations, entry.name, entry.version)?.level === 'quarantine') continue;
-        const key = JSON.stringify([tier, entry, manifest.evidence]);
-        if (verified.has(key)) continue;
-        verified.add(key);
-        const [tarball, bundle] = (['tgz', 'sigstore.json'] as const).map((extension) => {
-          const path = packagePath(entry.name, entry.version, extension);
-          return overlay.get(path) ?? readBounded(join(tree, path), 64 * 1024 * 1024) ?? new Uint8Array();
-        });
-        const claim = { entry, tarball: tarball ?? new Uint8Array(), bundle: bundle ?? new Uint8Array() };
-        verifyArtifact({ ...claim, additionalBundles: additionalBundlesOf(readBundle, entry) }, rules);
-      }
-    }
+    await verifyPackages(catalog, tree, files);
   } catch (cause) {
     throw new HyperSyncError(
       codes.publicationCheckFailed,
@@ -84,6 +60,37 @@ export async function verifyAsClient(
         cause,
       },
     );
+  }
+}
+
+/** Verifies every package of the current manifests, once for each distinct set of rules that the tiers have for it. */
+async function verifyPackages(catalog: TrustedCatalog, tree: string, files: readonly TreeFile[]): Promise<void> {
+  const { policy, revocations } = catalog;
+  const readBundle = bundlesIn(tree, files);
+  const read = (path: string): Uint8Array =>
+    files.findLast((file) => file.path === path)?.bytes ??
+    readBounded(join(tree, path), 64 * 1024 * 1024) ??
+    new Uint8Array();
+  const metDemands = new Map<string, readonly string[]>();
+  for await (const { tier, evidence, runtime, plugins } of currentManifests(catalog)) {
+    const rules = { policy, evidence, revocations, additional: await catalog.additionalRules?.(tier) };
+    const demand = JSON.stringify([evidence, rules.additional?.demand]);
+    for (const entry of [runtime, ...plugins]) {
+      const { name, version } = entry;
+      // A manifest lists a quarantined version if there is no other. Installers leave it out, and its key may be
+      // revoked.
+      if (yankOf(revocations, name, version)?.level === 'quarantine') continue;
+      const listing = JSON.stringify([name, version, entry.tarball, entry.bundle]);
+      const met = metDemands.get(listing) ?? [];
+      if (met.includes(demand)) continue;
+      const bundle = read(packagePath(name, version, 'sigstore.json'));
+      const additionalBundles = additionalBundlesOf(readBundle, entry);
+      // No rule affects the check of the tarball, so it is read only the first time.
+      if (met.length > 0) verifyEvidence(entry, bundle, rules, additionalBundles);
+      else
+        verifyArtifact({ entry, tarball: read(packagePath(name, version, 'tgz')), bundle, additionalBundles }, rules);
+      metDemands.set(listing, [...met, demand]);
+    }
   }
 }
 
