@@ -5,7 +5,8 @@ import { MATRIX, statusInView, TARGETS, TOKENS, type Target, type TokenKind } fr
 let bench: Bench;
 const tokens = new Map<TokenKind, string | null>();
 beforeAll(async () => {
-  bench = await openBench({ vendor: await vendorWithRevokedLicense() });
+  // The tree never changes, so the server need not look for changes at each of the thousands of requests.
+  bench = await openBench({ vendor: await vendorWithRevokedLicense(), server: { recheckMs: Infinity } });
   for (const kind of TOKENS) tokens.set(kind, await tokenOf(kind, bench.vendor));
 });
 afterAll(async () => bench[Symbol.asyncDispose]());

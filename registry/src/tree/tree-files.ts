@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { BUNDLE_KINDS, bundleExtension, type BundleKind } from '@hypersync/manifest';
-import { constants } from 'node:fs';
+import { constants, statSync } from 'node:fs';
 import { open, readdir, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
@@ -93,7 +93,7 @@ export async function treeFingerprint(directory: string): Promise<string | null>
     ]),
   );
   const paths = [...decisive, ...views, ...(await Promise.all(packuments)).flat()];
-  const found = await Promise.all(paths.map(async (path) => `${path} ${await identityOf(join(directory, path))}`));
+  const found = paths.map((path) => `${path} ${identityOf(join(directory, path))}`);
   return (await isPublishing(join(directory, JOURNAL_PATH))) ? null : found.join('\n');
 }
 
@@ -103,8 +103,7 @@ export async function treeFingerprint(directory: string): Promise<string | null>
  */
 export async function publicationMarker(directory: string): Promise<string> {
   const journal = join(directory, JOURNAL_PATH);
-  const identities = await Promise.all([identityOf(dirname(journal)), identityOf(journal)]);
-  return identities.join('\n');
+  return [dirname(journal), journal].map(identityOf).join('\n');
 }
 
 async function isPublishing(journal: string): Promise<boolean> {
@@ -121,10 +120,11 @@ async function isPublishing(journal: string): Promise<boolean> {
   }
 }
 
-async function identityOf(path: string): Promise<string> {
+/** The call is synchronous because the kernel has the answer cached, and the thread pool costs many times as much. */
+function identityOf(path: string): string {
   try {
-    const facts = await stat(path, { bigint: true });
-    return `${facts.ino}:${facts.size}:${facts.mtimeNs}`;
+    const facts = statSync(path, { bigint: true, throwIfNoEntry: false });
+    return facts === undefined ? 'ENOENT' : `${facts.ino}:${facts.size}:${facts.mtimeNs}`;
   } catch (error) {
     return (error as NodeJS.ErrnoException).code ?? 'unreadable';
   }
