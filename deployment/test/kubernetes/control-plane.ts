@@ -11,6 +11,9 @@ import { promisify } from 'node:util';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 
 const PATIENCE_MS = 180_000;
+/** Go's default collects garbage many times while these programs start. The clients end before they need to. */
+const SERVER_GC = { GOGC: '400' };
+const CLIENT_GC = { GOGC: 'off' };
 
 /** Tries until `body` no longer throws. */
 export async function eventually<T>(body: () => T | Promise<T>): Promise<T> {
@@ -100,7 +103,8 @@ export class ControlPlane {
 
   /** As the administrator, and with nothing of the caller's environment that could lead to another cluster. */
   async run([program = '', ...args]: readonly string[], input?: string): Promise<string> {
-    const env = { PATH: process.env['PATH'], HOME: this.#folder, KUBECONFIG: join(this.#folder, 'kubeconfig') };
+    const home = { HOME: this.#folder, KUBECONFIG: join(this.#folder, 'kubeconfig') };
+    const env = { PATH: process.env['PATH'], ...home, ...CLIENT_GC };
     const running = promisify(execFile)(program, args, { env, timeout: PATIENCE_MS, signal: this.#stopped.signal });
     running.child.stdin?.end(input);
     return (await running).stdout;
@@ -131,7 +135,8 @@ export class ControlPlane {
 
   #serve(program: string, args: readonly string[]): void {
     const log = openSync(join(this.#folder, `${program}.log`), 'a');
-    this.#servers.set(program, spawn(program, args, { cwd: this.#folder, stdio: ['ignore', log, log] }));
+    const env = { ...process.env, ...SERVER_GC };
+    this.#servers.set(program, spawn(program, args, { cwd: this.#folder, env, stdio: ['ignore', log, log] }));
     closeSync(log);
   }
 

@@ -80,8 +80,8 @@ async function assertFound(): Promise<void> {
 }
 
 await plane.start();
-await checkRollouts(plane, folder);
-passed('releases of the first chart upgrade, and no ready pod is replaced while another is down');
+// The rollouts mostly wait, and have their own namespaces. They must end before the API server is killed.
+const rollouts = checkRollouts(plane, folder);
 
 await kubectl('create namespace ours');
 await kubectl(
@@ -155,6 +155,9 @@ passed('the same again restarts no pod');
 
 await assert.rejects(script('validate.sh'), /hs-0 does not have a host assigned/);
 passed('validate.sh finds the pods ready, and gets as far as it can without a kubelet');
+
+await rollouts;
+passed('releases of the first chart upgrade, and no ready pod is replaced while another is down');
 
 await plane.killApi();
 await eventually(() => assert.notEqual(failures.length, 0));
