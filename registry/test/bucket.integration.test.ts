@@ -7,6 +7,7 @@ import { keyOf, openStore, readVersion } from '@hypersync/object-store';
 import { writeVendorTree } from '@hypersync/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startAzurite, startSeaweed, type StoreServer } from '../../packages/delivery/object-store/test/servers.ts';
+import { IS_LONG } from '../../test/strict.ts';
 import { createRegistryServer, runProgram } from '../src/index.ts';
 import { makeTree, vendorWithRevokedLicense } from './fixture.ts';
 import { startNginx } from './nginx.ts';
@@ -64,6 +65,9 @@ describe.each([
     expect((await fetch(signed.split('?')[0]!)).ok).toBe(false);
     await expect.poll(async () => (await fetch(signed)).status, { interval: 500 }).toBe(403);
   });
+
+  // The remaining tests need nothing from a store beyond its contract, which object-store checks for each driver.
+  if (start === startAzurite && !IS_LONG) return;
 
   it('is served in its newest version by every server at once, and a cache keeps only what is public', async () => {
     const { serve, publish, headers, tree } = await uploaded();

@@ -1,5 +1,5 @@
 /** @file QM Imperium with all of its evidence, from a vendor's HSM through an object store to a host. */
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -13,10 +13,15 @@ import {
 } from '../../packages/delivery/publisher/test/sigstore/sigstore-services.ts';
 import { makeToken, PIN } from '../../packages/delivery/publisher/test/signing/softhsm.ts';
 import { BackgroundProcess } from '../harness/process.ts';
+import { IS_LONG } from '../strict.ts';
 import { removeTree } from './harness/shared.ts';
 import { run, Vendor, type Run } from './harness/vendor.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
+
+/** Every package gets its evidence in the same way, so only the scheduled run has all fourteen plugins. */
+const ONLY_PLUGIN = IS_LONG ? null : 'gossip';
+const PLUGINS = IS_LONG ? 14 : 1;
 
 const EVIDENCE = {
   algorithm: 'ecdsa-p256-sha256',
@@ -46,11 +51,19 @@ async function startRegistry(location: string, port: number, env: Record<string,
 /** Copies the shared vendor's plugins. Unlike the runtime, which contains the trust anchor, they suit every vendor. */
 async function copyPluginBuilds(builds: string): Promise<void> {
   const shared = await Vendor.create();
-  cpSync(shared.path('vendor/builds'), builds, {
-    recursive: true,
-    filter: (path) => !basename(path).startsWith('runtime-'),
-  });
+  const from = shared.path('vendor/builds');
+  const isWanted = (name: string): boolean =>
+    ONLY_PLUGIN === null ? !name.startsWith('runtime-') : name.startsWith(`mechanism-${ONLY_PLUGIN}-`);
+  cpSync(from, builds, { recursive: true, filter: (path) => path === from || isWanted(basename(path)) });
   await shared.close();
+}
+
+/** Gives a workspace tiers that all have only this mechanism. */
+function offerOnly(id: string, workspace: string): void {
+  const standard = JSON.parse(readFileSync(join(CHECKOUT, 'manifests/tier-mapping.json'), 'utf8')) as object;
+  const mapping = { ...standard, mechanisms: [{ id, firstTier: 'core' }] };
+  mkdirSync(join(workspace, 'manifests'));
+  writeFileSync(join(workspace, 'manifests/tier-mapping.json'), JSON.stringify(mapping));
 }
 
 /** Runs the vendor's services, publishes, and calls `use`. No service is running when it returns. */
@@ -70,6 +83,7 @@ async function withVendor(folder: string, use: () => Promise<void>): Promise<voi
   await publisher('init', '--vendor', 'Acme', '--registry', `http://127.0.0.1:${port}`, '--token', token.uri);
   await publisher(...sigstore.configure, ...sigstore.keyless);
   await publisher('tree', 'move', '--to', location);
+  if (ONLY_PLUGIN !== null) offerOnly(ONLY_PLUGIN, path('vendor'));
   await copyPluginBuilds(path('vendor/builds'));
   await publisher('build', 'runtime');
   await publisher('publish');
@@ -94,7 +108,7 @@ it('installs QM Imperium online and offline, and shows its evidence', { timeout:
     const { json } = await installer(root, 'verify', '--output', 'json');
     checkOutput(json);
     expect(json.tier).toBe('qm-imperium');
-    expect(json.plugins).toHaveLength(14);
+    expect(json.plugins).toHaveLength(PLUGINS);
     for (const { additionalEvidence } of [json.runtime, ...json.plugins]) expect(additionalEvidence).toEqual(EVIDENCE);
   }
   const { stdout } = await installer('offline', 'verify');
@@ -102,5 +116,5 @@ it('installs QM Imperium online and offline, and shows its evidence', { timeout:
     expect(
       stdout.split('\n').filter((line) => line.includes(text)),
       text,
-    ).toHaveLength(15);
+    ).toHaveLength(PLUGINS + 1);
 });

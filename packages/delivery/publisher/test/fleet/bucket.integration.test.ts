@@ -3,6 +3,7 @@ import { codes } from '@hypersync/base';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { createRegistryServer, runProgram } from '../../../../../registry/src/index.ts';
 import { postReport } from '../../../../../registry/test/host-reports.ts';
+import { IS_LONG } from '../../../../../test/strict.ts';
 import { startAzurite, startSeaweed } from '../../../object-store/test/servers.ts';
 import { issueWorkspaceLicense, licenseToken, moveTree } from '../../src/index.ts';
 import { runCli, runSigning } from '../run-cli.ts';
@@ -11,10 +12,13 @@ import { HOUR, reportAfter, vendorWithRollout } from './rollout-vendor.ts';
 
 afterAll(removeTemplates);
 
-it.for([
+const STORES = [
   ['SeaweedFS', startSeaweed],
   ['Azurite', startAzurite],
-] as const)(
+] as const;
+
+// The tests of object-store check both drivers against one contract on every change.
+it.for(IS_LONG ? STORES : STORES.slice(0, 1))(
   'reports to two servers on %s halt a rollout, and survive the maintenance of the tree',
   { timeout: 300_000 },
   async ([, start]) => {
