@@ -176,6 +176,8 @@ const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : `'${p
 async function main(keep: boolean): Promise<number> {
   const progress = createProgress(process.stdout, 22);
   resetWorkDir();
+  // The same programs start many times, and would otherwise be compiled for each start.
+  process.env['NODE_COMPILE_CACHE'] ??= join(CHECKOUT, 'node_modules/.cache/hypersync-compiled');
   const address = `http://127.0.0.1:${await freePort()}`;
   const chain = makeChain();
   try {
