@@ -1,13 +1,16 @@
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { writeSelfExtracting } from '../../packages/delivery/publisher/src/installer/self-extracting.ts';
 import type { BackgroundProcess } from '../harness/process.ts';
 import { IS_LONG } from '../strict.ts';
 import { CAN_ISOLATE, Sandbox } from './cloud/sandbox.ts';
 import { copyInstallation } from './harness/installation.ts';
 import { blocksOf } from './harness/manual.ts';
 import { Vendor } from './harness/vendor.ts';
+import { installNodeWrapper } from './node-wrapper.ts';
 
 const PAGE = 'deployment/cloud/README.md';
 const [AWS, AZURE] = ['deployment/cloud/aws', 'deployment/cloud/azure'];
@@ -75,9 +78,20 @@ function evaluateShared(changes: string, blob = 'genuine'): ReturnType<Sandbox['
   return sandbox.run('deployment/cloud/shared', script);
 }
 
+/** Makes the single-file installer. Only in the scheduled run does it contain Node.js. */
+async function makeInstaller(): Promise<unknown> {
+  if (IS_LONG) return vendor.publish('installer', '--platform', 'linux-x64', '--out', vendor.folder);
+  const bundle = vendor.path('hyper-install');
+  const entries = readdirSync(bundle, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  const paths = entries.map(({ parentPath, name }) => join(parentPath, name));
+  const files = new Map(paths.map((path) => [relative(bundle, path), readFileSync(path)]));
+  installNodeWrapper(vendor.folder, 'linux-x64', '/node');
+  return writeSelfExtracting(files, { checkout: vendor.folder, platform: 'linux-x64', out: vendor.folder });
+}
+
 /** Follows the manual up to the deployment, with the files that a customer receives. */
 async function prepare(): Promise<void> {
-  await vendor.publish('installer', '--platform', 'linux-x64', '--out', vendor.folder);
+  await makeInstaller();
   cpSync(vendor.path('deployment'), sandbox.path('deployment'), { recursive: true });
   await copyInstallation(sandbox.path('root'));
   const hypersync = `hypersync() { node '${sandbox.path('root/current/runtime/runtime.mjs')}' "$@"; }`;
@@ -161,8 +175,12 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
       'permissions_boundary_arn=arn:aws:iam::123456789012:policy/a',
       'endpoints={kms="https://kms.us-west-2.amazonaws.com"}',
     ];
-    const env = { ...awsProvider, TF_CLI_ARGS_plan: settings.map((one) => `'-var=${one}'`).join(' ') };
-    const { code, stderr } = await sandbox.run(AWS, '../../deploy.sh --cloud . --tier Basic', env);
+    const env = { TF_CLI_ARGS_plan: settings.map((one) => `'-var=${one}'`).join(' ') };
+    // The variables validate themselves, so a module with nothing else needs no provider.
+    const folder = IS_LONG ? AWS : 'deployment/cloud/variables';
+    if (!IS_LONG)
+      await succeed(AWS, 'mkdir ../variables; cp terraform.tfvars ../variables; cp variables.tf ../variables/main.tf');
+    const { code, stderr } = await sandbox.run(folder, '../../deploy.sh --cloud . --tier Basic', env);
     expect(code).toBe(78);
     for (const message of [
       'region is outside AWS GovCloud',
@@ -171,7 +189,7 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
       'endpoints must map',
     ])
       expect(stderr).toContain(message);
-    expect(readdirSync(sandbox.path(AWS)).filter((name) => /tfstate|release/.test(name))).toEqual([]);
+    expect(readdirSync(sandbox.path(folder)).filter((name) => /tfstate|release/.test(name))).toEqual([]);
   });
 
   it('do not run an installer that has another digest', async () => {

@@ -24,9 +24,13 @@ import { BackgroundProcess } from '../harness/process.ts';
 import { IS_LONG } from '../strict.ts';
 import { removeTree } from './harness/shared.ts';
 import { copyTree, Vendor } from './harness/vendor.ts';
+import { installNodeWrapper } from './node-wrapper.ts';
 
 const CHECKOUT = ownCheckout();
 const NPM_TIMEOUT_MS = 600_000;
+const OTHER_ARCH = process.arch === 'x64' ? 'arm64' : 'x64';
+/** npm installs no Node.js for the other architecture, so a wrapper can take its place. */
+const PLATFORM = `linux-${IS_LONG ? process.arch : OTHER_ARCH}`;
 
 /** The environment of a vendor's shell: the system's Node.js and npm, and none of the checkout's programs. */
 const SYSTEM = {
@@ -38,6 +42,7 @@ const SYSTEM = {
 };
 
 let box = '';
+let clone = '';
 let tarball = '';
 let port = '';
 const at = (...parts: string[]): string => join(box, ...parts);
@@ -132,16 +137,19 @@ describe('the npm package', () => {
   beforeAll(async () => {
     box = mkdtempSync(join(tmpdir(), 'hypersync package '));
     port = String(await freePort());
-    await copyCheckout(at('clone'));
-    if (IS_LONG) await makeRepository(at('clone'));
+    // The temporary directory may be in memory, where hard links to the checkout are impossible.
+    clone = mkdtempSync('/var/tmp/hypersync clone ');
+    await copyCheckout(clone);
+    if (IS_LONG) await makeRepository(clone);
     // Packing installs the dependencies if they are missing. Only the scheduled run waits for that.
-    if (!IS_LONG) await copyDependencies(at('clone'));
-    tarball = at((await run('npm', ['pack', '--silent', '--pack-destination', box], at('clone'))).trim());
+    if (!IS_LONG) await copyDependencies(clone);
+    tarball = at((await run('npm', ['pack', '--silent', '--pack-destination', box], clone)).trim());
     await npm('install', '--prefix', at('tools'), '--ignore-scripts', tarball);
+    if (!IS_LONG) installNodeWrapper(at('tools'), PLATFORM, process.execPath);
     await run('chmod', ['-R', 'a-w', at('tools')]);
     await copyVendorOfCheckout();
   }, NPM_TIMEOUT_MS);
-  afterAll(() => removeTree(box));
+  afterAll(() => [box, clone].forEach(removeTree));
 
   it('creates a workspace', async () => {
     const workspace = ['-w', 'new', '--passphrase-file', 'passphrase'];
@@ -168,13 +176,15 @@ describe('the npm package', () => {
     await serveInstalled();
     await publisher('new', 'my-register', '--registry', `http://127.0.0.1:${port}`);
     await run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline'], at('my-register'));
-    expect(await run('npm', ['test'], at('my-register'))).toContain('keeps its guarantee under faults');
+    // sdk.test.ts runs the suite with all of its seeds.
+    const seed = IS_LONG ? [] : ['HYPERSYNC_SEED=1'];
+    expect(await run('env', [...seed, 'npm', 'test'], at('my-register'))).toContain('keeps its guarantee under faults');
   });
 
   it('serves that mechanism, which the single-file installer installs and the runtime runs', async () => {
     await publisher('build', './my-register');
     await publisher('publish');
-    const file = (await publisher('installer', '--out', 'dist', '--platform', `linux-${process.arch}`)).trim();
+    const file = (await publisher('installer', '--out', 'dist', '--platform', PLATFORM)).trim();
     await serveInstalled();
     const flags = ['--tier', 'CORE', '--root', at('host'), '--registry', `http://127.0.0.1:${port}`];
     await run('env', [`XDG_CACHE_HOME=${at('cache')}`, file, ...flags]);
@@ -216,7 +226,7 @@ describe('the npm package', () => {
 
   const installations = [
     ['globally', 'bin', () => ['--global', tarball]],
-    ['from a git URL', 'node_modules/.bin', () => [`git+file://${at('clone')}`]],
+    ['from a git URL', 'node_modules/.bin', () => [`git+file://${clone}`]],
   ] as const;
 
   // For a git URL, npm installs all development dependencies again, so only the scheduled run tries it.

@@ -11,6 +11,8 @@ mount --bind -o ro /usr usr
 mount -t proc proc proc
 for name in bin sbin lib lib64; do ln -sfn "usr/$name" "$name"; done
 for name in null urandom; do touch "dev/$name" && mount --bind "/dev/$name" "dev/$name"; done
+# An installer without a Node.js binary of its own runs this one.
+touch node && mount --bind "$(command -v node)" node
 cp -a /etc/alternatives /etc/ld.so.cache etc/
 disk=$(sed -n "s/^disk='\(.*\)'$/\1/p" user-data)
 mkdir -p ".${disk%/*}"
