@@ -9,7 +9,7 @@ import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 type Config = Readonly<Record<string, unknown>>;
 
 const SEEDS = IS_LONG ? 3 : 1;
-const MAX_EVENTS = IS_LONG ? 50_000 : 15_000;
+const MAX_EVENTS = IS_LONG ? 50_000 : 5000;
 const CHANGES = 4;
 const FACTORS = [0.01, 0.1, 0.25, 0.5, 2, 4, 10, 100];
 const SMALL = [0, 1, 2];

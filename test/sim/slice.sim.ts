@@ -13,13 +13,16 @@ const FROM = 1_000_000;
 const SEEDS = IS_LONG ? { crash: 6, byzantine: 2, approximate: 1 } : { crash: 1, byzantine: 1, approximate: 1 };
 /** Raft is cheap to simulate, so it runs enough seeds to inject every kind of fault. */
 const RAFT_SEEDS = 16;
-const MAX_STATES = IS_LONG ? 1000 : 200;
+const MAX_STATES = IS_LONG ? 1000 : 120;
+
+/** The compliance suites simulate every mechanism, so only the scheduled run has a campaign for each. */
+const CAMPAIGNS = IS_LONG ? simulatedMechanisms() : ['raft', 'tendermint', 'quorum', 'crdt', 'geometric-consensus'];
 
 const rows: string[] = [];
 const struck = new Set<string>();
 
 describe('a sample of the long searches', () => {
-  it.each(simulatedMechanisms())('%s has no violations', async (mechanism) => {
+  it.each(CAMPAIGNS)('%s has no violations', async (mechanism) => {
     const simulation = await simulationOfMechanism(mechanism);
     const { guarantee, faults: bounds } = simulation.plugin.descriptor;
     const usual = SEEDS[guarantee === 'approximate' ? guarantee : bounds.model];

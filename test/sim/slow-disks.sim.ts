@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { IS_LONG } from '../strict.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
-const SEEDS = IS_LONG ? 20 : 2;
+const SEEDS = IS_LONG ? 20 : 1;
 
 /**
  * Disks much slower than the timeouts, so that many messages are sent and retried before a write is durable, combined

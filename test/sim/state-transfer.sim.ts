@@ -8,6 +8,7 @@ import merkleTree from '@hypersync/mechanism-merkle-tree';
 import quorum from '@hypersync/mechanism-quorum';
 import vectorClock from '@hypersync/mechanism-vector-clock';
 import { Cluster } from '@hypersync/testkit/log-cluster';
+import { IS_LONG } from '../strict.ts';
 
 const PLUGINS = [quorum, vectorClock, crdt, gossip, merkleTree] as readonly MechanismPlugin[];
 /** The mechanisms that keep several values per key. */
@@ -111,7 +112,7 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
           expect(hex(to.heritage!.entries(again!)!)).toEqual(expected);
         }
       }),
-      { numRuns: 15 },
+      { numRuns: IS_LONG ? 15 : 4 },
     );
   });
 
@@ -151,7 +152,7 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
         const image = isRefused(bytes) ? null : from.heritage!.image({ kind: 'own', state: bytes }, init)!;
         if (image !== null) from.create(init, image); // Any state that is accepted must be usable.
       }),
-      { numRuns: 500 },
+      { numRuns: IS_LONG ? 500 : 150 },
     );
   });
 
@@ -183,7 +184,7 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
         // Register replicas may differ in writes that were never acknowledged.
         if (from !== quorum) expect(new Set(states).size).toBe(1);
       }),
-      { numRuns: 60 },
+      { numRuns: IS_LONG ? 60 : 15 },
     );
   });
 

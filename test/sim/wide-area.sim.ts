@@ -5,7 +5,8 @@ import { IS_LONG } from '../strict.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
 /** Intercontinental links with 10 Mbit/s. The faults add message loss and a long absence of one member. */
-const WIDE_AREA = { latency: [80_000, 100_000], bandwidth: 1_250_000, duration: 10_000_000 } as const;
+const WIDE_AREA = { latency: [80_000, 100_000], bandwidth: 1_250_000 } as const;
+const DURATION = IS_LONG ? 10_000_000 : 5_000_000;
 const TROUBLE = { loss: 0.3, absence: 0.5 };
 /** Seed 2 runs without faults. */
 const SEEDS = IS_LONG ? [1, 2, 3] : [1];
@@ -19,6 +20,7 @@ describe('wide-area network with the default settings', () => {
     for (const seed of SEEDS) {
       const { acknowledged } = simulate({
         ...WIDE_AREA,
+        duration: DURATION,
         plugin,
         seed,
         config,

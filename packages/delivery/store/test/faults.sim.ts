@@ -9,6 +9,7 @@ import {
   type FakeVendor,
 } from '@hypersync/testkit';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { leftovers, smallVendor, storeAt, verify } from './fixture.ts';
 
 type Content = Awaited<ReturnType<typeof generationContent>>;
@@ -41,19 +42,20 @@ async function installed(...contents: Content[]): Promise<MemoryDisk> {
   return disk;
 }
 
-/** Runs the action once to list its operations, then once per operation with the fault injected there. */
+/** Runs the action once to list its operations, then once per chosen operation with the fault injected there. */
 async function atEveryOperation(
   start: MemoryDisk,
   action: (fs: FileSystem) => Promise<unknown>,
   faults: readonly Fault[],
   check: (disk: MemoryDisk, where: string) => Promise<void>,
+  isChosen: (at: number) => boolean = () => true,
 ): Promise<number> {
   let runs = 0;
   for (const fault of faults) {
     const dry = faultyDisk(start.clone(), { ...fault, at: Infinity });
     await action(dry);
     for (const [at, where] of dry.log.entries()) {
-      if (fault.kind === 'torn' && !where.startsWith('writeFile')) continue;
+      if (!isChosen(at) || (fault.kind === 'torn' && !where.startsWith('writeFile'))) continue;
       const disk = start.clone();
       const faulty = faultyDisk(disk, { ...fault, at });
       await action(faulty).catch((thrown: unknown) => expect(thrown, where).toMatchObject({ code: /^HS-1\d\d\d$/ }));
@@ -162,23 +164,29 @@ describe('a crash at any operation', () => {
   });
 });
 
-describe.each(['all', 'contents', 'some'] as const)('a power loss at any operation, which discards %s', (kind) => {
+const LOSSES = ['all', 'contents', 'some'] as const;
+
+describe.each(LOSSES)('a power loss at any operation, which discards %s', (kind) => {
   let seed = 0;
   const reboot = (disk: MemoryDisk): MemoryDisk => disk.afterPowerCut(powerCut(kind, ++seed));
+  // Outside the scheduled run, the kinds of loss divide the operations among themselves.
+  const isChosen = (at: number): boolean => IS_LONG || LOSSES[at % LOSSES.length] === kind;
+  const atChosenOperations: typeof atEveryOperation = (start, action, faults, check) =>
+    atEveryOperation(start, action, faults, check, isChosen);
 
   it('is survived by an upgrade and by a switch', async () => {
     const seen = new Set<string>();
     const check = async (disk: MemoryDisk, where: string) =>
       expectOldOrNew(reboot(disk), `${where}, seed ${seed + 1}`, seen);
-    await atEveryOperation(await installed(before), (fs) => commit(fs, after), KILLS, check);
+    await atChosenOperations(await installed(before), (fs) => commit(fs, after), KILLS, check);
     const back = (fs: FileSystem) => storeAt(ROOT, fs).write('rollback', (session) => session.switchTo(1));
-    await atEveryOperation(await installed(before, after), back, KILLS, check);
+    await atChosenOperations(await installed(before, after), back, KILLS, check);
     expect([...seen].sort()).toEqual(['1.0.0', '1.1.0']);
   });
 
   it('is survived by gc', async () => {
     const collect = (fs: FileSystem) => storeAt(ROOT, fs).write('gc', (session) => session.collectGarbage(0));
-    await atEveryOperation(await installed(before, after), collect, KILLS, async (disk, where) => {
+    await atChosenOperations(await installed(before, after), collect, KILLS, async (disk, where) => {
       const rebooted = reboot(disk);
       const { generations, pending } = storeAt(ROOT, rebooted).state();
       for (const { id } of generations) await verify(ROOT, vendor, id, rebooted);
@@ -201,7 +209,7 @@ describe.each(['all', 'contents', 'some'] as const)('a power loss at any operati
       await nothing(fs);
       await nothing(fs);
     };
-    await atEveryOperation(disk, healAndMore, KILLS, async (healed, where) => {
+    await atChosenOperations(disk, healAndMore, KILLS, async (healed, where) => {
       const rebooted = reboot(healed);
       await nothing(rebooted);
       expect(leftovers(ROOT, rebooted), where).toEqual([]);

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { attacker, ATTACKERS, simulate, type Attacker } from '@hypersync/testkit/consensus';
 import type { Op } from '@hypersync/interface';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { simulation } from './simulation.ts';
 
 /** An attacker that follows the protocol but keeps submitting readings of its own choice. */
@@ -43,8 +44,12 @@ const CLUSTERS = [
   { nodes: 6, config: { dimension: 3, validity: 'hull', maxRounds: 48 } },
 ] as const;
 
-describe.each(Object.entries(ADVERSARIES))('a member %s', (_name, adversary) => {
-  it.each(CLUSTERS)(
+describe.each(Object.entries(ADVERSARIES))('a member %s', (name, adversary) => {
+  const place = Object.keys(ADVERSARIES).indexOf(name);
+  // Outside the scheduled run, each adversary attacks one cluster, and each cluster is attacked.
+  const clusters = CLUSTERS.filter((_, i) => IS_LONG || i === place % CLUSTERS.length);
+
+  it.each(clusters)(
     'cannot move an output outside the range of the honest readings: $nodes members, $config',
     ({ nodes, config }) => {
       const report = simulate({

@@ -1,5 +1,5 @@
 import { mechanismCompliance } from '@hypersync/testkit/consensus';
-import { IS_LONG } from '../../../../test/strict.ts';
+import { complianceSample } from '../../../../test/sim/compliance-sample.ts';
 import { simulation } from './simulation.ts';
 
-mechanismCompliance({ ...simulation, short: !IS_LONG });
+mechanismCompliance(complianceSample(simulation));

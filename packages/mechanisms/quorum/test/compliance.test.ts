@@ -1,4 +1,5 @@
 import { mechanismCompliance } from '@hypersync/testkit/consensus';
+import { complianceSample } from '../../../../test/sim/compliance-sample.ts';
 import { simulation } from './simulation.ts';
 
-mechanismCompliance(simulation);
+mechanismCompliance(complianceSample(simulation));

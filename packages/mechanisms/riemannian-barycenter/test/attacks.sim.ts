@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { attacker, ATTACKERS, simulate, type Attacker } from '@hypersync/testkit/consensus';
 import type { Op } from '@hypersync/interface';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { simulation } from './simulation.ts';
 import { referenceOf } from './spaces.ts';
 
@@ -31,25 +32,34 @@ const ADVERSARIES: Readonly<Record<string, Attacker>> = {
   equivocating: ATTACKERS.equivocating,
 };
 
-describe.each(Object.entries(ADVERSARIES))('a member that is %s', (_name, adversary) => {
-  it.each([
-    ['euclidean', 2, 4],
-    ['sphere', 2, 4],
-    ['rotations', 3, 4],
-    ['spd', 2, 4],
-    ['hyperbolic', 2, 7],
-  ])('cannot move the median away from the honest readings on %s %d, %d members', (manifold, dimension, nodes) => {
-    const report = simulate({
-      plugin: simulation.plugin,
-      config: { ...simulation.config, manifold, dimension },
-      space: simulation.space!,
-      invariants: simulation.invariants!,
-      nodes,
-      seed: 11,
-      attackers: nodes === 7 ? [adversary, adversary] : [adversary],
-      duration: 300_000,
-      faults: { loss: 0.02 },
-    });
-    expect(report.decisions).toBeGreaterThan(2);
-  });
+const CLUSTERS: readonly (readonly [manifold: string, dimension: number, nodes: number])[] = [
+  ['euclidean', 2, 4],
+  ['sphere', 2, 4],
+  ['rotations', 3, 4],
+  ['spd', 2, 4],
+  ['hyperbolic', 2, 7],
+];
+
+describe.each(Object.entries(ADVERSARIES))('a member that is %s', (name, adversary) => {
+  const names = Object.keys(ADVERSARIES);
+  // Outside the scheduled run, the adversaries divide the manifolds among themselves.
+  const clusters = CLUSTERS.filter((_, i) => IS_LONG || names[i % names.length] === name);
+
+  it.each(clusters)(
+    'cannot move the median away from the honest readings on %s %d, %d members',
+    (manifold, dimension, nodes) => {
+      const report = simulate({
+        plugin: simulation.plugin,
+        config: { ...simulation.config, manifold, dimension },
+        space: simulation.space!,
+        invariants: simulation.invariants!,
+        nodes,
+        seed: 11,
+        attackers: nodes === 7 ? [adversary, adversary] : [adversary],
+        duration: 300_000,
+        faults: { loss: 0.02 },
+      });
+      expect(report.decisions).toBeGreaterThan(2);
+    },
+  );
 });

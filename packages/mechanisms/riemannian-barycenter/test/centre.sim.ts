@@ -7,7 +7,7 @@ import { MANIFOLDS, type ManifoldId } from '../src/manifolds/index.ts';
 import { scaledBy, type Manifold, type Point } from '../src/manifolds/manifold.ts';
 import { referenceOf } from './spaces.ts';
 
-const RUNS = IS_LONG ? 25 : 6;
+const RUNS = IS_LONG ? 25 : 4;
 const KINDS: readonly CentreKind[] = ['mean', 'median', 'huber'];
 const options = (kind: CentreKind): CentreOptions => ({ kind, huberWidth: 0.2, tolerance: 1e-13, maxSteps: 2000 });
 
@@ -82,7 +82,7 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
         for (const kind of KINDS)
           expect(manifold.distance(centreOf(manifold, [p!, p!, p!], options(kind)), p!)).toBeLessThan(1e-7);
       }),
-      { numRuns: 40 },
+      { numRuns: IS_LONG ? 40 : 10 },
     );
   });
 
@@ -93,7 +93,7 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
         const centre = centreOf(manifold, [...lies, here, here, here], options('median'));
         expect(manifold.distance(centre, here)).toBeLessThan(1e-7);
       }),
-      { numRuns: 40 },
+      { numRuns: IS_LONG ? 40 : 10 },
     );
   });
 
@@ -109,7 +109,7 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
           expect(costAt(manifold, points, turned, settings)).toBeCloseTo(costAt(manifold, points, centre, settings), 7);
         }
       }),
-      { numRuns: 20 },
+      { numRuns: IS_LONG ? 20 : 4 },
     );
   });
 });
@@ -152,7 +152,7 @@ describe.each(EDGES)('readings on %s %d, %d from the base', (id, dimension, radi
             expect(other).toBeGreaterThan(least * (1 - 1e-5));
           }
       }),
-      { numRuns: 15 },
+      { numRuns: IS_LONG ? 15 : 3 },
     );
   });
 });

@@ -1,6 +1,6 @@
 import type { Descriptor, MechanismPlugin, NodeId } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
+import { IS_LONG } from '../../../../test/strict.ts';
 import type { Epoch } from '../src/epoch/epoch.ts';
 import { MAX_LAG_MS } from '../src/health/head-history.ts';
 import type { Node } from '../src/node/node.ts';
@@ -34,11 +34,14 @@ interface Scenario {
   readonly config?: Epoch['config'];
 }
 
+/** These get every scenario. Outside the scheduled run, the others get one that shows whether they count weights. */
+const IN_FULL = IS_LONG ? MECHANISMS : ['raft', 'pbft', 'crdt'];
+
 const SCENARIOS: readonly Scenario[] = [
-  ...MECHANISMS.flatMap((mechanism) => [
+  ...MECHANISMS.map((mechanism) => ({ mechanism, weights: [1, 1, 1, 100] })),
+  ...IN_FULL.flatMap((mechanism) => [
     { mechanism, weights: [1, 1, 1, 1] },
     { mechanism, weights: [100, 1, 1, 1] },
-    { mechanism, weights: [1, 1, 1, 100] },
   ]),
   { mechanism: 'proof-of-stake', weights: [100, 1, 1, 1], config: { weighting: 'stake' } },
   { mechanism: 'proof-of-stake', weights: [1, 1, 1, 100], config: { weighting: 'stake' } },
@@ -79,7 +82,7 @@ async function crash(world: World, id: NodeId): Promise<void> {
 const stateOf = (world: World, id: NodeId, seenBy: NodeId) =>
   world.node(seenBy).health.members.find((member) => member.id === id)!;
 
-describe.each(IS_STRICT ? MECHANISMS : ['raft', 'pbft', 'crdt'])('%s', (mechanism) => {
+describe.each(IN_FULL)('%s', (mechanism) => {
   const options = { mechanisms: [mechanism], nodes: NODES, reporting: true } as const;
 
   it('excludes a member restored from an old copy, and every member counts it as down', async () => {

@@ -1,6 +1,6 @@
 import { encodeWrite } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
+import { IS_LONG } from '../../../../../test/strict.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../../src/epoch/peer-messages.ts';
 import { ORDERED } from '../migration/harness/mechanisms.ts';
 import { STATES } from '../migration/harness/states.ts';
@@ -17,7 +17,7 @@ async function diverge(world: World, id: string): Promise<void> {
   world.node(id).member.state.machine.apply(encodeWrite({ key: 'k0', value: bytes('wrong') }), { epoch: 0, index: 0 });
 }
 
-describe.each(IS_STRICT ? ORDERED : ['raft', 'pbft'])('under %s', (mechanism) => {
+describe.each(IS_LONG ? ORDERED : ['raft', 'pbft'])('under %s', (mechanism) => {
   it('an idle member that differs stops serving within a minute, counts as down, and repairs itself', () =>
     inWorld(checkedCluster(mechanism), async (world) => {
       const readiness: boolean[] = [];

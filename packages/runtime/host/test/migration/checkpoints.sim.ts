@@ -19,8 +19,9 @@ const PLAIN_CASES = [
   ['raft', 'store'],
   ['pbft', 'streamed'],
 ] as const;
-const SHORT_CASES = IS_STRICT ? STRICT_CASES : PLAIN_CASES;
-const CASES: readonly (readonly [string, (typeof KINDS)[number]])[] = IS_LONG ? ALL_CASES : SHORT_CASES;
+const CASES: readonly (readonly [string, (typeof KINDS)[number]])[] = IS_LONG ? ALL_CASES : PLAIN_CASES;
+/** Each mechanism decides in its own way that a member needs a checkpoint, so CI runs that test with all of them. */
+const CATCH_UP_CASES = IS_STRICT && !IS_LONG ? STRICT_CASES : CASES;
 /** An action on a file of a checkpoint. */
 const FILE_STEP = /blob|root/;
 const MISSED = 120;
@@ -46,7 +47,7 @@ function countTransfers(world: World, id: string): () => number {
   return () => count;
 }
 
-describe.each(CASES)('%s with the %s state', (mechanism, state) => {
+describe.each(CATCH_UP_CASES)('%s with the %s state', (mechanism, state) => {
   const options = { ...storeCluster(mechanism), ...STATES[state] };
   const missed = writesToMiss(mechanism);
 
@@ -73,6 +74,10 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
       expect(crashes).toBeGreaterThan(4);
       expect(transfers()).toBeGreaterThan(0);
     }));
+});
+
+describe.each(CASES)('%s with the %s state', (mechanism, state) => {
+  const options = { ...storeCluster(mechanism), ...STATES[state] };
 
   it('a power loss on all members at each step of a checkpoint loses no acknowledged write', () =>
     inWorld(options, async (world) => {
@@ -164,11 +169,9 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
 /** A sample. `npm run migrations -- --state KIND` runs every crash point, and more rounds and storms. */
 describe('migrations with checkpoints', () => {
   const pairs = ORDERED.map((from, i) => [from, ORDERED[(i + 1) % ORDERED.length]!] as const);
-  // Repeated migrations go in both directions, so every second pair covers every mechanism as source and as target.
-  const shortPairs = IS_STRICT ? pairs.filter((_, i) => i % 2 === 0) : pairs.slice(1, 2);
-  const roundTrips = IS_LONG ? pairs : shortPairs;
+  const roundTrips = IS_LONG ? pairs : pairs.slice(1, IS_STRICT ? 3 : 2);
 
-  it.each(IS_STRICT ? pairs : pairs.slice(0, 1))(
+  it.each(IS_LONG ? pairs : pairs.slice(0, IS_STRICT ? 2 : 1))(
     '%s to %s: a crash at a step of the conversion loses nothing',
     async (from, to) => {
       const [scenario, conditions] = [
@@ -179,8 +182,8 @@ describe('migrations with checkpoints', () => {
       const steps = points.filter((point) => FILE_STEP.test(point) && point.endsWith('#1'));
       expect(steps.length).toBeGreaterThanOrEqual(4);
       // In the short form, the pairs divide the steps among themselves.
-      const share = ORDERED.indexOf(from) % 4;
-      const chosen = IS_LONG || !IS_STRICT ? steps : steps.filter((_, i) => i % 4 === share);
+      const share = ORDERED.indexOf(from);
+      const chosen = IS_LONG || !IS_STRICT ? steps : steps.filter((_, i) => i % 2 === share);
       for (const step of chosen) expect((await crashAt(scenario, step, conditions)).points.at(-1)).toBe(step);
     },
   );

@@ -32,7 +32,7 @@ async function remainingMs(world: World, id: string): Promise<number> {
 
 const checkpointed = (mechanism: string): WorldOptions => ({ ...storeCluster(mechanism), featureVersion: 3 });
 
-describe.each(IS_STRICT ? BYZANTINE : ['pbft'])('under %s', (mechanism) => {
+describe.each(IS_LONG ? BYZANTINE : ['pbft'])('under %s', (mechanism) => {
   it('one member with a fast clock reports ages and votes early, and cannot shorten a lease', () =>
     inWorld({ ...checkpointed(mechanism), clockRates: { d: 4 } }, async (world) => {
       const start = world.simulation.ms;
@@ -54,8 +54,10 @@ it('under pbft, two members with fast clocks are more than a third, and do expir
   }));
 
 const PAIRS = ORDERED.map((from, i) => [from, ORDERED[(i + 2) % ORDERED.length]!] as const);
+/** One pair with a stable leader, and one with a rotating leader. */
+const SHORT_PAIRS = PAIRS.filter(([from]) => from === 'raft' || (IS_STRICT && from === 'tendermint'));
 
-it.each(IS_STRICT ? PAIRS : PAIRS.slice(0, 1))(
+it.each(IS_LONG ? PAIRS : SHORT_PAIRS)(
   'a lease that is renewed survives a leader change under %s and a migration to %s, and then expires',
   async (from, to) => {
     await inWorld(storeCluster(from, to), async (world) => {

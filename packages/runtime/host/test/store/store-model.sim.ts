@@ -12,7 +12,7 @@ const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) 
 describe.each([2, 3])('at feature version %i', (featureVersion) => {
   it('the store answers like the model, and its replicas write identical checkpoints', async () => {
     const seen = new Set<string>();
-    for (const seed of seeds(IS_LONG ? 40 : 3)) {
+    for (const seed of seeds(IS_LONG ? 40 : 2)) {
       const trial = new Trial(seed, featureVersion);
       await trial.run(COMMANDS);
       for (const what of trial.counts.keys()) seen.add(what);

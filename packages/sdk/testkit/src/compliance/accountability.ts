@@ -21,6 +21,7 @@ export interface Accounts {
 /**
  * Tests accountability with f + 1 colluding nodes, one more than the mechanism tolerates. They may cause a fork, but
  * the honest nodes' evidence must then identify as many of them as `namesAfterFork` requires, and never an honest node.
+ * The short form stops after the first fork.
  */
 export function checkAccountability<G extends Guarantee>(
   options: ComplianceOptions<G>,
@@ -53,6 +54,7 @@ export function checkAccountability<G extends Guarantee>(
         problem: `Seed ${seed}: Honest nodes decided differently, but too few of the ${nodes} nodes were proven faulty: ${who}. See the namesAfterFork option.`,
       };
     }
+    if (options.short) break;
   }
   return { forks, problem: null };
 }

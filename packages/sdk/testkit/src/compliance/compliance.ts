@@ -16,7 +16,7 @@ import {
   observerProblem,
   strayCompletionProblem,
 } from './state-checks.ts';
-import { attackersOf, seedsOf, simulationOf, type ComplianceOptions } from './options.ts';
+import { attackersOf, scaled, seedsOf, simulationOf, type ComplianceOptions } from './options.ts';
 
 export type { ComplianceOptions } from './options.ts';
 
@@ -113,11 +113,13 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   const [size] = sizesOf(options);
 
   it('is deterministic: the same seed gives the same trace', () => {
-    const run = () => simulate({ ...simulationOf(options, size!, 3), replay: replayOf('deterministic') });
-    const first = run();
-    assert.equal(run().hash, first.hash, 'Two runs with the same seed have different traces.');
-    const other = simulate({ ...simulationOf(options, size!, 4), replay: replayOf('deterministic') });
-    assert.notEqual(other.hash, first.hash, 'Two runs with different seeds have the same trace.');
+    const traceOf = (seed: number): string => {
+      const base = simulationOf(options, size!, seed);
+      return simulate({ ...base, duration: scaled(options, base.duration!), replay: replayOf('deterministic') }).hash;
+    };
+    const first = traceOf(3);
+    assert.equal(traceOf(3), first, 'Two runs with the same seed have different traces.');
+    assert.notEqual(traceOf(4), first, 'Two runs with different seeds have the same trace.');
   });
 
   it('makes progress without faults, also at its minimum cluster size', () => {
@@ -189,12 +191,13 @@ function evidenceTest<G extends Guarantee>(options: ComplianceOptions<G>): void 
 function snapshotTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('brings a node up to date with a snapshot after a long absence', () => {
     const seeds = seedsOf(options.short ? 2 : 4);
-    const reports = seeds.map((seed) => {
+    let installs = 0;
+    for (const seed of seeds) {
       const base = simulationOf(atFullDuration(options), sizesOf(options)[0]!, seed);
       const workload = { readPercent: 10, ...base.workload };
-      return simulate({ ...base, workload, faults: { absence: 1 }, replay: replayOf('brings') });
-    });
-    const installs = reports.reduce((sum, report) => sum + report.installs, 0);
+      installs += simulate({ ...base, workload, faults: { absence: 1 }, replay: replayOf('brings') }).installs;
+      if (options.short && installs > 0) break;
+    }
     assert.ok(installs > 0 || seeds.length === 1, 'No snapshot was installed.');
   });
 }

@@ -53,8 +53,8 @@ export interface ComplianceOptions<G extends Guarantee = Guarantee> extends Shar
    */
   readonly restarts?: number;
   /**
-   * Runs every test with the fewest seeds that cover its scenarios: one per attacker, and two or three otherwise. It
-   * overrides `seeds` and `restarts`, and halves `duration` except in the tests of random faults, attackers and
+   * Runs every test with the fewest seeds that cover its scenarios: one per attacker, and up to three otherwise. It
+   * overrides `seeds` and `restarts`, and shortens `duration` except in the tests of random faults, attackers and
    * snapshots. Use it for a slow mechanism whose full suite runs on a schedule.
    * @default false
    */
