@@ -9,12 +9,11 @@ import { createFakeVendor, faultyDisk } from '@hypersync/testkit';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { COMPILE_CACHE } from '../../test/runner/compile-cache.ts';
 import { unsupportedPlatform } from '../src/platform.ts';
+import { bundledInstaller } from './bundled-installer.ts';
 import { Host, ROOT } from './fixture.ts';
 import { removeAll } from './real-host.ts';
 import { serveVendor } from './vendor-server.ts';
 
-const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url));
-const WITH_ANCHOR = new URL('with-anchor.ts', import.meta.url).href;
 const PRIVATE_MOUNTS = ['unshare', '--map-root-user', '--mount'];
 const OVERLAY =
   'mkdir -p upper work root; mount -t overlay -o userxattr,lowerdir=lower,upperdir=upper,workdir=work x root';
@@ -39,9 +38,9 @@ async function lab() {
     removeAll(cwd);
   });
   writeFileSync(join(cwd, 'anchor.json'), JSON.stringify(served.vendor.anchor));
-  // The scripts run with a bare environment. Without the cache, each start would compile the installer's sources.
+  // The scripts run with a bare environment. Without the cache, each start would compile the installer again.
   const variables = `NODE_COMPILE_CACHE='${COMPILE_CACHE}' TEST_ANCHOR='${cwd}/anchor.json'`;
-  const command = `${variables} exec '${process.execPath}' --import '${WITH_ANCHOR}' '${MAIN}' "$@"`;
+  const command = `${variables} exec '${process.execPath}' '${await bundledInstaller()}' "$@"`;
   writeFileSync(join(cwd, 'hi'), `#!/bin/sh\nunset PWD\n${command}\n`, { mode: 0o755 });
   const sh = async (script: string, prefix: readonly string[] = []): Promise<string> => {
     const env = { PATH: process.env['PATH'], HI: join(cwd, 'hi') };

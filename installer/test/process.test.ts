@@ -3,13 +3,12 @@ import { once } from 'node:events';
 import { closeSync, existsSync, mkdtempSync, openSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { idleRuntimeSource, runtimeFiles } from '@hypersync/testkit';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { bundledInstaller } from './bundled-installer.ts';
 import { serveVendor, type ServedVendor } from './vendor-server.ts';
 
-const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url));
-const WITH_ANCHOR = new URL('with-anchor.ts', import.meta.url).href;
+const INSTALLER = await bundledInstaller();
 let served: ServedVendor;
 let box: string;
 let anchor: string;
@@ -32,7 +31,7 @@ interface Ended {
 }
 
 function start(root: string, ...argv: string[]) {
-  const child = spawn(process.execPath, ['--import', WITH_ANCHOR, MAIN, ...argv, '--root', root], {
+  const child = spawn(process.execPath, [INSTALLER, ...argv, '--root', root], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, TEST_ANCHOR: anchor },
   });
@@ -158,8 +157,7 @@ it('an installation completes after its output pipe is closed', async () => {
 
 it('fails if its output cannot be written to a full disk', async () => {
   const full = openSync('/dev/full', 'w');
-  const argv = ['--import', WITH_ANCHOR, MAIN, '--help'];
-  const { status } = spawnSync(process.execPath, argv, {
+  const { status } = spawnSync(process.execPath, [INSTALLER, '--help'], {
     stdio: ['ignore', full, 'ignore'],
     env: { ...process.env, TEST_ANCHOR: anchor },
   });

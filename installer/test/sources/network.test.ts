@@ -6,16 +6,15 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { COMPILE_CACHE } from '../../../test/runner/compile-cache.ts';
 import { serveSilence } from '../../../packages/delivery/registry-client/test/loopback.ts';
 import { serve, testAuthority } from '../../../packages/delivery/registry-client/test/servers.ts';
 import { openBench } from '../../../registry/test/fixture.ts';
+import { bundledInstaller } from '../bundled-installer.ts';
 import { Host, writeSecret } from '../fixture.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
-const WITH_ANCHOR = new URL('../with-anchor.ts', import.meta.url).href;
+const INSTALLER = await bundledInstaller();
 
 function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'hs-network-'));
@@ -27,7 +26,7 @@ function temporaryFolder(): string {
 function start(anchor: object, env: Record<string, string>, ...argv: string[]) {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'anchor.json'), JSON.stringify(anchor));
-  const args = ['--import', WITH_ANCHOR, MAIN, 'plan', '--tier', 'core', '--root', join(folder, 'root'), ...argv];
+  const args = [INSTALLER, 'plan', '--tier', 'core', '--root', join(folder, 'root'), ...argv];
   const own = { NODE_COMPILE_CACHE: COMPILE_CACHE, TEST_ANCHOR: join(folder, 'anchor.json') };
   const child = spawn(process.execPath, args, { env: { ...env, ...own } });
   onTestFinished(() => void child.kill('SIGKILL'));
