@@ -1,16 +1,15 @@
 import { copyFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { runSigning } from '../../packages/delivery/publisher/test/run-cli.ts';
-import { removeTemplates, vendorThat } from '../../packages/delivery/publisher/test/test-vendor.ts';
+import { vendorThat } from '../../packages/delivery/publisher/test/test-vendor.ts';
 import { createRegistryServer, fsck } from '../src/index.ts';
 import { bundlePath } from '../src/tree/tree-files.ts';
 
 const RAFT = bundlePath('@hypersync/mechanism-raft', '1.0.0', 'ml-dsa');
 
 vi.setConfig({ testTimeout: 120_000 });
-afterAll(removeTemplates);
 
 async function open() {
   const vendor = await vendorThat('published every tier');

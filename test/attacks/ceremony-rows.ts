@@ -1,4 +1,3 @@
-import { afterAll } from 'vitest';
 import { join } from 'node:path';
 import {
   readCeremony,
@@ -11,10 +10,8 @@ import { renewOfflineRoles, startCeremony } from '../../packages/delivery/publis
 import { openKeyring } from '../../packages/delivery/publisher/src/keyring.ts';
 import { yank } from '../../packages/delivery/publisher/src/publication/yank.ts';
 import { rotateKeys } from '../../packages/delivery/publisher/src/rotate-keys.ts';
-import { removeTemplates, vendorThat, type VendorBox } from '../../packages/delivery/publisher/test/test-vendor.ts';
+import { vendorThat, type VendorBox } from '../../packages/delivery/publisher/test/test-vendor.ts';
 import { asRun, type AttackCase, type AttackRow } from './fixture.ts';
-
-afterAll(removeTemplates);
 
 interface Attack {
   /** Alters the file on its way to the holders. */

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sha512Hex, toUtf8 } from '@hypersync/base';
 import { signable } from '@hypersync/trust';
-import { afterAll, expect } from 'vitest';
+import { expect } from 'vitest';
 import { openKeyring, type KeyRole } from '../../packages/delivery/publisher/src/keyring.ts';
 import {
   indexDigestsIn,
@@ -12,18 +12,16 @@ import {
   snapshotDocument,
   timestampDocument,
 } from '../../packages/delivery/publisher/src/tree/tuf-author.ts';
-import { NOW, removeTemplates } from '../../packages/delivery/publisher/test/test-vendor.ts';
-import { World, type Customer } from '../e2e/releases/world.ts';
+import { NOW, type VendorBox } from '../../packages/delivery/publisher/test/test-vendor.ts';
+import { MirroredHost, release, runPublisher, vendorWithBeta } from './channel-vendor.ts';
 import type { AttackCase, AttackRow } from './fixture.ts';
-
-afterAll(removeTemplates);
 
 /** The files that a mirror serves instead of the registry's, by path. Null withholds a file. */
 type Forgeries = ReadonlyMap<string, Uint8Array | null>;
 
 interface Scene {
-  readonly world: World;
-  readonly host: Customer;
+  readonly vendor: VendorBox;
+  readonly host: MirroredHost;
   /** Reads a file of the TUF repository. */
   read(path: string): Uint8Array;
   /** Returns the path of CORE's current index. */
@@ -41,14 +39,12 @@ function attack(
   forge: (scene: Scene) => Promise<Forgeries>,
 ): AttackCase {
   const command: AttackCase['command'] = async () => {
-    await using world = await World.create();
-    await world.release('gossip', '1.1.0');
-    await world.release('gossip', '1.2.0', '--channel', 'beta');
-    const host = await world.installed(null, ...flags);
-    const { tree } = world.vendor.workspace.paths;
+    const vendor = await vendorWithBeta();
+    const host = await MirroredHost.installed(vendor, flags);
+    const { tree } = vendor.workspace.paths;
     const read = (path: string) => readFileSync(join(tree, 'tuf', path));
     const indexPath = () => `targets/core/${indexDigestsIn(readHeads(tree).snapshot).core?.sha512}.releases.json`;
-    const forgeries = await forge({ world, host, read, indexPath });
+    const forgeries = await forge({ vendor, host, read, indexPath });
     host.mirror = (registry) => ({
       ...registry,
       metadata: async (path, maxBytes) =>
@@ -67,7 +63,7 @@ function attack(
 const json = (bytes: Uint8Array) => JSON.parse(Buffer.from(bytes).toString());
 
 /** Signs a snapshot and a timestamp that list another index, as a thief of those two keys could. */
-async function listing({ world: { vendor } }: Scene, index: Uint8Array): Promise<Forgeries> {
+async function listing({ vendor }: Scene, index: Uint8Array): Promise<Forgeries> {
   const { snapshot, timestamp } = readHeads(vendor.workspace.paths.tree);
   const keyring = openKeyring(vendor.workspace, vendor.passphrase);
   const [version, now, sha512] = [snapshot!.version + 1, vendor.clock.now(), sha512Hex(index)];
@@ -96,20 +92,21 @@ function redirected(scene: Scene) {
 }
 
 const signedBy = (role: KeyRole) => async (scene: Scene) => {
-  const { workspace, passphrase } = scene.world.vendor;
+  const { workspace, passphrase } = scene.vendor;
   return listing(
     scene,
     await signDocument(signable(redirected(scene).signed), openKeyring(workspace, passphrase).signersOf(role)),
   );
 };
 
-const manifestPath = (scene: Scene, release: number): string => {
+const manifestPath = (scene: Scene, number: number): string => {
   const { pages } = json(scene.read(scene.indexPath())).signed;
   const { releases } = json(scene.read(`targets/core/${pages[0].sha512}.releases-1.json`));
-  return `targets/core/${releases[release - 1].manifest.sha512}.manifest.json`;
+  return `targets/core/${releases[number - 1].manifest.sha512}.manifest.json`;
 };
 
-const recall = ({ world }: Scene) => world.run('yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'slow');
+const recall = ({ vendor }: Scene) =>
+  runPublisher(vendor, 'yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'slow');
 
 /** Attacks on releases, channels and rollouts. */
 export const RELEASE_ROWS: readonly AttackRow[] = [
@@ -118,7 +115,7 @@ export const RELEASE_ROWS: readonly AttackRow[] = [
     name: 'a mirror moves a host to another channel',
     cases: [
       attack('an edited index', 'HS-1208', [], async (scene) => {
-        await scene.world.run('channel', 'set', 'nightly', '3');
+        await runPublisher(scene.vendor, 'channel', 'set', 'nightly', '3');
         return new Map([
           [
             scene.indexPath(),
@@ -132,7 +129,7 @@ export const RELEASE_ROWS: readonly AttackRow[] = [
         ]);
       }),
       attack('the manifest of the beta for that of stable', 'HS-1208', [], async (scene) => {
-        await scene.world.release('gossip', '1.1.1');
+        await release(scene.vendor, '1.1.1');
         return new Map([[manifestPath(scene, 4), scene.read(manifestPath(scene, 3))]]);
       }),
       attack('an index that the snapshot key signs', 'HS-1205', [], signedBy('snapshot')),
@@ -149,18 +146,18 @@ export const RELEASE_ROWS: readonly AttackRow[] = [
         ['--channel', 'beta'],
         async (scene) => {
           const old = scene.read(scene.indexPath());
-          await scene.world.release('gossip', '1.3.0', '--channel', 'beta');
+          await release(scene.vendor, '1.3.0', '--channel', 'beta');
           await scene.host.upgrade();
           return listing(scene, old);
         },
       ),
       attack('an index from before the last stable release', 'HS-1208', [], async (scene) => {
         const old = scene.read(scene.indexPath());
-        await scene.world.release('gossip', '1.1.1');
+        await release(scene.vendor, '1.1.1');
         return listing(scene, old);
       }),
       attack('the index is withheld from a host of the beta', 'HS-1622', ['--channel', 'beta'], async (scene) => {
-        await scene.world.run('channel', 'set', 'nightly', '3');
+        await runPublisher(scene.vendor, 'channel', 'set', 'nightly', '3');
         return new Map([[scene.indexPath(), null]]);
       }),
       attack(
@@ -168,9 +165,9 @@ export const RELEASE_ROWS: readonly AttackRow[] = [
         'accepted',
         ['--channel', 'beta'],
         async (scene) => {
-          await scene.world.run('channel', 'set', 'stable', '3', '--percent', '1');
+          await runPublisher(scene.vendor, 'channel', 'set', 'stable', '3', '--percent', '1');
           await scene.host.upgrade('--channel', 'stable');
-          await scene.world.run('channel', 'pause', 'stable');
+          await runPublisher(scene.vendor, 'channel', 'pause', 'stable');
           return new Map([[scene.indexPath(), null]]);
         },
       ),
@@ -182,7 +179,7 @@ export const RELEASE_ROWS: readonly AttackRow[] = [
     cases: [
       attack('the earlier list of recalls', 'HS-1208', ['--release', '1'], async (scene) => {
         const path = () =>
-          `targets/${readHeads(scene.world.vendor.workspace.paths.tree).targets!.targets['revocations.json']!.hashes['sha512']}.revocations.json`;
+          `targets/${readHeads(scene.vendor.workspace.paths.tree).targets!.targets['revocations.json']!.hashes['sha512']}.revocations.json`;
         const old = scene.read(path());
         await recall(scene);
         return new Map([[path(), old]]);
@@ -195,13 +192,13 @@ export const RELEASE_ROWS: readonly AttackRow[] = [
       }),
       attack('frozen metadata', 'HS-1207', ['--release', '1'], async (scene) => {
         const old = scene.read('metadata/timestamp.json');
-        scene.world.vendor.clock.set(NOW + 31 * 86_400_000);
+        scene.vendor.clock.set(NOW + 31 * 86_400_000);
         await recall(scene);
         return new Map([['metadata/timestamp.json', old]]);
       }),
       attack('the index is withheld', 'accepted', ['--release', '1'], async (scene) => {
         await recall(scene);
-        await scene.world.run('channel', 'set', 'nightly', '3');
+        await runPublisher(scene.vendor, 'channel', 'set', 'nightly', '3');
         return new Map([[scene.indexPath(), null]]);
       }),
     ],

@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { codes } from '@hypersync/base';
 import type { TierId } from '@hypersync/manifest';
 import { memoryMetadataStore } from '@hypersync/trust';
-import { afterAll, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { changeCatalog } from '../src/publication/change-catalog.ts';
 import { currentAnchor, publish, rotateKeys, yank } from '../src/index.ts';
 import { openKeyring, readKeys } from '../src/keyring.ts';
@@ -12,13 +12,12 @@ import { packagePath } from '../src/tree/npm-metadata.ts';
 import { makeOfflineBundle } from '../src/offline-bundle.ts';
 import { renew } from '../src/publication/publish.ts';
 import { runSigning } from './run-cli.ts';
-import { NOW, removeTemplates, type VendorBox } from './test-vendor.ts';
+import { NOW, type VendorBox } from './test-vendor.ts';
 import { RAFT, admit, open } from './tier-admission.ts';
 
 const DAY = 86_400_000;
 
 vi.setConfig({ testTimeout: 120_000 });
-afterAll(removeTemplates);
 
 const mlDsaPath = ({ workspace }: VendorBox, version = '1.0.0'): string =>
   join(workspace.paths.tree, packagePath(RAFT, version, 'ml-dsa.sigstore.json'));

@@ -1,11 +1,8 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { runCli } from './run-cli.ts';
-import { removeTemplates } from './test-vendor.ts';
 import { deprecate, publishedVendor, workingCopy } from './published-vendor.ts';
-
-afterAll(removeTemplates);
 
 describe('the settings of a bucket', () => {
   it.each([

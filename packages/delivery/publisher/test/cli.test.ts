@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { publish } from '../src/index.ts';
 import { runCli } from './run-cli.ts';
-import { removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import { vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {
@@ -13,7 +13,6 @@ beforeEach(async () => {
   writeFileSync(pass(), 'correct horse battery\n', { mode: 0o600 });
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 const pass = (): string => join(vendor.box, 'pass');
 
 const run = (args: readonly string[], stdin = '') => runCli(vendor, args, stdin);

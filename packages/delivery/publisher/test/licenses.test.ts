@@ -1,18 +1,17 @@
 import { readFileSync, statSync } from 'node:fs';
 import { seededRandom } from '@hypersync/base';
 import { parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { issueWorkspaceLicense, licenseToken, listLicenses, revokeLicense, showLicense } from '../src/index.ts';
 import { licensesToReissue } from '../src/licenses.ts';
 import { runCli, runSigning } from './run-cli.ts';
-import { NOW, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import { NOW, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {
   vendor = await vendorThat('published');
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 const issue = (changes: Partial<Parameters<typeof issueWorkspaceLicense>[2]> = {}) =>
   issueWorkspaceLicense(

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { buildPackages, ownCheckout, publish } from '../src/index.ts';
 import { runCli, runSigning } from './run-cli.ts';
-import { readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import { readTree, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 let folder = '';
@@ -12,7 +12,6 @@ beforeEach(async () => {
   folder = join(vendor.box, 'my projects', 'register');
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 const create = (name: string, ...flags: string[]) => runCli(vendor, ['new', '--out', folder, ...flags, '--', name]);
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');

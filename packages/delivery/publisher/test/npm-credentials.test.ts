@@ -1,11 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { serve } from '../../registry-client/test/servers.ts';
 import { runCli } from './run-cli.ts';
-import { removeTemplates, vendorThat } from './test-vendor.ts';
-
-afterAll(removeTemplates);
+import { vendorThat } from './test-vendor.ts';
 
 it('publishes to an npm registry with a user and a password that contains spaces', async () => {
   const vendor = await vendorThat('published');

@@ -5,9 +5,9 @@ import { gunzipSync } from 'node:zlib';
 import { fixedClock } from '@hypersync/base';
 import { openRegistry, type Registry } from '@hypersync/registry-client';
 import { memoryMetadataStore, openTrustedCatalog, verifyArtifact } from '@hypersync/trust';
-import { afterAll, afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { currentAnchor, publish, publishToNpm } from '../src/index.ts';
-import { NOW, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import { NOW, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 let server: Server;
@@ -63,7 +63,6 @@ afterEach(() => {
   server.close();
   vendor.remove();
 });
-afterAll(removeTemplates);
 
 /** Plain ustar, which is all that the publisher writes. */
 async function unpack(tarball: Uint8Array): Promise<ReadonlyMap<string, Uint8Array>> {

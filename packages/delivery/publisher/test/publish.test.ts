@@ -2,24 +2,15 @@ import { createPublicKey, verify } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { verifyArtifact } from '@hypersync/trust';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { formatPlan, promote, publish, yank, type PublicationPlan } from '../src/index.ts';
-import {
-  CORE,
-  makeVendorBox,
-  overwriteBuild,
-  readTree,
-  removeTemplates,
-  vendorThat,
-  type VendorBox,
-} from './test-vendor.ts';
+import { CORE, makeVendorBox, overwriteBuild, readTree, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {
   vendor = await vendorThat('built');
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 const tree = (path: string): string => join(vendor.workspace.paths.tree, path);
 const json = (path: string) => JSON.parse(readFileSync(tree(path), 'utf8')) as never;

@@ -2,17 +2,9 @@ import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadCatalog } from '@hypersync/manifest';
 import { memoryMetadataStore } from '@hypersync/trust';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openWorkspace, publish, renew, rotateKeys, yank } from '../src/index.ts';
-import {
-  makeVendorBox,
-  NOW,
-  overwriteBuild,
-  readTree,
-  removeTemplates,
-  vendorThat,
-  type VendorBox,
-} from './test-vendor.ts';
+import { makeVendorBox, NOW, overwriteBuild, readTree, vendorThat, type VendorBox } from './test-vendor.ts';
 
 const DAY = 86_400_000;
 
@@ -30,7 +22,6 @@ beforeEach(async () => {
   notes = [];
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 describe('renewal', () => {
   it('publishes no new build or changed manifest, and is not blocked by a stale build', async () => {

@@ -2,20 +2,19 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sha512Hex, toUtf8 } from '@hypersync/base';
 import { memoryMetadataStore, verifyArtifact, type MetadataStore } from '@hypersync/trust';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { IS_LONG } from '../../../../test/strict.ts';
 import { artifactOf, readState, STATE_PATH, stateBytes, withArtifact } from '../src/tree/catalog-state.ts';
 import { signEvidence, signForNpm } from '../src/evidence.ts';
 import { publish, readKeys, rotateKeys, yank, type KeyRole, type YankRequest } from '../src/index.ts';
 import { openKeyring } from '../src/keyring.ts';
 import { packagePath } from '../src/tree/npm-metadata.ts';
-import { readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import { readTree, vendorThat, type VendorBox } from './test-vendor.ts';
 
 const GOSSIP = '@hypersync/mechanism-gossip';
 
 let vendor: VendorBox;
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 const rotate = (role: KeyRole, ...revoke: readonly string[]) =>
   rotateKeys(vendor.workspace, vendor.passphrase, { role, revoke });

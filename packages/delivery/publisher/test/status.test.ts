@@ -1,18 +1,17 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import about from '../package.json' with { type: 'json' };
 import { issueWorkspaceLicense, publish, revokeLicense, yank } from '../src/index.ts';
 import { DAY } from '../src/tree/tuf-author.ts';
 import { runCli, runSigning } from './run-cli.ts';
-import { NOW, readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import { NOW, readTree, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {
   vendor = await vendorThat('published');
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 const run = (...args: readonly string[]) => runCli(vendor, args);
 const status = async () => (await run('status', '--output', 'json')).json();

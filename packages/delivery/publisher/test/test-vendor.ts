@@ -11,6 +11,7 @@ import {
   type TrustAnchor,
   type TrustedCatalog,
 } from '@hypersync/trust';
+import { madeOnce } from '../../../../test/e2e/harness/shared.ts';
 import {
   buildPackages,
   initWorkspace,
@@ -64,29 +65,31 @@ export async function makeVendorBox(mechanisms: readonly string[] = CORE): Promi
 
 type Template = 'built' | 'published' | 'built every tier' | 'published every tier';
 
-const templates = new Map<string, Promise<VendorBox>>();
+/** Creates a separate vendor for one test by copying a template that is built once per run. */
+export function vendorThat(has: Template): Promise<VendorBox> {
+  return copyOfTemplate(has, async () => {
+    const vendor = await makeVendorBox(has.endsWith('every tier') ? ALL : CORE);
+    await vendor.build();
+    if (has.startsWith('published')) await publish(vendor.workspace, vendor.passphrase);
+    return vendor;
+  });
+}
 
-/** Creates a separate vendor for one test by copying a template that is built once per file. */
-export async function vendorThat(has: Template): Promise<VendorBox> {
-  const making = templates.get(has) ?? make(has);
-  templates.set(has, making);
-  const template = await making;
+/** Returns a copy of the vendor that `make` returns. Only the first caller with this name in a run calls `make`. */
+export async function copyOfTemplate(name: string, make: () => Promise<VendorBox>): Promise<VendorBox> {
+  const options = { recursive: true, preserveTimestamps: true };
+  const template = await madeOnce(`publisher ${name}`, async (folder) => {
+    const vendor = await make();
+    cpSync(vendor.box, folder, options);
+    vendor.remove();
+  });
   const box = mkdtempSync(join(tmpdir(), 'hyper publish '));
-  cpSync(template.box, box, { recursive: true, preserveTimestamps: true });
+  cpSync(template, box, options);
   return openBox(box);
 }
 
-export function removeTemplates(): void {
-  for (const making of templates.values()) void making.then((template) => template.remove());
-  templates.clear();
-}
-
-async function make(has: Template): Promise<VendorBox> {
-  const vendor = await makeVendorBox(has.endsWith('every tier') ? ALL : CORE);
-  await vendor.build();
-  if (has.startsWith('published')) await publish(vendor.workspace, vendor.passphrase);
-  return vendor;
-}
+/** Does nothing, because the templates are removed with the run's other shared fixtures. */
+export function removeTemplates(): void {}
 
 /** Replaces the build of a published mechanism with other content, as `build` did in release 0.1.0. */
 export async function overwriteBuild(vendor: VendorBox, id: string): Promise<void> {

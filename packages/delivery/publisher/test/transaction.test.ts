@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
 import { memoryMetadataStore } from '@hypersync/trust';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { publish, rotateKeys } from '../src/index.ts';
 import { readKeys } from '../src/keyring.ts';
 import { lockTree } from '../src/tree/tree-lock.ts';
 import { commitFiles, recoverTree } from '../src/tree/tree-transaction.ts';
-import { readTree, removeTemplates, vendorThat, type VendorBox } from './test-vendor.ts';
+import { readTree, vendorThat, type VendorBox } from './test-vendor.ts';
 
 const hidden = (path: string): boolean => path.startsWith('.publish/');
 
@@ -94,7 +94,6 @@ describe('a publisher that crashes', () => {
     vendor = await vendorThat('published');
   });
   afterEach(() => vendor.remove());
-  afterAll(removeTemplates);
 
   const dieAt = (wanted: (step: string) => boolean) => ({
     onStep: (step: string): void => {

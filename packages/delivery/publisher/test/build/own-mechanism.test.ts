@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { buildPackages, ownCheckout, publish, readBuilds, type ProgressEvent } from '../../src/index.ts';
 import { cycloneDxViolations } from './cyclonedx.ts';
 import { replaceIn, writeSequencer } from '../mechanism-folder.ts';
-import { removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { vendorThat, type VendorBox } from '../test-vendor.ts';
 
 let vendor: VendorBox;
 let folder = '';
@@ -16,7 +16,6 @@ beforeEach(async () => {
   events = [];
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 async function build(path = folder) {
   const workspace = { ...vendor.workspace, onProgress: (event: ProgressEvent) => void events.push(event) };

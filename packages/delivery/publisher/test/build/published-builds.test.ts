@@ -1,9 +1,9 @@
 import { rmSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { publish, readBuilds, rotateKeys, runPublisher } from '../../src/index.ts';
 import { checkOutput } from '../output-schema.ts';
-import { readTree, removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { readTree, vendorThat, type VendorBox } from '../test-vendor.ts';
 
 const CHANGE = 'globalThis.changed = 1;\n';
 
@@ -12,7 +12,6 @@ beforeEach(async () => {
   vendor = await vendorThat('published');
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 const builds = () => readTree(vendor.workspace.paths.builds);
 

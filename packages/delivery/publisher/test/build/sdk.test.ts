@@ -1,15 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { buildPackages, type BuildOptions, type StoredBuild } from '../../src/index.ts';
-import { removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { vendorThat, type VendorBox } from '../test-vendor.ts';
 import { cycloneDxViolations } from './cyclonedx.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => void (vendor = await vendorThat('built')));
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 const build = (options: Partial<BuildOptions>) =>
   buildPackages(vendor.workspace, { source: vendor.checkout, ...options });

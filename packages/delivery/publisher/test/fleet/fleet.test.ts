@@ -10,7 +10,7 @@ import { changeRollout, setChannel } from '../../src/releases/channels.ts';
 import { readHistory } from '../../src/releases/history.ts';
 import { isInterrupted } from '../../src/tree/tree-transaction.ts';
 import { runCli, runSigning } from '../run-cli.ts';
-import { NOW, readTree, removeTemplates, type VendorBox } from '../test-vendor.ts';
+import { NOW, readTree, type VendorBox } from '../test-vendor.ts';
 import { HOUR, reportAfter, vendorWithRollout } from './rollout-vendor.ts';
 
 let template: VendorBox;
@@ -30,7 +30,6 @@ beforeEach(() => {
 afterEach(() => rmSync(vendor.workspace.directory, { recursive: true }));
 afterAll(() => {
   template.remove();
-  removeTemplates();
 });
 
 /** Stores a report as a registry does, and returns its file. */

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { sha256Hex, sha512Hex, toUtf8 } from '@hypersync/base';
 import { memoryMetadataStore, OFFLINE_PATHS, OFFLINE_PERMIT, openTrustedCatalog } from '@hypersync/trust';
 import { extract } from 'tar';
-import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { readKeys, runPublisher } from '../../src/index.ts';
 import { readBounded } from '../../src/durable-files.ts';
 import { anchorFrom } from '../../src/publication/self-check.ts';
@@ -12,7 +12,7 @@ import { readHistory } from '../../src/releases/history.ts';
 import { readState } from '../../src/tree/catalog-state.ts';
 import { DAY, readHeads } from '../../src/tree/tuf-author.ts';
 import { runCli } from '../run-cli.ts';
-import { readTree, removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { readTree, vendorThat, type VendorBox } from '../test-vendor.ts';
 
 let vendor: VendorBox;
 const path = (name: string): string => join(vendor.box, name);
@@ -61,7 +61,6 @@ beforeEach(async () => {
     renameSync(join(keys, name), path(`offline/${name}`));
 }, 60_000);
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 test('a yank is shown to each holder, and is published only with all signatures', async () => {
   expect(await run(...YANK)).toMatchObject(refused('keys ceremony start'));

@@ -5,7 +5,7 @@ import { fixedClock } from '@hypersync/base';
 import { parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
 import { secretOf } from '@hypersync/registry-client';
 import { memoryMetadataStore, verifyArtifact } from '@hypersync/trust';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   initWorkspace,
   issueWorkspaceLicense,
@@ -18,14 +18,13 @@ import {
 } from '../../src/index.ts';
 import { openKeyring } from '../../src/keyring.ts';
 import { anchorFrom } from '../../src/publication/self-check.ts';
-import { CORE, makeVendorBox, NOW, readTree, removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { CORE, makeVendorBox, NOW, readTree, vendorThat, type VendorBox } from '../test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {
   vendor = await vendorThat('published');
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 const keyFile = (id: string): string => join(vendor.workspace.paths.keys, `${id}.pem`);
 

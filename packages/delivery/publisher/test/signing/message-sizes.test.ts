@@ -1,13 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { longestMessageOf } from '../../src/keys/message-sizes.ts';
 import { runSigning } from '../run-cli.ts';
-import { readTree, removeTemplates, vendorThat } from '../test-vendor.ts';
+import { readTree, vendorThat } from '../test-vendor.ts';
 
 test('the test message of a token is as long as everything that its role signs for all tiers during a rollout', async () => {
   const vendor = await vendorThat('published every tier');
   onTestFinished(() => {
     vendor.remove();
-    removeTemplates();
   });
   await vendor.build('1.1.0', ['gossip']);
   expect(await runSigning(vendor, 'publish', '--channel', 'beta')).toMatchObject({ code: 0 });

@@ -10,7 +10,7 @@ import { readHistory } from '../../src/releases/history.ts';
 import { STATE_PATH } from '../../src/tree/catalog-state.ts';
 import { DAY, readHeads } from '../../src/tree/tuf-author.ts';
 import { runCli } from '../run-cli.ts';
-import { ALL, CORE, NOW, readTree, removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { ALL, CORE, NOW, readTree, vendorThat, type VendorBox } from '../test-vendor.ts';
 
 let vendor: VendorBox;
 const path = (name: string): string => join(vendor.box, name);
@@ -120,7 +120,6 @@ beforeEach(async () => {
 }, 60_000);
 afterEach(() => vendor.remove());
 afterAll(() => {
-  removeTemplates();
   for (const folder of histories.values()) rmSync(folder, { recursive: true });
 });
 

@@ -1,17 +1,16 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { listLicenses } from '../../src/index.ts';
 import { runCli, runSigning } from '../run-cli.ts';
-import { removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { vendorThat, type VendorBox } from '../test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {
   vendor = await vendorThat('published');
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 const ISSUE = ['license', 'issue', '--customer', 'Globex', '--tier', 'PRO'];
 const inWorkspace = (name: string): string => join(vendor.workspace.directory, name);

@@ -1,14 +1,13 @@
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { rotateKeys } from '../../src/index.ts';
 import { runCli } from '../run-cli.ts';
-import { removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { vendorThat, type VendorBox } from '../test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {
   vendor = await vendorThat('published');
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 describe('keys export', () => {
   it('prints the newest package key, and warns about a revoked one', async () => {
