@@ -67,15 +67,28 @@ async function atEveryOperation(
   return runs;
 }
 
-/** Checks that the old or new generation is active, that recovery works, and that repeating the command succeeds. */
+/** The active version of gossip in each disk state that has passed. Many faults leave the same state. */
+const checkedStates = new Map<string, string>();
+
 async function expectOldOrNew(disk: MemoryDisk, where: string, seen: Set<string>): Promise<void> {
-  const found = await gossip(disk);
+  const state = disk.fingerprint();
+  const found = checkedStates.get(state) ?? (await expectRecovery(disk, where));
+  checkedStates.set(state, found);
   seen.add(found);
+}
+
+/**
+ * Checks that a generation is active, that recovery works, and that repeating the command succeeds. Returns the version
+ * of gossip that was active at first.
+ */
+async function expectRecovery(disk: MemoryDisk, where: string): Promise<string> {
+  const found = await gossip(disk);
   await nothing(disk);
   expect(leftovers(ROOT, disk), where).toEqual([]);
   expect(await gossip(disk), where).toBe(found);
   await commit(disk, after);
   expect(await gossip(disk), where).toBe('1.1.0');
+  return found;
 }
 
 /** These tests cover the store's own steps. test/crash has the full matrix, with disk errors and the installer. */
