@@ -10,22 +10,26 @@ import { failed, passed, type Run } from '../../installer/test/fixture.ts';
 import type { SelfTestOutcome } from '@hypersync/installer';
 import { hitEveryOperation, type Fault } from '../crash/model.ts';
 import { makeScenarios } from '../crash/scenarios.ts';
+import { IS_LONG } from '../strict.ts';
 import { asRun, type AttackCase, type AttackRow, type Bench } from './fixture.ts';
 
-/** Runs one command with one kind of fault at every operation. `test/crash` has the full matrix. */
-function everywhere(command: 'upgrade' | 'rollback', fault: Fault): AttackCase {
+/** The distance between the fault points of a case that `test/crash/model.test.ts` also has. */
+const SAMPLED = IS_LONG ? 1 : 8;
+
+/** Runs one command with one kind of fault at every `stride`th operation. `test/crash` has the full matrix. */
+function everywhere(command: 'upgrade' | 'rollback', fault: Fault, stride = 1): AttackCase {
   const lasting = fault.lasting === undefined ? '' : ` ${fault.lasting}`;
   return {
-    label: `${command}, ${fault.kind}${lasting} at every operation`,
+    label: `${command}, ${fault.kind}${lasting} at ${stride === 1 ? 'every operation' : `one operation in ${stride}`}`,
     command: () =>
       asRun(async () => {
         const box = mkdtempSync(join(tmpdir(), 'hypersync-attack-'));
         const forgetSignatures = rememberSignatures();
         try {
-          const scenarios = await makeScenarios(box, 'basic', ['gossip', 'crdt']);
+          const scenarios = await makeScenarios(box, 'basic', IS_LONG ? ['gossip', 'crdt'] : ['gossip']);
           const scenario = scenarios.find((one) => one.name === command);
           if (scenario === undefined) throw new Error(`no scenario ${command}`);
-          const { points } = await hitEveryOperation(scenario, fault);
+          const { points } = await hitEveryOperation(scenario, fault, (index) => index % stride === 0);
           if (points === 0) throw new Error('nothing was hit');
         } finally {
           forgetSignatures();
@@ -158,14 +162,14 @@ export const CRASH_ROWS: readonly AttackRow[] = [
   {
     id: 'C01',
     name: 'a crash at any operation',
-    cases: [everywhere('rollback', { kind: 'kill' })],
+    cases: [everywhere('rollback', { kind: 'kill' }, SAMPLED)],
   },
   {
     id: 'C03',
     name: 'a disk that is full, broken, read-only, or out of handles',
     cases: [
-      everywhere('upgrade', { kind: 'ENOSPC', lasting: 'for-good' }),
-      everywhere('rollback', { kind: 'EIO', lasting: 'for-good' }),
+      everywhere('upgrade', { kind: 'ENOSPC', lasting: 'for-good' }, SAMPLED),
+      everywhere('rollback', { kind: 'EIO', lasting: 'for-good' }, SAMPLED),
       everywhere('rollback', { kind: 'EROFS' }),
       everywhere('rollback', { kind: 'EMFILE' }),
       ...(['ENOSPC', 'EIO', 'EROFS', 'EMFILE'] as const).map((kind) => ({

@@ -26,18 +26,21 @@ export interface Tally {
   new: number;
 }
 
+/** Decides whether to inject a fault at an operation. `log` lists all that the fault applies to, as `<name> <path>`. */
+export type Sample = (index: number, log: readonly string[]) => boolean;
+
 const ROOT = '/var/lib/hypersync';
 
 /**
  * Runs the command on an in-memory disk once to list its operations, then once per operation with the fault injected
  * there.
  *
- * @param isChosen Narrows the operations to a sample, by their index.
+ * @param isChosen Narrows the operations to a sample.
  */
 export async function hitEveryOperation(
   scenario: Scenario,
   fault: Fault,
-  isChosen: (index: number) => boolean = () => true,
+  isChosen: Sample = () => true,
 ): Promise<Tally> {
   const start = new MemoryDisk();
   for (const { release, argv } of scenario.before) await succeed(release, argv, start);
@@ -45,7 +48,7 @@ export async function hitEveryOperation(
   await undisturbed(scenario, dry);
   const tally: Tally = { points: 0, old: 0, new: 0 };
   for (const [at, operation] of dry.log.entries()) {
-    if (!isChosen(at)) continue;
+    if (!isChosen(at, dry.log)) continue;
     if (fault.kind === 'torn' && !operation.startsWith('writeFile')) continue;
     const disk = start.clone();
     const faulty = faultyDisk(disk, { ...fault, at });
