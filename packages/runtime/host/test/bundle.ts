@@ -1,8 +1,11 @@
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 import type { SandboxCode } from '../src/sandbox/plugin-worker.ts';
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
+const WORKER = 'packages/runtime/host/src/sandbox/worker.ts';
+const PRELUDE = 'packages/runtime/host/src/sandbox/prelude';
 
 /**
  * Bundles a self-contained module, as the publisher does. `replace` gives an absolute path and the text to use for that
@@ -34,9 +37,23 @@ let parts: Promise<SandboxCode> | undefined;
 
 /** Returns the source text of the worker and the prelude, bundled once per process. */
 export function runtimeParts(): Promise<SandboxCode> {
-  parts ??= Promise.all([
-    bundle('packages/runtime/host/src/sandbox/worker.ts', { platform: 'node' }),
-    bundle('packages/runtime/host/src/sandbox/prelude/index.ts'),
-  ]).then(([worker, prelude]) => ({ worker, prelude }));
+  parts ??= Promise.all([bundle(WORKER, { platform: 'node' }), bundle(`${PRELUDE}/index.ts`)]).then(
+    ([worker, prelude]) => ({ worker, prelude }),
+  );
   return parts;
+}
+
+let partsWithoutWarmUp: Promise<SandboxCode> | undefined;
+
+/**
+ * Returns the worker and a prelude that skips the warm-up before a migration. The warm-up only compiles code, and costs
+ * more than the few steps that a test takes afterwards.
+ */
+export function runtimePartsWithoutWarmUp(): Promise<SandboxCode> {
+  const replace = [join(root, PRELUDE, 'warm-up.ts'), 'export const warmUp = () => 0;'] as const;
+  partsWithoutWarmUp ??= Promise.all([
+    bundle(WORKER, { platform: 'node' }),
+    bundle(`${PRELUDE}/index.ts`, { replace }),
+  ]).then(([worker, prelude]) => ({ worker, prelude }));
+  return partsWithoutWarmUp;
 }

@@ -7,22 +7,13 @@ import { ChangeNotifier } from '../src/primitives/notifier.ts';
 import type { NodeDeps } from '../src/lifecycle/deps.ts';
 import { memoryStorage } from '../src/datadir/node-storage.ts';
 import { Node } from '../src/node/node.ts';
-import { DEFAULT_LIMITS, type Realm } from '../src/sandbox/plugin-worker.ts';
-import { realmSource } from '../src/plugins/realms.ts';
 import { KeyValue } from '../src/state/key-value.ts';
 import { systemTime } from '../src/primitives/time.ts';
-
-/** The warm-up before a migration only compiles code, and costs more than the few steps that these tests take. */
-function withoutWarmUp({ call, release }: Realm): Realm {
-  return {
-    call: async (operation, ...request) => (operation === 'rehearse' ? new Uint8Array() : call(operation, ...request)),
-    release,
-  };
-}
+import { openUnsandboxedRealm } from './unsandboxed-realm.ts';
 
 /**
- * Starts n1, n2 and n3 in this process, with automatic restarts. `inject` overrides a node's dependencies to inject
- * faults.
+ * Starts n1, n2 and n3 in this process, with automatic restarts and without sandboxes. `inject` overrides a node's
+ * dependencies to inject faults.
  */
 export async function faultyNodes(
   host: Host,
@@ -32,7 +23,6 @@ export async function faultyNodes(
   const ids = ['n1', 'n2', 'n3'];
   const members = ids.map((id) => ({ id, address: '', weight: 1, publicKey: '' }));
   const [network, keys] = [new MemoryNetwork(), createKeyRing(ids)];
-  const realms = realmSource(host.parts, DEFAULT_LIMITS, 'per-node');
   const nodes = ids.map((id) => {
     const parts: NodeDeps = {
       self: id,
@@ -40,7 +30,7 @@ export async function faultyNodes(
       joins: false,
       plugin: (wanted) => host.plugin(wanted),
       admit: () => {},
-      openRealm: async (plugin) => withoutWarmUp(await realms.open(plugin)),
+      openRealm: openUnsandboxedRealm,
       storage: memoryStorage(),
       addressOf: () => '',
       network: async (handlers) => network.open(id, handlers),

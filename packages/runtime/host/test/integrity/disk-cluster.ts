@@ -2,9 +2,8 @@ import { hash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
-import { systemRandom, type HyperSyncError } from '@hypersync/base';
-import { AbiWriter, type MechanismPlugin, type NodeId } from '@hypersync/interface';
+import { systemRandom } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
 import { durableStorage, lockDataFolder } from '../../src/datadir/durable-storage.ts';
 import type { KeyRing } from '../../src/driver/key-ring.ts';
@@ -17,11 +16,9 @@ import { plainConfig } from '../../src/plugins/config.ts';
 import { EventStream } from '../../src/primitives/event-stream.ts';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import { systemTime } from '../../src/primitives/time.ts';
-import { OPERATIONS } from '../../src/sandbox/abi.ts';
-import type { Realm } from '../../src/sandbox/plugin-worker.ts';
-import { Dispatcher } from '../../src/sandbox/prelude/dispatcher.ts';
 import { KeyValue } from '../../src/state/key-value.ts';
 import type { Installed } from '../migration/harness/mechanisms.ts';
+import { openUnsandboxedRealm } from '../unsandboxed-realm.ts';
 
 /** So small that a checkpoint follows every few commands, and the log is cleaned within a short run. */
 const GEOMETRY = { bytes: 16 * 1024, records: 16 };
@@ -96,14 +93,14 @@ export class DiskCluster implements AsyncDisposable {
   }
 
   #depsOf(self: NodeId): Omit<NodeDeps, 'storage'> {
-    const { host, plugins } = this.#installed;
+    const { host } = this.#installed;
     return {
       self,
       bootstrap: { epoch: this.#epoch, transferred: { kind: 'nothing' } },
       joins: false,
       plugin: (mechanism) => host.plugin(mechanism),
       admit: () => {},
-      openRealm: async ({ id }) => realmOnThisThread(plugins.get(id)!),
+      openRealm: openUnsandboxedRealm,
       addressOf: () => '',
       network: async (handlers) => this.#network.open(self, handlers),
       keys: () => DIGEST_KEYS,
@@ -116,26 +113,4 @@ export class DiskCluster implements AsyncDisposable {
       onEvent: (event) => this.onEvent(event),
     };
   }
-}
-
-/** Runs a plugin without a worker, which would take longer to start than the rest of the node. */
-function realmOnThisThread(plugin: MechanismPlugin): Realm {
-  const dispatcher = new Dispatcher(plugin);
-  const writer = new AbiWriter(64 * 1024 * 1024);
-  let ended: HyperSyncError | null = null;
-  const throwIfEnded = (): void => {
-    if (ended !== null) throw ended;
-  };
-  return {
-    async call(operation, request) {
-      throwIfEnded();
-      writer.reset();
-      if (operation !== 'rehearse') dispatcher.dispatch(OPERATIONS[operation], request)(writer);
-      const reply = writer.written().slice();
-      await setImmediate();
-      throwIfEnded();
-      return reply;
-    },
-    release: async (reason) => void (ended ??= reason),
-  };
 }

@@ -1,22 +1,38 @@
-import { expect, it } from 'vitest';
-import type { MechanismPlugin } from '@hypersync/interface';
+import { expect, it, onTestFinished } from 'vitest';
+import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { AbiWriter, encodeInit, type MechanismInit, type MechanismPlugin } from '@hypersync/interface';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
+import { DEFAULT_LIMITS, PluginWorker } from '../../src/sandbox/plugin-worker.ts';
 import { Dispatcher } from '../../src/sandbox/prelude/dispatcher.ts';
 import { warmUp } from '../../src/sandbox/prelude/warm-up.ts';
+import { runtimeParts } from '../bundle.ts';
 import { realMechanism } from '../real-mechanism.ts';
 
 const catalog = loadCatalog();
 
-/** Uses the members and configuration that a preload before a migration would. */
+/** Returns the members and configuration that a preload before a migration would use. */
+function initFor(id: string): MechanismInit {
+  const members = ['a', 'b', 'c', 'd', 'e'].map((member) => ({ id: member, weight: 1 }));
+  const config = effectiveConfig(catalog, 'qm-venture', id);
+  return { self: 'a', members, epoch: 2, seed: 1, now: 0, config, applied: 0 };
+}
+
 it.each(['raft', 'paxos', 'simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'])(
   'the warm-up of %s answers all proposals',
   async (id) => {
     const { source } = await realMechanism(id);
     const module: unknown = await import(`data:text/javascript;base64,${Buffer.from(source).toString('base64')}`);
     const plugin = (module as { default: MechanismPlugin }).default;
-    const members = ['a', 'b', 'c', 'd', 'e'].map((member) => ({ id: member, weight: 1 }));
-    const config = effectiveConfig(catalog, 'qm-venture', id);
-    const init = { self: 'a', members, epoch: 2, seed: 1, now: 0, config, applied: 0 };
-    expect(warmUp(plugin.descriptor, init, () => new Dispatcher(plugin))).toBe(32);
+    expect(warmUp(plugin.descriptor, initFor(id), () => new Dispatcher(plugin))).toBe(32);
   },
 );
+
+it('a sandbox can create its mechanism after the warm-up', async () => {
+  const worker = new PluginWorker(await runtimeParts(), DEFAULT_LIMITS);
+  onTestFinished(() => worker.terminate(new HyperSyncError(codes.clusterStopped, 'The test has ended.')));
+  const realm = await worker.open('raft', toUtf8((await realMechanism('raft')).source));
+  const request = new AbiWriter(64 * 1024);
+  encodeInit(request, initFor('raft'), new Map());
+  expect(await realm.call('rehearse', request.written())).toHaveLength(0);
+  expect(await realm.call('create', request.written())).not.toHaveLength(0);
+});
