@@ -5,23 +5,20 @@ import { mechanismsAt, type Installed } from '../migration/harness/mechanisms.ts
 import { SEED } from '../migration/simulation.ts';
 import { FILE_DAMAGES } from '../store/file-damage.ts';
 import { DamageTrial, type Outcome, type Plan, type Result } from './damage-trial.ts';
-import { FILE_KINDS } from './data-files.ts';
+import { FILE_KINDS, type FileKind } from './data-files.ts';
 import { DiskCluster } from './disk-cluster.ts';
 
 const DAMAGES = Object.keys(FILE_DAMAGES);
-const REPAIRS = ['segment', 'index', 'file'];
+/** For each kind of repair, a kind of file whose damage calls for it. */
+const REPAIRED_FILES: Readonly<Record<string, FileKind>> = { segment: 'segment', index: 'index.sqlite', file: 'used' };
+const REPAIRS = Object.keys(REPAIRED_FILES);
 /** A new cluster starts after this many damages, because the segments of a write-ahead log keep growing. */
 const DAMAGES_PER_CLUSTER = 50;
 const TIMEOUT_MS = IS_LONG ? 3_600_000 : 600_000;
 
 /** A run mostly waits for timers and the disk, so the long test has several at a time. */
 const SAMPLES = [
-  {
-    mechanism: 'raft',
-    size: 3,
-    runs: IS_LONG ? 6 : 1,
-    damages: IS_LONG ? 150 : (IS_STRICT ? 2 : 1) * FILE_KINDS.length,
-  },
+  { mechanism: 'raft', size: 3, runs: IS_LONG ? 6 : 1, damages: IS_LONG ? 150 : FILE_KINDS.length },
   { mechanism: 'pbft', size: 4, runs: IS_LONG ? 3 : 1, damages: IS_LONG ? 50 : FILE_KINDS.length },
 ].slice(0, IS_STRICT ? 2 : 1);
 
@@ -34,15 +31,40 @@ function rarestFirst<T>(random: Prng, items: readonly T[], drawn: readonly T[]):
   return random.shuffle([...items]).sort((a, b) => occurrences(a) - occurrences(b));
 }
 
-/** Applies a damage to the rarest kind of file that exists, so that even a short run covers every kind. */
-async function applyNext(trial: DamageTrial, random: Prng, applied: readonly Applied[]): Promise<Applied> {
+interface Target {
+  readonly kind: FileKind;
+  readonly isStopped: boolean;
+}
+
+/**
+ * Returns every kind of file, the rarest first, so that even a short run covers them all. The damages to one kind
+ * alternate between running and stopped members. Runs of different `parity` start with opposite states.
+ */
+function targetsByRarity(random: Prng, applied: readonly Applied[], parity: number): Target[] {
   const kinds = applied.map(({ kind }) => kind);
+  return rarestFirst(random, FILE_KINDS, kinds).map((kind) => {
+    const earlier = kinds.filter((other) => other === kind).length;
+    return { kind, isStopped: (FILE_KINDS.indexOf(kind) + earlier + parity) % 2 === 1 };
+  });
+}
+
+/** Returns the targets that can lead to a missing log image or repair. Most other damages cannot. */
+function targetsForGaps(applied: readonly Applied[], repaired: ReadonlySet<string>): Target[] {
+  const kinds = REPAIRS.filter((repair) => !repaired.has(repair)).map((repair) => REPAIRED_FILES[repair]!);
+  // A log gets its first image when a running member repairs it.
+  if (!applied.some(({ kind }) => kind === 'log image')) kinds.push('log segment');
+  return kinds.map((kind) => ({ kind, isStopped: false }));
+}
+
+/** Damages the first of the targets that exists. */
+async function applyNext(
+  trial: DamageTrial,
+  random: Prng,
+  applied: readonly Applied[],
+  targets: readonly Target[],
+): Promise<Applied> {
   const damages = applied.map(({ damage }) => damage);
-  for (const kind of rarestFirst(random, FILE_KINDS, kinds)) {
-    const last = applied.findLast((earlier) => earlier.kind === kind);
-    // A log gets its first image when a running member repairs it.
-    const startsStopped = kind !== 'log segment' && random.chance(1, 2);
-    const isStopped = last === undefined ? startsStopped : !last.isStopped;
+  for (const { kind, isStopped } of targets) {
     const isCovered = DAMAGES.every((damage) => damages.includes(damage));
     const plan = { kind, isStopped, damages: rarestFirst(random, DAMAGES, isCovered ? [] : damages) };
     const result = await trial.run(plan);
@@ -83,13 +105,18 @@ async function run(installed: Installed, sample: Sample, stream: number, totals:
     DAMAGES.every((damage) => applied.some((one) => one.damage === damage)) &&
     REPAIRS.every((kind) => totals.repaired.has(kind));
   const goesOn = (): boolean => applied.length < sample.damages + (isComplete() ? 0 : 4 * DAMAGES_PER_CLUSTER);
+  const nextTargets = (): Target[] => {
+    const targets = targetsByRarity(random, applied, sample.size + stream);
+    const untried = targets.filter(({ kind }) => !applied.some((one) => one.kind === kind));
+    return [...untried, ...targetsForGaps(applied, totals.repaired), ...targets];
+  };
   while (goesOn()) {
     await using cluster = new DiskCluster(installed, sample.mechanism, sample.size);
     const trial = new DamageTrial(cluster, random);
     try {
       await trial.start();
       for (let i = 0; i < DAMAGES_PER_CLUSTER && goesOn(); i++) {
-        applied.push(await applyNext(trial, random, applied));
+        applied.push(await applyNext(trial, random, applied, nextTargets()));
         for (const { kind } of trial.repairs) totals.repaired.add(kind);
       }
       await trial.finish();
