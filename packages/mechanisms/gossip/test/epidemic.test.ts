@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { IS_LONG } from '../../../../test/strict.ts';
 import { logOfSize } from '../src/config.ts';
 import { Lab, SECOND } from './lab.ts';
 
@@ -32,7 +33,7 @@ function spread(lab: Lab, origin: string): readonly number[] {
 }
 
 describe('a rumour', () => {
-  it.each([8, 32, 128, 256])('reaches %i members in a logarithmic number of hops', (size) => {
+  it.each(IS_LONG ? [8, 32, 128, 256] : [8, 64])('reaches %i members in a logarithmic number of hops', (size) => {
     const lab = new Lab(size, HOP, MESH_ALONE);
     lab.pass(SECOND / 2);
     // log7(n) + ln(n)/6 + O(1) rounds (Pittel 1987, for six others per round)
@@ -50,21 +51,24 @@ describe('a rumour', () => {
 });
 
 describe('a crash', () => {
-  it.each([8, 16, 32, 64])('is detected by %i members soon after the refutation period ends', (size) => {
-    const lab = new Lab(size, HOP, { suspicionMultiplier: 1 });
-    lab.pass(5 * SECOND);
-    const [crashed, crash] = [lab.ids[0]!, lab.now];
-    lab.stall(crashed, Number.POSITIVE_INFINITY);
-    lab.pass(30 * SECOND);
-    const times = lab.deaths.filter(({ of }) => of === crashed).map(({ at }) => (at - crash) / SECOND);
-    expect(times).toHaveLength(size - 1);
-    const [first, last] = [Math.min(...times), Math.max(...times)];
-    const refutable = logOfSize(size);
-    expect(first).toBeGreaterThan(refutable);
-    // Somebody probes it within e/(e-1) intervals on average (SWIM, section 3.1), which takes one; then three more
-    // confirm.
-    expect(first).toBeLessThan(refutable + 5);
-    expect(last - first, 'word of it spreads in a few hops').toBeLessThan(0.01);
-    expect(lab.deaths.filter(({ of }) => of !== crashed)).toEqual([]);
-  });
+  it.each(IS_LONG ? [8, 16, 32, 64] : [8, 32])(
+    'is detected by %i members soon after the refutation period ends',
+    (size) => {
+      const lab = new Lab(size, HOP, { suspicionMultiplier: 1 });
+      lab.pass(5 * SECOND);
+      const [crashed, crash] = [lab.ids[0]!, lab.now];
+      lab.stall(crashed, Number.POSITIVE_INFINITY);
+      lab.pass(30 * SECOND);
+      const times = lab.deaths.filter(({ of }) => of === crashed).map(({ at }) => (at - crash) / SECOND);
+      expect(times).toHaveLength(size - 1);
+      const [first, last] = [Math.min(...times), Math.max(...times)];
+      const refutable = logOfSize(size);
+      expect(first).toBeGreaterThan(refutable);
+      // Somebody probes it within e/(e-1) intervals on average (SWIM, section 3.1), which takes one; then three more
+      // confirm.
+      expect(first).toBeLessThan(refutable + 5);
+      expect(last - first, 'word of it spreads in a few hops').toBeLessThan(0.01);
+      expect(lab.deaths.filter(({ of }) => of !== crashed)).toEqual([]);
+    },
+  );
 });

@@ -13,7 +13,9 @@ interface PublishedAnswer {
 
 /** Both documents, as a client would get them. */
 const published = [openApi31(), openApi30()].map((document) => JSON.parse(JSON.stringify(document)) as Document);
-const validators = [new Ajv2020({ strict: false, allErrors: true }), new Ajv({ strict: false, allErrors: true })];
+/** Each schema checks only a few responses, so compiling takes most of the time. */
+const OPTIONS = { strict: false, allErrors: true, inlineRefs: false, code: { optimize: false } };
+const validators = [new Ajv2020(OPTIONS), new Ajv(OPTIONS)];
 for (const [i, validator] of validators.entries()) {
   validator.addFormat('date-time', /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/);
   validator.addSchema({ $id: 'doc', ...published[i] }, 'doc');

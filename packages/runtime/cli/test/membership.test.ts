@@ -1,7 +1,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { IS_STRICT } from '../../../../test/strict.ts';
+import { IS_LONG, IS_STRICT } from '../../../../test/strict.ts';
 import { hostWith } from '../../api/test/running.ts';
 import { Workspace } from './served-nodes.ts';
 
@@ -16,7 +16,12 @@ async function startedCluster(ids: readonly string[], mechanism: string, ...othe
   return { space, nodes };
 }
 
-const CRASH_TOLERANT = ['raft', ...(IS_STRICT ? ['paxos', 'quorum', 'crdt', 'merkle-tree', 'vector-clock'] : [])];
+/** CI takes one mechanism for each guarantee. */
+const CRASH_TOLERANT = [
+  'raft',
+  ...(IS_STRICT ? ['quorum', 'crdt'] : []),
+  ...(IS_LONG ? ['paxos', 'merkle-tree', 'vector-clock'] : []),
+];
 
 it.each(CRASH_TOLERANT)(
   'one %s node grows to three and shrinks again with its data',

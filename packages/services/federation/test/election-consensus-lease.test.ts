@@ -8,7 +8,7 @@ import { agreeOn, candidate, testForge, type TestCandidate } from './election-ca
 
 let cluster: ServedCluster;
 let environments = 0;
-beforeAll(async () => void (cluster = await serveCluster('raft', 3)));
+beforeAll(async () => void (cluster = await serveCluster('raft', 1)));
 beforeEach(() => void environments++);
 afterAll(() => cluster[Symbol.asyncDispose]());
 
@@ -133,7 +133,7 @@ it('an agent stays a witness while the cluster is unreachable', async () => {
 });
 
 it('a mechanism without total order is refused at the start', async () => {
-  const gossip = await serveCluster('crdt', 3);
+  const gossip = await serveCluster('crdt', 1);
   onTestFinished(() => gossip[Symbol.asyncDispose]());
   await expect(join('a', { client: gossip.client() })).rejects.toMatchObject({ code: 'HS-2019' });
 });

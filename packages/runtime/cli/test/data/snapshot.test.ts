@@ -191,7 +191,7 @@ it('a backup fails if the store does in the middle of it, and leaves no file tha
 });
 
 it('without the store, checks the file first, says that it is not atomic, and refuses --exact', async () => {
-  await using served = await startServed({ featureVersion: 1 });
+  await using served = await startServed({ featureVersion: 1 }, 'raft', 1);
   const { snapshot, entries } = served;
   const file = unversionedFile({ a: '1' });
   expect((await snapshot('restore', file, '--exact')).err).toMatch(/HS-2019[^]*--exact/);

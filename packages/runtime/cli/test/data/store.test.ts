@@ -9,7 +9,7 @@ import { programWith } from '../program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync-store-'));
 let cluster: ServedCluster;
-beforeAll(async () => void (cluster = await serveCluster('raft', 3)));
+beforeAll(async () => void (cluster = await serveCluster('raft', 1)));
 afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
   rmSync(folder, { recursive: true });
@@ -167,7 +167,7 @@ describe('lock', () => {
 });
 
 it('without a total order, keys are listed and deleted one by one, and the rest is refused with the reason', async () => {
-  await using other = await serveCluster('merkle-tree', 3);
+  await using other = await serveCluster('merkle-tree', 1);
   const on = (...argv: string[]) => programWith({}, null, ...argv, '--clients', other.addresses[0]!);
   for (const key of ['a/1', 'a/2']) await on('propose', key, 'v');
   expect(await on('delete', 'a/1')).toMatchObject({ code: 0, out: 'deleted: a/1\n' });

@@ -165,7 +165,7 @@ class DamageTrial {
 
 it('a store with a damaged file gives right answers or reports the damage, and recovers', async () => {
   const trial = new DamageTrial(SEED);
-  await trial.run(IS_LONG ? 2000 : 200, await new DamageTrial(SEED + 1).prepare());
+  await trial.run(IS_LONG ? 2000 : 120, await new DamageTrial(SEED + 1).prepare());
   const situations = ['index', 'segment'].flatMap((file) => [
     `${file} of a running store`,
     `${file} of a stopped store`,

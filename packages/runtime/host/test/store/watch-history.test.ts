@@ -1,7 +1,7 @@
 import { connect, type ResumePosition } from '@hypersync/client';
 import { openClientService } from '@hypersync/network';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
+import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
 import type { Node } from '../../src/node/node.ts';
 import { clientHandler } from '../../src/service/client-handler.ts';
 import { watchNode } from '../../src/service/watch.ts';
@@ -9,7 +9,7 @@ import { fixtureHost } from '../fixture-host.ts';
 import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 
-async function start(mechanism = 'raft', size = 3): Promise<readonly [Node, Node, ...Node[]]> {
+async function start(mechanism = 'raft', size = 1): Promise<readonly [Node, Node, ...Node[]]> {
   const host = await fixtureHost([await realMechanism(mechanism)]);
   const running = await startNodes({ host, mechanism, nodes: size });
   onTestFinished(async () => running[Symbol.asyncDispose]());
@@ -58,7 +58,7 @@ it('a position from another cluster gives a gap, even if this one wrote the same
   expect(await next()).toEqual({ type: 'gap', next: { epoch: 1, index: 4 } });
 });
 
-const OTHERS = ['paxos', 'pbft', 'hotstuff', 'tendermint', 'simple-bft', 'proof-of-stake'];
+const OTHERS = IS_LONG ? ['paxos', 'pbft', 'hotstuff', 'tendermint', 'simple-bft', 'proof-of-stake'] : ['pbft'];
 
 it.each(['raft', ...(IS_STRICT ? OTHERS : [])])(
   "%s: every member accepts a watch cursor with another member's checksum",

@@ -163,17 +163,18 @@ describe('the audit log', () => {
       ['n1', 'n2', 'faulty'].map(async (node) => {
         const files = new FakeFiles();
         const log = await open(files, node);
-        for (let index = 1; index <= 70_000; index++)
+        // A batch ends at index 65,536.
+        for (let index = 60_001; index <= 70_000; index++)
           log.witness({
             type: 'decision',
             node,
             applied: true,
-            decision: decision(index, node === 'faulty' && index === 9 ? 'x' : 'v'),
+            decision: decision(index, node === 'faulty' && index === 60_009 ? 'x' : 'v'),
           });
         await log.close();
         const found: unknown[] = [];
         const summary = await verifyAudit(directory, { files, entry: ({ facts }) => found.push(facts['digest']) });
-        expect(summary).toMatchObject({ decisions: 70_000, events: { decisions: 2 } });
+        expect(summary).toMatchObject({ decisions: 10_000, events: { decisions: 2 } });
         return found;
       }),
     );

@@ -1,7 +1,7 @@
 import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { AbiWriter, type Decision } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { IS_STRICT } from '../../../../../test/strict.ts';
+import { IS_LONG } from '../../../../../test/strict.ts';
 import { DecisionDigest } from '../../src/audit/decision-digest.ts';
 import type { CreateNodeOptions } from '../../src/create-node.ts';
 import type { Node } from '../../src/node/node.ts';
@@ -45,7 +45,7 @@ function digestOf(decisions: readonly Decision[]): string {
   return JSON.stringify(batches);
 }
 
-it.each(IS_STRICT ? ORDERED : ['raft', 'pbft'])(
+it.each(IS_LONG ? ORDERED : ['raft', 'pbft'])(
   '%s decides 100 commands of one event loop turn in few entries, each with its own revision and index',
   async (mechanism) => {
     const { node, decisions, settled } = await start(mechanism, 4);
