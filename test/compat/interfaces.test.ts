@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { run } from '../e2e/harness/vendor.ts';
 import { checkOut, CURRENT, type Checkout } from './checkout.ts';
 import { commandLinePath } from './fixture.ts';
@@ -11,7 +11,7 @@ import { commandLineSurface } from './surface/command-line.ts';
 import { restSurface, schemaSurface } from './surface/json.ts';
 import { missing } from './surface/missing.ts';
 import { protobufSurface } from './surface/protobuf.ts';
-import { breakingTypeChanges, tsconfig } from './surface/types.ts';
+import { breakingTypeChangesOfEach, tsconfig } from './surface/types.ts';
 
 async function errorSurface(checkout: Checkout) {
   const base = pathToFileURL(join(checkout.packageDirectory('@hypersync/base'), 'src/index.ts')).href;
@@ -30,33 +30,41 @@ it('every command and flag of every release still exists', async () => {
   }
 });
 
+it('every export of the releases and every member of its types still exists', async () => {
+  const checkouts = await Promise.all(LIVE_RELEASES.map(checkOut));
+  const changes = breakingTypeChangesOfEach(
+    checkouts.map((one) => one.packages()),
+    CURRENT.packages(),
+  );
+  expect(LIVE_RELEASES.flatMap(({ version }, i) => changes[i]!.map((change) => `${version}: ${change}`))).toEqual([]);
+});
+
+it('the released examples and mechanisms compile against the current packages', async () => {
+  const project = mkdtempSync(join(tmpdir(), 'hypersync-compat-'));
+  onTestFinished(() => rmSync(project, { recursive: true }));
+  const files: string[] = [];
+  for (const release of LIVE_RELEASES) {
+    const released = await checkOut(release);
+    const sources = released.find('packages/**/{examples,mechanisms/*}/src/**/*.ts');
+    expect(sources.length).toBeGreaterThan(0);
+    for (const source of sources) cpSync(join(released.root, source), join(project, release.version, source));
+    files.push(...sources.map((source) => join(release.version, source)));
+  }
+  symlinkSync(join(CURRENT.root, 'node_modules'), join(project, 'node_modules'));
+  writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
+  writeFileSync(join(project, 'tsconfig.json'), tsconfig({ files }));
+  const tsc = join(CURRENT.root, 'node_modules/typescript/bin/tsc');
+  // Each further checker would check the shared declarations again.
+  expect(await run(process.execPath, [tsc, '-p', project, '--singleThreaded'])).toMatchObject({ stdout: '', code: 0 });
+});
+
 describe.for(LIVE_RELEASES)('the interfaces of $version', (release) => {
-  let released: Checkout;
-  beforeAll(async () => void (released = await checkOut(release)));
-
-  it('every export and every member of its types still exists', () => {
-    expect(breakingTypeChanges(released.packages(), CURRENT.packages())).toEqual([]);
-  });
-
   it.for([
     ['REST route', restSurface],
     ['JSON field', schemaSurface],
     ['protobuf field', protobufSurface],
     ['error code', errorSurface],
   ] as const)('every %s still exists', async ([, surface]) => {
-    expect(missing(await surface(released), await surface(CURRENT))).toEqual([]);
-  });
-
-  it('its examples and mechanisms compile against the current packages', async () => {
-    const project = mkdtempSync(join(tmpdir(), 'hypersync-compat-'));
-    onTestFinished(() => rmSync(project, { recursive: true }));
-    const files = released.find('packages/**/{examples,mechanisms/*}/src/**/*.ts');
-    expect(files.length).toBeGreaterThan(0);
-    for (const file of files) cpSync(join(released.root, file), join(project, file));
-    symlinkSync(join(CURRENT.root, 'node_modules'), join(project, 'node_modules'));
-    writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
-    writeFileSync(join(project, 'tsconfig.json'), tsconfig({ files }));
-    const tsc = join(CURRENT.root, 'node_modules/typescript/bin/tsc');
-    expect(await run(process.execPath, [tsc, '-p', project])).toMatchObject({ stdout: '', code: 0 });
+    expect(missing(await surface(await checkOut(release)), await surface(CURRENT))).toEqual([]);
   });
 });

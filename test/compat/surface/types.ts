@@ -33,15 +33,26 @@ interface Shape {
  * alternative, a new required input, and a result that may now be null or undefined.
  */
 export function breakingTypeChanges(released: readonly Package[], current: readonly Package[]): readonly string[] {
-  const [before, after] = [entryPoints(released), entryPoints(current)];
+  return breakingTypeChangesOfEach([released], current).flat();
+}
+
+/** Like `breakingTypeChanges`, with one list for each release. It loads and inspects the current types only once. */
+export function breakingTypeChangesOfEach(
+  releases: readonly (readonly Package[])[],
+  current: readonly Package[],
+): readonly (readonly string[])[] {
+  const released = releases.map(entryPoints);
+  const after = entryPoints(current);
   const directory = mkdtempSync(join(tmpdir(), 'hypersync-types-'));
   const config = join(directory, 'tsconfig.json');
-  writeFileSync(config, tsconfig({ files: [...before.values(), ...after.values()] }));
+  writeFileSync(config, tsconfig({ files: [...released, after].flatMap((entries) => [...entries.values()]) }));
   const api = new API({ cwd: directory });
   try {
     const comparison = new Comparison(api.updateSnapshot({ openProjects: [config] }).getProjects()[0]!);
-    for (const [specifier, file] of before) comparison.compareModules(specifier, file, after.get(specifier));
-    return comparison.problems;
+    return released.map((before) => {
+      for (const [specifier, file] of before) comparison.compareModules(specifier, file, after.get(specifier));
+      return comparison.problems.splice(0);
+    });
   } finally {
     api.close();
     rmSync(directory, { recursive: true });
@@ -66,11 +77,13 @@ function entryPoints(packages: readonly Package[]): ReadonlyMap<string, string> 
   return new Map(entries.filter(([, file]) => file.endsWith('.ts')));
 }
 
+/** Each question to the compiler is a round trip to its process, so the answers are cached and asked for in batches. */
 class Comparison {
   readonly problems: string[] = [];
   readonly #project: Project;
   readonly #visited = new Set<string>();
   readonly #shapes = new Map<number, Shape>();
+  readonly #alternatives = new Map<number, readonly Type[]>();
 
   constructor(project: Project) {
     this.#project = project;
@@ -92,14 +105,18 @@ class Comparison {
     const found = new Map<string, Type>();
     const module = checker.getSymbolAtLocation(program.getSourceFile(file)!)!;
     // The module's own type omits classes that are exported with `export type`, which programs cannot construct.
-    for (const value of checker.getPropertiesOfType(checker.getTypeOfSymbol(module)!)) {
-      found.set(value.name, checker.getTypeOfSymbol(value)!);
-    }
+    const values = checker.getPropertiesOfType(checker.getTypeOfSymbol(module)!);
+    for (const [value, type] of this.#withTypes(values)) found.set(value.name, type);
     for (const exported of checker.getExportsOfModule(module)) {
       const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
       if (symbol.flags & SymbolFlags.Type) found.set(`type ${exported.name}`, checker.getDeclaredTypeOfSymbol(symbol));
     }
     return found;
+  }
+
+  #withTypes(symbols: readonly Symbol[]): readonly (readonly [Symbol, Type])[] {
+    const types = symbols.length === 0 ? [] : this.#project.checker.getTypeOfSymbol(symbols);
+    return symbols.map((symbol, i) => [symbol, types[i]!]);
   }
 
   /** @param isPassedIn Whether the user's program supplies values of this type, rather than receiving them. */
@@ -130,7 +147,7 @@ class Comparison {
   }
 
   #shapeOfUnion(types: readonly Type[]): Shape {
-    const alternatives = new Set(types.flatMap((type) => (type.isUnionType() ? type.getTypes() : [type])));
+    const alternatives = new Set(types.flatMap((type) => this.#alternativesOf(type)));
     const shapes = [...alternatives].map((type) => this.#shapeOf(type));
     const objects = shapes.map(({ members }) => members).filter(({ size }) => size > 0);
     const merge = (name: string): Member => ({
@@ -142,6 +159,13 @@ class Comparison {
       members: new Map(objects.flatMap((members) => [...members.keys()]).map((name) => [name, merge(name)])),
       isNominal: objects.length > 0 && shapes.every(({ members, isNominal }) => isNominal || members.size === 0),
     };
+  }
+
+  #alternativesOf(type: Type): readonly Type[] {
+    if (!type.isUnionType()) return [type];
+    const alternatives = this.#alternatives.get(type.id) ?? type.getTypes();
+    this.#alternatives.set(type.id, alternatives);
+    return alternatives;
   }
 
   #shapeOf(type: Type): Shape {
@@ -172,8 +196,9 @@ class Comparison {
     if (symbol !== undefined && symbol.flags & (SymbolFlags.Class | SymbolFlags.Interface) && !this.#isOwn(symbol)) {
       return named(symbol.name, type.isTypeReference() ? checker.getTypeArguments(type) : []);
     }
-    const members = new Map([...this.#properties(type), ...this.#signatures(type)]);
-    const isNominal = checker.getPropertiesOfType(type).some(({ name }) => name.includes('#'));
+    const properties = checker.getPropertiesOfType(type);
+    const members = new Map([...this.#properties(type, properties), ...this.#signatures(type)]);
+    const isNominal = properties.some(({ name }) => name.includes('#'));
     return { kinds: new Set(), members, isNominal };
   }
 
@@ -182,13 +207,13 @@ class Comparison {
     return symbol?.declarations.some(({ path }) => !path.includes('/node_modules/')) ?? false;
   }
 
-  *#properties(type: Type): Iterable<[string, Member]> {
+  *#properties(type: Type, properties: readonly Symbol[]): Iterable<[string, Member]> {
     const { checker } = this.#project;
-    for (const property of checker.getPropertiesOfType(type)) {
-      // The compiler gives `#private` fields and symbol-keyed members mangled names that differ between declarations.
-      if (/[#@]/.test(property.name) || property.name === 'prototype') continue;
+    // The compiler gives `#private` fields and symbol-keyed members mangled names that differ between declarations.
+    const named = properties.filter(({ name }) => !/[#@]/.test(name) && name !== 'prototype');
+    for (const [property, propertyType] of this.#withTypes(named)) {
       const isRequired = (property.flags & SymbolFlags.Optional) === 0;
-      yield [`.${property.name}`, { types: [checker.getTypeOfSymbol(property)!], isRequired }];
+      yield [`.${property.name}`, { types: [propertyType], isRequired }];
     }
     const indexed = checker.getIndexInfosOfType(type).map(({ valueType }) => valueType);
     if (indexed.length > 0) yield ['[]', { types: indexed, isRequired: false }];
@@ -201,8 +226,9 @@ class Comparison {
     if (overloads.length === 0) return;
     yield ['()', { types: overloads.map((one) => checker.getReturnTypeOfSignature(one)!), isRequired: false }];
     const lists = overloads.map((overload) => overload.getParameters());
+    const typeOf = new Map(this.#withTypes(lists.flat()));
     for (let i = 0; lists.some((list) => i < list.length); i++) {
-      const types = lists.flatMap((list) => list.slice(i, i + 1)).map((one) => checker.getTypeOfSymbol(one)!);
+      const types = lists.flatMap((list) => list.slice(i, i + 1)).map((one) => typeOf.get(one)!);
       yield [`(argument ${i + 1})`, { types, isRequired: lists.every((list) => this.#isRequired(list[i])) }];
     }
   }
