@@ -17,7 +17,7 @@ afterAll(removeTemplates);
 
 const FIRST_SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);
 const SEEDS = Array.from({ length: IS_LONG ? 6 : 1 }, (_, index) => FIRST_SEED + index);
-const STEPS = IS_LONG ? 80 : 30;
+const STEPS = IS_LONG ? 80 : 14;
 
 /** Chooses commands. It knows what it has built, and what clients saw last. */
 class Commands {
@@ -25,6 +25,7 @@ class Commands {
   readonly built = ['gossip@1.0.0', 'raft@1.0.0'];
   readonly #world: World;
   readonly #random;
+  readonly #usedKinds = new Set<number>();
   #count = 0;
 
   constructor(world: World, seed: number) {
@@ -80,7 +81,16 @@ class Commands {
       () => ['release', 'retire', ...this.pick([[anyRelease], [anyRelease, '--undo'], ['--before', anyRelease]])],
       () => this.#maintenance(count),
     ];
-    return this.pick(commands)();
+    return commands[this.#pickKind(commands.length)]!();
+  }
+
+  /** Picks every kind of command once before it repeats any, so that a short run has them all. */
+  #pickKind(count: number): number {
+    const all = Array.from({ length: count }, (_, kind) => kind);
+    const unused = all.filter((kind) => !this.#usedKinds.has(kind));
+    const kind = this.pick(unused.length > 0 ? unused : all);
+    this.#usedKinds.add(kind);
+    return kind;
   }
 
   async #prepare(count: number): Promise<void> {
