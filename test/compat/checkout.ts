@@ -79,14 +79,18 @@ export async function checkOut({ version, commit }: Release): Promise<Checkout> 
     await execute('tar', ['-xf', archive], { cwd: directory });
     rmSync(archive);
     await linkInstalledPackages(directory);
-    await execute('npm', ['install', '--no-save', '--ignore-scripts', '--prefer-offline'], { cwd: directory });
+    const flags = ['--no-save', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
+    await execute('npm', ['install', ...flags], { cwd: directory });
   });
   return new Checkout(root);
 }
 
-/** Hard-links the packages that both lock files pin to the same bytes, so that npm installs only the others. */
+/**
+ * Hard-links the packages that both lock files pin to the same bytes, so that npm installs only the others. To another
+ * file system, it copies them.
+ */
 async function linkInstalledPackages(checkout: string): Promise<void> {
-  if (statSync(checkout).dev !== statSync(join(CURRENT.root, 'node_modules')).dev) return;
+  const flags = statSync(checkout).dev === statSync(join(CURRENT.root, 'node_modules')).dev ? '-al' : '-a';
   type Lock = { readonly packages: Readonly<Record<string, { readonly integrity?: string }>> };
   const released = (readJson(checkout, 'package-lock.json') as Lock).packages;
   const installed = (readJson(CURRENT.root, 'node_modules/.package-lock.json') as Lock).packages;
@@ -94,5 +98,5 @@ async function linkInstalledPackages(checkout: string): Promise<void> {
     .filter(([path, { integrity }]) => integrity !== undefined && integrity === installed[path]?.integrity)
     .map(([path]) => path)
     .filter((path) => path.lastIndexOf('node_modules/') === 0);
-  if (shared.length > 0) await execute('cp', ['-al', '--parents', ...shared, checkout], { cwd: CURRENT.root });
+  if (shared.length > 0) await execute('cp', [flags, '--parents', ...shared, checkout], { cwd: CURRENT.root });
 }

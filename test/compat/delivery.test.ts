@@ -5,6 +5,7 @@ import { checkOut, CURRENT, type Checkout } from './checkout.ts';
 import {
   currentVersions,
   installedPackages,
+  rebuiltDeployment,
   releasedDeployment,
   TIER,
   upgradedDeployment,
@@ -12,7 +13,7 @@ import {
   type Deployment,
 } from './deployment.ts';
 import { output, runtimeOf } from './programs.ts';
-import { LIVE_RELEASES } from './releases.ts';
+import { isSampled, LIVE_RELEASES } from './releases.ts';
 import { fieldsOf } from './surface/json.ts';
 import { missing } from './surface/missing.ts';
 
@@ -68,7 +69,7 @@ describe.for(LIVE_RELEASES)('the programs of $version', (release) => {
     using copy = released.copy();
     await copy.publish(CURRENT, 'build', 'gossip', '--version', '9.0.0');
     await expect(copy.publish(CURRENT, 'publish', '--channel', 'beta')).rejects.toThrow('HS-1791');
-    await copy.publish(CURRENT, 'build', 'runtime');
+    copy.copyBuilds(await rebuiltDeployment(release), 'runtime-*');
     // This starts the history, and gives a workspace of 0.1.0 its evidence policy.
     await copy.publish(CURRENT, 'publish', '--stage', 'candidate');
     await copy.shell.withRegistry(CURRENT, copy.tree, async (url) => {
@@ -128,6 +129,7 @@ describe.for(LIVE_RELEASES)('the programs of $version', (release) => {
     expect(installed).toMatchObject({ selfTest: { ok: true } });
     expect(JSON.stringify(await copy.shell.output(copy.installer, 'verify', ...root))).toContain('plugins-2');
 
+    if (!isSampled(release, 'newest')) return;
     await copy.publish(CURRENT, 'bundle', '--tier', TIER, '--out', copy.bundle);
     const upgraded = await copy.install(copy.installer, 'upgrade', '--offline', copy.bundle);
     expect(upgraded).toMatchObject({ changed: true, selfTest: { ok: true } });

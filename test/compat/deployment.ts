@@ -1,5 +1,5 @@
 /** @file A vendor and a host as a release left them, and the same two after an upgrade to the working tree. */
-import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { madeOnce, removeTree } from '../e2e/harness/shared.ts';
 import { copyTree, type Run } from '../e2e/harness/vendor.ts';
@@ -61,7 +61,12 @@ export class Deployment implements Disposable {
   /** Runs the `hyper-publish` of a checkout in this workspace. */
   publish(checkout: Checkout, ...args: readonly string[]): Promise<Run['json']> {
     const flags = ['--workspace', this.workspace, '--passphrase-file', this.passphrase];
-    return this.shell.output(checkout.program('hyper-publish'), ...withFlags(args, flags));
+    const line = withFlags(args, flags);
+    // The bundler and the compiler would keep their memory in the test's process.
+    if (checkout === CURRENT && !['build', 'installer'].includes(args[0] ?? '')) {
+      return this.shell.outputInProcess('hyper-publish', ...line);
+    }
+    return this.shell.output(checkout.program('hyper-publish'), ...line);
   }
 
   /** Runs an installer on this deployment's installation. */
@@ -77,9 +82,16 @@ export class Deployment implements Disposable {
     });
   }
 
+  /** Takes over those builds of another workspace whose file names match a glob pattern. */
+  copyBuilds({ workspace }: Deployment, pattern: string): void {
+    for (const file of globSync(`builds/${pattern}`, { cwd: workspace })) {
+      copyFileSync(join(workspace, file), join(this.workspace, file));
+    }
+  }
+
   /** Returns a copy that a test may change. Declare it with `using`. */
   copy(env: Readonly<Record<string, string>> = {}): Deployment {
-    return new Deployment(new Scratch(this.directory).path, new Shell({ ...this.shell.env, ...env }));
+    return new Deployment(new Scratch(this.directory).path, this.shell.with(env));
   }
 
   [Symbol.dispose](): void {
@@ -120,15 +132,11 @@ export async function releasedDeployment(release: Release): Promise<Deployment> 
 export async function rebuiltDeployment(release: Release): Promise<Deployment> {
   const newest = RELEASES.at(-1)!;
   return derive(`rebuilt-${release.version}`, await releasedDeployment(release), async (it) => {
-    const builds = join(it.workspace, 'builds');
-    rmSync(builds, { recursive: true });
+    rmSync(join(it.workspace, 'builds'), { recursive: true });
     if (release.version === newest.version) return void (await it.publish(CURRENT, 'build'));
     // Only the runtime depends on the workspace, whose root of trust it embeds.
     await it.publish(CURRENT, 'build', 'runtime');
-    const { workspace } = await rebuiltDeployment(newest);
-    for (const file of globSync('mechanism-*', { cwd: join(workspace, 'builds') })) {
-      writeFileSync(join(builds, file), readFileSync(join(workspace, 'builds', file)));
-    }
+    it.copyBuilds(await rebuiltDeployment(newest), 'mechanism-*');
   });
 }
 

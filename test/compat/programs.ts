@@ -1,36 +1,61 @@
-/** @file Runs the released and the current programs as processes. */
+/** @file Runs the released and the current programs. */
 import { join } from 'node:path';
 import { freePort } from '../../packages/runtime/network/src/index.ts';
 import { run, type Run } from '../e2e/harness/vendor.ts';
+import {
+  publisherInProcess,
+  registryInProcess,
+  serveRegistryInProcess,
+  type Surroundings,
+} from '../harness/in-process.ts';
 import { BackgroundProcess } from '../harness/process.ts';
-import type { Checkout } from './checkout.ts';
+import { CURRENT, type Checkout } from './checkout.ts';
 
 export type Stop = (signal?: NodeJS.Signals) => Promise<void>;
 
-/** Runs programs with additional environment variables. */
-export class Shell {
-  readonly env: Readonly<Record<string, string>>;
+const IN_PROCESS = { 'hyper-publish': publisherInProcess, 'hyper-registry': registryInProcess };
 
-  constructor(env: Readonly<Record<string, string>> = {}) {
-    this.env = env;
+/** Runs programs with additional environment variables, and with a wall clock that is ahead by `offsetMs`. */
+export class Shell {
+  readonly #offsetMs: number;
+  readonly #surroundings: Surroundings;
+
+  constructor(env: Readonly<Record<string, string>> = {}, offsetMs = 0) {
+    this.#offsetMs = offsetMs;
+    this.#surroundings = { env, clock: { now: () => Date.now() + offsetMs } };
   }
 
   /** Returns a shell whose programs have a wall clock that is ahead by `offsetMs`. */
   static shiftedBy(offsetMs: number): Shell {
-    return new Shell({ NODE_OPTIONS: `--import=${new URL(`clock.mjs?${offsetMs}`, import.meta.url).href}` });
+    return new Shell({ NODE_OPTIONS: `--import=${new URL(`clock.mjs?${offsetMs}`, import.meta.url).href}` }, offsetMs);
+  }
+
+  /** Returns a shell with the same clock and further environment variables. */
+  with(env: Readonly<Record<string, string>>): Shell {
+    return new Shell({ ...this.#surroundings.env, ...env }, this.#offsetMs);
+  }
+
+  /** Like `output`, for a program of the working tree, which runs in this process. */
+  async outputInProcess(program: keyof typeof IN_PROCESS, ...args: readonly string[]): Promise<Run['json']> {
+    const { code, stdout, stderr } = await IN_PROCESS[program](
+      withFlags(args, ['--output', 'json']),
+      this.#surroundings,
+    );
+    if (code !== 0) throw new Error(`${program} ${args.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
+    return JSON.parse(stdout);
   }
 
   /** Runs a program with `--output json` and returns its result. Throws if it fails. */
   async output(script: string, ...args: readonly string[]): Promise<Run['json']> {
     const line = [script, ...withFlags(args, ['--output', 'json'])];
-    const { code, json, stdout, stderr } = await run(process.execPath, line, this.env);
+    const { code, json, stdout, stderr } = await run(process.execPath, line, this.#surroundings.env);
     if (code !== 0) throw new Error(`${script} ${args.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
     return json;
   }
 
   /** Starts a server and resolves once it has printed its first line. */
   async startServer(script: string, ...args: readonly string[]): Promise<Stop> {
-    const env = { ...process.env, ...this.env };
+    const env = { ...process.env, ...this.#surroundings.env };
     const server = new BackgroundProcess(process.execPath, [script, ...args], { env });
     await server.firstLine();
     return (signal) => server.stop(signal);
@@ -41,7 +66,10 @@ export class Shell {
     const port = String(await freePort());
     const url = `http://127.0.0.1:${port}`;
     const flags = ['--tree', tree, '--port', port, '--origin', url, '--log-level', 'silent'];
-    const stop = await this.startServer(checkout.program('hyper-registry'), 'serve', ...flags);
+    const stop =
+      checkout === CURRENT
+        ? await serveRegistryInProcess(flags, this.#surroundings)
+        : await this.startServer(checkout.program('hyper-registry'), 'serve', ...flags);
     try {
       return await use(url);
     } finally {

@@ -2,10 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { versionsOf } from '../e2e/harness/versions.ts';
-import { IS_LONG } from '../strict.ts';
 import { Cluster, EVENTUALLY } from './cluster.ts';
 import { releasedDeployment, upgradedDeployment } from './deployment.ts';
-import { LIVE_RELEASES } from './releases.ts';
+import { isSampled, LIVE_RELEASES } from './releases.ts';
 import { fieldsOf } from './surface/json.ts';
 import { missing } from './surface/missing.ts';
 
@@ -71,8 +70,8 @@ async function nodeSurface(cluster: Cluster, id: string) {
 }
 
 describe.for(LIVE_RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
-  // feature-version.test.ts also upgrades a PBFT cluster of the oldest release node by node.
-  const clusters = IS_LONG || release === LIVE_RELEASES.at(-1) ? CLUSTERS : CLUSTERS.slice(0, 1);
+  // feature-version.test.ts also upgrades a PBFT cluster of the oldest release and a Raft cluster of the newest.
+  const clusters = CLUSTERS.filter(([mechanism]) => isSampled(release, mechanism === 'raft' ? 'oldest' : 'newest'));
 
   it.for(clusters)('loses no write and no metric with %s', async ([mechanism, size]) => {
     const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(release)];

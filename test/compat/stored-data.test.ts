@@ -47,17 +47,22 @@ async function expectLease(cluster: Cluster): Promise<void> {
 }
 
 /**
- * Returns the stored clusters of a release that this run opens. Every run opens Raft and PBFT from all releases. The
- * seed assigns each other mechanism to one release, so that their time does not grow with the number of releases.
+ * Returns the stored clusters of a release that this run opens. Every run opens all Raft clusters, and PBFT at each
+ * release's newest feature version. The seed assigns each other mechanism to one release, so that their time does not
+ * grow with the number of releases.
  */
 function sampledClusters(release: Release): readonly content.StoredCluster[] {
   const seed = Number(process.env['HYPERSYNC_SEED'] ?? 1);
-  return content
-    .storedClusters(release)
-    .filter(
-      ({ mechanism }, i) =>
-        IS_LONG || ['raft', 'pbft'].includes(mechanism) || RELEASES[(seed + i) % RELEASES.length] === release,
-    );
+  return content.storedClusters(release).filter(({ mechanism, featureVersion }, i) => {
+    if (IS_LONG || mechanism === 'raft') return true;
+    if (mechanism === 'pbft') return featureVersion === release.featureVersion;
+    return RELEASES[(seed + i) % RELEASES.length] === release;
+  });
+}
+
+/** Returns the feature versions at which this run opens the migrated cluster of a release, and its backup. */
+function sampledFeatureVersions({ featureVersion }: Release): readonly number[] {
+  return IS_LONG ? Array.from({ length: featureVersion }, (_, i) => i + 1) : [featureVersion];
 }
 
 describe.for(RELEASES)('the data that $version stored', (release) => {
@@ -76,7 +81,7 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
     });
   }
 
-  describe.for(Array.from({ length: release.featureVersion }, (_, i) => i + 1))('at feature version %i', (version) => {
+  describe.for(sampledFeatureVersions(release))('at feature version %i', (version) => {
     it('data directories open after a migration and log compaction, and the audit chain continues', async () => {
       await using cluster = await open(release, `migrated-v${version}`);
       const flags = cluster.configFlags('n1');

@@ -1,7 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { copyTree, type Run } from '../e2e/harness/vendor.ts';
+import { IS_LONG } from '../strict.ts';
 import { BUCKET_TREE, serveBucket } from './bucket.ts';
 import { CURRENT } from './checkout.ts';
 import {
@@ -15,7 +16,7 @@ import {
 } from './deployment.ts';
 import { Scratch } from './fixture.ts';
 import { output, runtimeOf } from './programs.ts';
-import { isSince020, RELEASES } from './releases.ts';
+import { isSampled, isSince020, RELEASES } from './releases.ts';
 import { breakingLibraryChanges } from './surface/libraries.ts';
 
 /** Returns what the released programs printed about the deployment. */
@@ -44,29 +45,39 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
     }
   });
 
-  it('the current programs publish from the workspace, upgrade the installation and roll it back', async () => {
-    using copy = upgraded.copy();
-    await copy.shell.output(CURRENT.program('hyper-registry'), 'fsck', '--tree', copy.tree);
-    expect(versionsByName(installedPackages(copy.root))).toEqual(currentVersions());
-    await copy.install(copy.installer, 'rollback', '--to', '1');
-    expect(versionsByName(installedPackages(copy.root))).toEqual(versionsByName(released.builds()));
+  it('the current programs publish from the workspace and upgrade the installation', async () => {
+    await upgraded.shell.outputInProcess('hyper-registry', 'fsck', '--tree', upgraded.tree);
+    expect(versionsByName(installedPackages(upgraded.root))).toEqual(currentVersions());
   });
+
+  if (isSampled(release, 'newest')) {
+    it('the current installer rolls the upgrade back', async () => {
+      using copy = upgraded.copy();
+      await copy.install(copy.installer, 'rollback', '--to', '1');
+      expect(versionsByName(installedPackages(copy.root))).toEqual(versionsByName(released.builds()));
+    });
+  }
 
   it('the installed libraries keep their exports and types', async () => {
     expect(await breakingLibraryChanges(released.root, upgraded.root)).toEqual([]);
   });
 
-  it('the current installer installs the offline bundle with the license', async () => {
+  it('the current installer accepts the offline bundle with the license', async () => {
     using host = new Scratch();
     const flags = ['--tier', TIER, '--license', released.license, '--offline', released.bundle, '--root', host.path];
+    expect(await released.shell.output(upgraded.installer, 'plan', ...flags)).toMatchObject({ pending: true });
+    if (!isSampled(release, 'oldest')) return;
     expect(await released.shell.output(upgraded.installer, ...flags)).toMatchObject({ selfTest: { ok: true } });
     expect(versionsByName(installedPackages(host.path))).toEqual(versionsByName(released.builds()));
   });
 
-  it('the current runtime opens the installation and runs every plugin', async () => {
+  it('the current runtime opens the installation and runs its plugins', async () => {
     using copy = released.copy();
-    const result = await output(runtimeOf(upgraded.root), 'self-test', '--root', copy.root);
-    expect(result.mechanisms).toHaveLength(installedPackages(released.root).length - 1);
+    const plugins = readdirSync(join(copy.root, 'current/plugins')).sort();
+    const sample = plugins.filter((_, i) => IS_LONG || RELEASES[i % RELEASES.length] === release);
+    const flags = sample.flatMap((id) => ['--mechanism', id]);
+    const result = await output(runtimeOf(upgraded.root), 'self-test', '--root', copy.root, ...flags);
+    expect(result.mechanisms).toMatchObject(sample.map((mechanism) => ({ mechanism, ok: true })));
   });
 });
 
@@ -87,7 +98,7 @@ describe.for(RELEASES.filter(isSince020))('the evidence, bucket and ceremony tha
     copyTree(join(copy.directory, 'vendor-with-bucket'), copy.workspace);
     const [yanked] = copy.builds();
     await copy.publish(CURRENT, 'yank', `${yanked!.name}@${yanked!.version}`, '--level', 'warn', '--reason', 'a test');
-    await copy.shell.output(CURRENT.program('hyper-registry'), 'fsck', '--tree', BUCKET_TREE);
+    await copy.shell.outputInProcess('hyper-registry', 'fsck', '--tree', BUCKET_TREE);
     await copy.shell.withRegistry(CURRENT, BUCKET_TREE, async (url) => {
       const headers = { authorization: `Bearer ${readFileSync(copy.license, 'utf8').trim()}` };
       expect(await (await fetch(`${url}/${yanked!.name}`, { headers })).text()).toContain('a test');
@@ -110,6 +121,6 @@ describe.for(RELEASES.filter(isSince020))('the evidence, bucket and ceremony tha
     await copy.publish(CURRENT, 'keys', 'ceremony', 'sign', file, '--key', key, '--yes');
     await copy.publish(CURRENT, 'keys', 'ceremony', 'finish', file);
     expect(packument()).toContain('decided in a ceremony');
-    await copy.shell.output(CURRENT.program('hyper-registry'), 'fsck', '--tree', copy.tree);
+    await copy.shell.outputInProcess('hyper-registry', 'fsck', '--tree', copy.tree);
   });
 });

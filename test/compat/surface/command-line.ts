@@ -1,38 +1,43 @@
 /** @file Lists the commands, flags and flag values that the programs of a checkout offer in their help. */
 import { join } from 'node:path';
+import { systemClock } from '@hypersync/base';
+import { readCommandLine as readInstallerCommandLine } from '../../../installer/src/program.ts';
 import { readCommandLine } from '../../../packages/runtime/cli/src/program.ts';
-import { run } from '../../e2e/harness/vendor.ts';
+import { run, type Run } from '../../e2e/harness/vendor.ts';
+import { capture, publisherInProcess, registryInProcess, type Finished } from '../../harness/in-process.ts';
 import { CURRENT, type Checkout } from '../checkout.ts';
+
+const SURROUNDINGS = { clock: systemClock, env: {} };
+
+/** The programs of the working tree that run in this process. A process for each command would take much longer. */
+const LOADED: Readonly<Record<string, (args: readonly string[]) => Promise<Finished>>> = {
+  hypersync: (args) => capture(({ stdout, stderr }) => Number(readCommandLine(args, stdout, stderr))),
+  'hyper-install': (args) => capture(({ stdout, stderr }) => Number(readInstallerCommandLine(args, stdout, stderr))),
+  'hyper-publish': (args) => publisherInProcess(args, SURROUNDINGS),
+  'hyper-registry': (args) => registryInProcess(args, SURROUNDINGS),
+};
 
 /** Returns one line per command, flag and allowed flag value, such as `hypersync read --output json`. */
 export async function commandLineSurface(checkout: Checkout): Promise<readonly string[]> {
   const lines: string[] = [];
   const visit = async (script: string, program: string, command: readonly string[]): Promise<void> => {
-    // `hypersync` has most of the commands, and a process for each would take much longer.
-    const isLoaded = checkout === CURRENT && program === 'hypersync';
-    const help = isLoaded ? hypersyncHelp(command) : await helpOf(process.execPath, script, ...command);
     const name = [program, ...command].join(' ');
+    const args = [...command, '--help'];
+    const loaded = checkout === CURRENT ? LOADED[program] : undefined;
+    const help = helpIn(name, await (loaded?.(args) ?? run(process.execPath, [script, ...args])));
     lines.push(name, ...flagsIn(help).map((flag) => `${name} ${flag}`));
     for (const subcommand of subcommandsIn(help)) await visit(script, program, [...command, subcommand]);
   };
   for (const [program, script] of checkout.programs()) await visit(script, program, []);
   for (const script of checkout.find('deployment/{deploy,validate,rollback,compose,helm}.sh')) {
-    const help = await helpOf('bash', join(checkout.root, script));
+    const help = helpIn(script, await run('bash', [join(checkout.root, script), '--help']));
     lines.push(script, ...[...help.matchAll(/--[a-z][\w-]*/g)].map(([flag]) => `${script} ${flag}`));
   }
   return lines;
 }
 
-function hypersyncHelp(command: readonly string[]): string {
-  let text = '';
-  const output = { write: (part: string): void => void (text += part) };
-  if (readCommandLine([...command, '--help'], output, output) !== 0) throw new Error(text);
-  return text;
-}
-
-async function helpOf(interpreter: string, ...args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await run(interpreter, [...args, '--help']);
-  if (code !== 0) throw new Error(`${args.join(' ')} --help exited with ${code}:\n${stderr}`);
+function helpIn(command: string, { code, stdout, stderr }: Omit<Run, 'json'>): string {
+  if (code !== 0) throw new Error(`${command} --help exited with ${code}:\n${stderr}`);
   return stdout;
 }
 
