@@ -1,16 +1,14 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { openStore, readObject, readVersion } from '../../packages/delivery/object-store/src/index.ts';
 import { startSeaweed } from '../../packages/delivery/object-store/test/servers.ts';
 import { DAY } from '../../packages/delivery/publisher/src/tree/tuf-author.ts';
 import { runSigning } from '../../packages/delivery/publisher/test/run-cli.ts';
 import { makeToken, PIN } from '../../packages/delivery/publisher/test/signing/softhsm.ts';
-import { makeVendorBox, removeTemplates } from '../../packages/delivery/publisher/test/test-vendor.ts';
+import { makeVendorBox } from '../../packages/delivery/publisher/test/test-vendor.ts';
 import { runToCompletion } from '../../test/harness/process.ts';
 import { renewalUnit, sandboxedRenewal } from './renewal-unit.ts';
-
-afterAll(removeTemplates);
 
 it('renews a tree in a bucket with keys in an HSM, given both drop-ins', { timeout: 300_000 }, async () => {
   await using server = await startSeaweed();

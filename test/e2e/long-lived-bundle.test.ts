@@ -1,7 +1,7 @@
 /** @file Offline bundles that the real publisher signs, installed by the real installer on an in-memory host. */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { unpackTarball } from '../../installer/src/sources/unpack.ts';
 import { Host, ROOT, writeSecret, type Run } from '../../installer/test/fixture.ts';
 import { fromUtf8, toUtf8 } from '../../packages/base/src/index.ts';
@@ -19,13 +19,7 @@ import { openKeyring, type KeyRole } from '../../packages/delivery/publisher/src
 import { packagePath } from '../../packages/delivery/publisher/src/tree/npm-metadata.ts';
 import { DAY, isoSeconds, signDocument } from '../../packages/delivery/publisher/src/tree/tuf-author.ts';
 import { runSigning } from '../../packages/delivery/publisher/test/run-cli.ts';
-import {
-  NOW,
-  readTree,
-  removeTemplates,
-  vendorThat,
-  type VendorBox,
-} from '../../packages/delivery/publisher/test/test-vendor.ts';
+import { NOW, readTree, vendorThat, type VendorBox } from '../../packages/delivery/publisher/test/test-vendor.ts';
 import type { Registry } from '../../packages/delivery/registry-client/src/index.ts';
 import { loadGeneration } from '../../packages/delivery/store/src/index.ts';
 import { createFakeVendor, fakeTarball } from '../../packages/sdk/testkit/src/index.ts';
@@ -53,7 +47,6 @@ beforeEach(async () => {
   setDay(0);
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 function setDay(day: number): void {
   for (const { clock } of [vendor, host]) clock.set(NOW + day * DAY);

@@ -1,11 +1,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { releaseFor } from '@hypersync/manifest';
-import { afterAll, expect, test } from 'vitest';
-import { removeTemplates, readTree } from '../../../packages/delivery/publisher/test/test-vendor.ts';
+import { expect, test } from 'vitest';
+import { readTree } from '../../../packages/delivery/publisher/test/test-vendor.ts';
 import { GOSSIP, RAFT, World } from './world.ts';
-
-afterAll(removeTemplates);
 
 test('a release to one channel changes nothing for the others', async () => {
   await using world = await World.create();

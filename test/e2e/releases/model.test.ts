@@ -4,16 +4,13 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { seededRandom } from '@hypersync/base';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { PublicationPlan, TierOutlook } from '../../../packages/delivery/publisher/src/index.ts';
 import { readKeys } from '../../../packages/delivery/publisher/src/keyring.ts';
 import { runSigning } from '../../../packages/delivery/publisher/test/run-cli.ts';
-import { removeTemplates } from '../../../packages/delivery/publisher/test/test-vendor.ts';
 import { IS_LONG } from '../../strict.ts';
 import { observe, OBSERVED_TIERS, type Observation } from './observe.ts';
 import { LEDGER, World } from './world.ts';
-
-afterAll(removeTemplates);
 
 const FIRST_SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);
 const SEEDS = Array.from({ length: IS_LONG ? 6 : 1 }, (_, index) => FIRST_SEED + index);

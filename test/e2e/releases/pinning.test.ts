@@ -1,11 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { fsck } from '@hypersync/registry';
 import { failed, passed, ROOT } from '../../../installer/test/fixture.ts';
-import { afterAll, expect, test } from 'vitest';
-import { NOW, removeTemplates } from '../../../packages/delivery/publisher/test/test-vendor.ts';
+import { expect, test } from 'vitest';
+import { NOW } from '../../../packages/delivery/publisher/test/test-vendor.ts';
 import { GOSSIP, RAFT, World } from './world.ts';
-
-afterAll(removeTemplates);
 
 /** Adds release 2, named `one`, with notes, and release 3, named `two`. */
 async function withNamedReleases(): Promise<World> {

@@ -1,10 +1,8 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
-import { removeTemplates, readTree } from '../../../packages/delivery/publisher/test/test-vendor.ts';
+import { expect, test } from 'vitest';
+import { readTree } from '../../../packages/delivery/publisher/test/test-vendor.ts';
 import { GOSSIP, LEDGER, RAFT, World } from './world.ts';
-
-afterAll(removeTemplates);
 
 async function ledgerIn(world: World, tier: 'core' | 'advanced') {
   const { manifest } = await (await world.vendor.client()).tierManifest(tier);

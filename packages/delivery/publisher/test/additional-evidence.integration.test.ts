@@ -1,16 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { publish, rotateKeys } from '../src/index.ts';
 import { renew } from '../src/publication/publish.ts';
 import { runCli, runSigning } from './run-cli.ts';
 import { IDENTITY, ISSUER, startSigstoreServices } from './sigstore/sigstore-services.ts';
-import { removeTemplates } from './test-vendor.ts';
 import { admit, open } from './tier-admission.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
-afterAll(removeTemplates);
 
 test('earlier versions get the evidence of Sigstore services that are configured later', async () => {
   const vendor = await open();

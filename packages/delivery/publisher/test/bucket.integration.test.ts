@@ -16,12 +16,10 @@ import { moveTree, publish, readKeys, rotateKeys } from '../src/index.ts';
 import { anchorFrom } from '../src/publication/self-check.ts';
 import { isInterrupted } from '../src/tree/tree-transaction.ts';
 import { runCli, runSigning } from './run-cli.ts';
-import { removeTemplates, type VendorBox } from './test-vendor.ts';
+import { type VendorBox } from './test-vendor.ts';
 import { deprecate, publishedVendor, workingCopy } from './published-vendor.ts';
 
 const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url));
-
-afterAll(removeTemplates);
 
 /** Downloads a whole tree, which checks every object against the index. */
 async function download(store: ObjectStore): Promise<Map<string, string>> {

@@ -88,9 +88,6 @@ export async function copyOfTemplate(name: string, make: () => Promise<VendorBox
   return openBox(box);
 }
 
-/** Does nothing, because the templates are removed with the run's other shared fixtures. */
-export function removeTemplates(): void {}
-
 /** Replaces the build of a published mechanism with other content, as `build` did in release 0.1.0. */
 export async function overwriteBuild(vendor: VendorBox, id: string): Promise<void> {
   const other = await vendorThat('built');

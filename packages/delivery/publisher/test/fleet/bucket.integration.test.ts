@@ -1,16 +1,14 @@
 import { join } from 'node:path';
 import { codes } from '@hypersync/base';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { createRegistryServer, runProgram } from '../../../../../registry/src/index.ts';
 import { postReport } from '../../../../../registry/test/host-reports.ts';
 import { IS_LONG } from '../../../../../test/strict.ts';
 import { startAzurite, startSeaweed } from '../../../object-store/test/servers.ts';
 import { issueWorkspaceLicense, licenseToken, moveTree } from '../../src/index.ts';
 import { runCli, runSigning } from '../run-cli.ts';
-import { NOW, removeTemplates } from '../test-vendor.ts';
+import { NOW } from '../test-vendor.ts';
 import { HOUR, reportAfter, vendorWithRollout } from './rollout-vendor.ts';
-
-afterAll(removeTemplates);
 
 const STORES = [
   ['SeaweedFS', startSeaweed],

@@ -2,7 +2,7 @@ import { cpSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type * as Binding from 'pkcs11js';
-import { afterAll, afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { secretOf } from '@hypersync/registry-client';
 import { readKeys } from '../../src/index.ts';
 import { isInToken } from '../../src/keyring.ts';
@@ -11,7 +11,7 @@ import { withToken } from '../../src/keys/token-session.ts';
 import { DAY, readHeads } from '../../src/tree/tuf-author.ts';
 import { runCli, runSigning } from '../run-cli.ts';
 import { addToken, makeToken, PIN } from './softhsm.ts';
-import { readTree, removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { readTree, vendorThat, type VendorBox } from '../test-vendor.ts';
 
 /** Gives SoftHSM two limits of a YubiHSM 2: sessions that outlive `C_Finalize`, and the length of a message. */
 function imitateYubiHsm(): { readonly openSessions: () => number } {
@@ -64,7 +64,6 @@ describe('with SoftHSM', { timeout: 120_000 }, () => {
     vi.unstubAllEnvs();
     vendor.remove();
   });
-  afterAll(removeTemplates);
 
   test('rotation moves keys into the token, later rotations keep them there, and renewal needs no passphrase', async () => {
     for (const role of ['root', 'snapshot', 'timestamp', 'plugins'])

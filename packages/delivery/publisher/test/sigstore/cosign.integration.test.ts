@@ -3,11 +3,11 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sha256Hex, sha512Hex } from '@hypersync/base';
 import { PREDICATE_TYPE } from '@hypersync/trust';
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { rotateKeys } from '../../src/index.ts';
 import { packagePath } from '../../src/tree/npm-metadata.ts';
 import { runCli } from '../run-cli.ts';
-import { removeTemplates, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { vendorThat, type VendorBox } from '../test-vendor.ts';
 
 /** Nothing listens here, so cosign cannot reach the public Sigstore services that it uses by default. */
 const CLOSED = 'http://127.0.0.1:1';
@@ -17,7 +17,6 @@ beforeEach(async () => {
   vendor = await vendorThat('published');
 });
 afterEach(() => vendor.remove());
-afterAll(removeTemplates);
 
 const published = (id: string, extension: 'tgz' | 'sigstore.json'): string =>
   join(vendor.workspace.paths.tree, packagePath(`@hypersync/mechanism-${id}`, '1.0.0', extension));
