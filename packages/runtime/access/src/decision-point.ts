@@ -28,8 +28,25 @@ export interface DecisionPoint {
   decide(requester: Requester, permissions: readonly Permission[]): Denial | null;
   /** Tests a permission without recording a denial. */
   allows(requester: Requester, permission: Permission): boolean;
+  /** Returns the tenant that the policy gives a client, if any. */
+  tenantOf?(requester: Requester): string | undefined;
   /** Calls `listener` whenever earlier decisions may no longer hold. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
+}
+
+/** Returns a decision point that answers like `policy`, except that `decide` makes its decisions. */
+export function wrapDecisions(policy: DecisionPoint, decide: DecisionPoint['decide']): DecisionPoint {
+  return { ...delegateTo(() => policy), decide };
+}
+
+/** Returns a decision point that asks whichever one `current` returns at the time. */
+export function delegateTo(current: () => DecisionPoint): DecisionPoint {
+  return {
+    decide: (requester, permissions) => current().decide(requester, permissions),
+    allows: (requester, permission) => current().allows(requester, permission),
+    tenantOf: (requester) => current().tenantOf?.(requester),
+    onChange: (listener) => current().onChange(listener),
+  };
 }
 
 const hasRoleFor = ({ role }: Requester, { action }: Permission): boolean =>

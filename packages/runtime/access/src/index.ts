@@ -1,6 +1,14 @@
 /** @file The access rules that all listeners of a node share: roles, actions, permissions and the decision point. */
 export { ACTIONS, isKeyAction, type Action } from './actions.ts';
-export { DEFAULT_POLICY, type DecisionPoint, type Denial, type Permission, type Requester } from './decision-point.ts';
+export {
+  DEFAULT_POLICY,
+  delegateTo,
+  wrapDecisions,
+  type DecisionPoint,
+  type Denial,
+  type Permission,
+  type Requester,
+} from './decision-point.ts';
 export { AccessGuard } from './guard.ts';
 export { accessFor, ALL_KEYS, permissionsFor, permissionsForProposal } from './permissions.ts';
 export { ROLES, type ClientIdentity, type Role } from './roles.ts';

@@ -55,6 +55,10 @@ export class AccessController implements DecisionPoint {
     return this.#verdictsFor(requester).of(permission).allowed;
   }
 
+  tenantOf({ name }: Requester): string | undefined {
+    return this.#policy.ruleSet.principals.get(name)?.tenant;
+  }
+
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

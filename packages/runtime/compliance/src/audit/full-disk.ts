@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { ACTIONS, type Action, type DecisionPoint } from '@hypersync/access';
+import { ACTIONS, wrapDecisions, type Action, type DecisionPoint } from '@hypersync/access';
 
 /** What a node refuses while its audit log cannot be written, besides the actions that must be logged first. */
 export type FullDiskPolicy = 'continue' | 'refuse-writes' | 'refuse-all';
@@ -16,18 +16,14 @@ export function refusingWhenFull(
   if (whenFull === 'continue') return policy;
   const isRefused = (action: Action): boolean =>
     whenFull === 'refuse-all' ? !DIAGNOSTIC.includes(action) : ACTIONS[action] !== 'read';
-  return {
-    decide(requester, permissions) {
-      const denial = policy.decide(requester, permissions);
-      if (denial !== null || audit.problem === null || !permissions.some(({ action }) => isRefused(action)))
-        return denial;
-      throw new HyperSyncError(
-        codes.auditUnavailable,
-        'This node refuses the request until it can write its audit log.',
-        { details: { retryable: true } },
-      );
-    },
-    allows: (requester, permission) => policy.allows(requester, permission),
-    onChange: (listener) => policy.onChange(listener),
-  };
+  return wrapDecisions(policy, (requester, permissions) => {
+    const denial = policy.decide(requester, permissions);
+    if (denial !== null || audit.problem === null || !permissions.some(({ action }) => isRefused(action)))
+      return denial;
+    throw new HyperSyncError(
+      codes.auditUnavailable,
+      'This node refuses the request until it can write its audit log.',
+      { details: { retryable: true } },
+    );
+  });
 }

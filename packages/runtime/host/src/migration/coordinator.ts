@@ -82,7 +82,7 @@ export interface MigrationDeps {
   readonly descriptorOf: (mechanism: string) => Descriptor;
   readonly defaultsOf: (mechanism: string) => Epoch['config'];
   /** Runs this node's preflight checks for an epoch, and throws the first problem found. */
-  readonly preflight: (epoch: Epoch) => Promise<void>;
+  readonly preflight: (epoch: Epoch, coordinator: NodeId) => Promise<void>;
 }
 
 /** Slightly longer than the longest reconnect backoff. */
@@ -327,7 +327,7 @@ export class Migration {
       this.#contacted.add(other);
       send(other, { t: 'prepare', id, epoch });
     }
-    if (all.includes(self)) answers.set(self, await this.#runPreflight(to));
+    if (all.includes(self)) answers.set(self, await this.#runPreflight(to, self));
     // Do not wait for members that have disconnected: they did not get the request or cannot answer it.
     const silent = (): NodeId[] => others.filter((other) => !answers.has(other) && presence(other) === 'connected');
     await this.#waitFor(silent, PREPARE_MS, until).finally(() => this.#requests.delete(id));
@@ -406,15 +406,15 @@ export class Migration {
     try {
       const epoch = decodeEpoch(bytes, `The migration request from node "${from}"`);
       this.#peerPrepares.set(from, { at: performance.now(), epoch: epoch.number });
-      return await this.#runPreflight(epoch);
+      return await this.#runPreflight(epoch, from);
     } catch (thrown) {
       return `cannot read the request: ${asClause(thrown as Error)}`;
     }
   }
 
-  async #runPreflight(epoch: Epoch): Promise<string> {
+  async #runPreflight(epoch: Epoch, coordinator: NodeId): Promise<string> {
     try {
-      await this.#deps.preflight(epoch);
+      await this.#deps.preflight(epoch, coordinator);
       return '';
     } catch (thrown) {
       return isHyperSyncError(thrown) ? `reports ${thrown.code}: ${asClause(thrown)}` : `failed: ${String(thrown)}`;

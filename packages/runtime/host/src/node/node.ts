@@ -19,6 +19,7 @@ import { EpochManager } from '../lifecycle/epoch-manager.ts';
 import { exportState } from '../lifecycle/state-export.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
 import { Migration, type Presence } from '../migration/coordinator.ts';
+import { EpochChecks } from '../migration/epoch-checks.ts';
 import { plainConfig } from '../plugins/config.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
@@ -67,6 +68,8 @@ export class Node {
     isConnected: (id) => this.peers.some((peer) => peer.id === id && peer.connected),
     send: (to, message) => this.#epochs.send(to, message, 'bulk'),
   });
+  /** @internal The preflight checks of optional services. */
+  readonly epochChecks = new EpochChecks();
   /** Comparison with the other members, scrubbing and repair. */
   readonly integrity: Integrity;
   /** Upgrades of the cluster. It is null unless `hypersync serve` runs the node, which an updater can then restart. */
@@ -129,8 +132,9 @@ export class Node {
       defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),
       presence: (member) => presenceOf(this.peers.find(({ id }) => id === member)),
       invite: (members) => this.#epochs.invite(members),
-      preflight: async (epoch) => {
+      preflight: async (epoch, coordinator) => {
         this.upgrades?.requireIdle();
+        await this.epochChecks.run(epoch, coordinator);
         await this.#epochs.preflight(epoch);
       },
     });
