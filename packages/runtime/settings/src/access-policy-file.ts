@@ -4,6 +4,8 @@ import { ACCESS_VALIDATORS } from './generated/access-validators.mjs';
 import { LayeredSettings } from './layered-settings.ts';
 import type { SettingPath } from './sources.ts';
 
+export { nearestOf } from '@hypersync/document-parser';
+
 export interface TimeWindowEntry {
   readonly days?: readonly string[];
   readonly from?: string;

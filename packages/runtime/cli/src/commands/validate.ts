@@ -30,8 +30,9 @@ export async function validate(context: Context, file: string | undefined): Prom
   await checkOptionalServices(configuration, null);
   const { nodeId: node, protocol, peers } = configuration;
   const members = peers.length + 1;
-  const warning = loneQuorumWarning(context, configuration);
-  if (warning !== null) context.report.note(`Warning: ${warning}`);
+  const loneQuorum = loneQuorumWarning(context, configuration);
+  const warnings = [...(loneQuorum === null ? [] : [loneQuorum]), ...(await accessWarnings(configuration))];
+  for (const warning of warnings) context.report.note(`Warning: ${warning}`);
   const body = {
     schemaVersion: 1,
     kind: 'configuration',
@@ -40,7 +41,7 @@ export async function validate(context: Context, file: string | undefined): Prom
     mechanism: protocol.type,
     members,
     askedPlugin,
-    ...(warning !== null && { warnings: [warning] }),
+    ...(warnings.length > 0 && { warnings }),
   };
   const mechanism = protocol.type ?? 'a mechanism that has not been selected yet';
   const remark = askedPlugin ? '' : ' The plugin did not check its settings, because it is not installed here.';
@@ -49,6 +50,13 @@ export async function validate(context: Context, file: string | undefined): Prom
     `${path ?? 'The configuration'} is valid: node "${node}" is ${members === 1 ? 'the only member' : `one of ${members} members`}, with ${mechanism}.${remark}`,
   );
   return 0;
+}
+
+async function accessWarnings(configuration: NodeConfiguration): Promise<readonly string[]> {
+  if (configuration.accessPolicy === undefined) return [];
+  const { readPolicy } = await import('./access/policy-file.ts');
+  const { warningsAbout } = await import('./access/warnings.ts');
+  return warningsAbout(await readPolicy(configuration.accessPolicy), configuration);
 }
 
 interface Examined {

@@ -202,3 +202,15 @@ describe('hypersync access explain', () => {
     ['keys:read', '--address', 'x'],
   ])('refuses %s %s', async (...args) => expect((await explain(...args)).code).toBe(64));
 });
+
+it('is checked against the token file by hypersync validate', async () => {
+  const path = join(folder, 'node.yaml');
+  writeFileSync(join(folder, 'validated.yaml'), POLICY);
+  writeFileSync(join(folder, 'tokens'), `write shopp ${sha256Hex(toUtf8('secret'))}\n`);
+  const security = { tls_enabled: false, api_tokens_file: 'tokens', access_policy_file: 'validated.yaml' };
+  writeFileSync(path, JSON.stringify({ consensus: { node_id: 'n1', bind_address: '127.0.0.1:7000', security } }));
+  const { code, out, err } = await program(null, 'validate', path, '--output', 'json');
+  expect(code, err).toBe(0);
+  checkOutput(JSON.parse(out));
+  expect(JSON.parse(out).warnings).toEqual([expect.stringMatching(/"shopp".*all keys.*"shop" matches no token/)]);
+});
