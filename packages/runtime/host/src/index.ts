@@ -9,7 +9,13 @@ export { createNode, type CreateNodeOptions, type NewNode } from './create-node.
 export type { BootstrapOptions, PeerOptions } from './node/bootstrap.ts';
 export type { Convicted } from './epoch/convictions.ts';
 export type { ClusterMember, Epoch } from './epoch/epoch.ts';
-export type { Migration, MigrationPhase, MigrationPlan, MigrationTarget } from './migration/coordinator.ts';
+export type {
+  Migration,
+  MigrationOptions,
+  MigrationPhase,
+  MigrationPlan,
+  MigrationTarget,
+} from './migration/coordinator.ts';
 export { assessMigration, type MigrationAssessment } from './migration/compatibility.ts';
 export type { Cluster, ClusterCallOptions, ClusterReport } from './embedded/cluster.ts';
 export { clientHandler } from './service/client-handler.ts';

@@ -17,11 +17,7 @@ export const changeGovernance: Handler = async ({ body, caller }, context) => {
   if (governance === undefined && enabled === false) return { epoch: number, mechanism, effect: 'unchanged' };
   if (governance === undefined && enabled === undefined)
     throw new HyperSyncError(codes.governanceUnavailable, 'Governance is not enabled. Nothing has changed.');
-  if (fromEpoch !== number)
-    throw new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not epoch ${fromEpoch}.`, {
-      details: { epoch: number, fromEpoch },
-    });
   const target = { mechanism, governance: enabled === false ? null : change };
-  const { to } = await migrateFor({ by: caller.name, audit: context.audit }, node, target);
+  const { to } = await migrateFor({ by: caller.name, audit: context.audit }, node, target, { fromEpoch });
   return { epoch: to.number, mechanism, effect: 'migrated' };
 };

@@ -84,12 +84,8 @@ export const startMigration: Handler = async ({ body, caller }, context) => {
   const { number } = node.epoch;
   // A retry finds that the cluster already matches the target.
   if (matchesTarget(node, target)) return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
-  if (fromEpoch !== undefined && fromEpoch !== number)
-    throw new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not epoch ${fromEpoch}.`, {
-      details: { epoch: number, fromEpoch },
-    });
   const administrator = { by: caller.name, audit: context.audit };
-  const plan = await migrateFor(administrator, node, target, { allowWeaker });
+  const plan = await migrateFor(administrator, node, target, { allowWeaker, fromEpoch });
   return { epoch: plan.to.number, mechanism: plan.to.mechanism, effect: 'migrated' };
 };
 

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { codes, HyperSyncError } from '@hypersync/base';
 import { migrateFor, reportUnattendedUpgrades, type UpgradePolicy } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 
@@ -17,10 +16,11 @@ export const changeUnattendedUpgrades: Handler = async ({ body, caller }, contex
   // Cloning gives both the same prototypes, which depend on the parser that produced them.
   if (isDeepStrictEqual(structuredClone(policy), structuredClone(unattended)))
     return { epoch: number, mechanism, effect: 'unchanged' };
-  if (fromEpoch !== undefined && fromEpoch !== number)
-    throw new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not epoch ${fromEpoch}.`, {
-      details: { epoch: number, fromEpoch },
-    });
-  const { to } = await migrateFor({ by: caller.name, audit: context.audit }, node, { mechanism, unattended: policy });
+  const { to } = await migrateFor(
+    { by: caller.name, audit: context.audit },
+    node,
+    { mechanism, unattended: policy },
+    { fromEpoch },
+  );
   return { epoch: to.number, mechanism, effect: 'migrated' };
 };

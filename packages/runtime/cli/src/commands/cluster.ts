@@ -53,7 +53,8 @@ export async function members(context: Context, flags: MembersFlags, args: reado
   }
   if (more !== undefined || who === undefined || !['add', 'remove'].includes(action))
     throw usageError('The command must be one of: members, members add name=host:port, members remove name.');
-  const known = present.members.map(({ id, weight }) => ({ id, weight, address: '' }));
+  // The members keep their weights if none are given. Under governance, those that were read may be out of date.
+  const known = present.members.map(({ id }) => ({ id, address: '' }));
   const next = action === 'add' ? [...known, newMember(who, flags, present)] : known.filter(({ id }) => id !== who);
   if (next.length === known.length) throw usageError(`Node ${JSON.stringify(who)} is not a member.`);
   const { mechanism } = await remote.request<{ readonly mechanism: string }>('GET', '/v1/cluster/mechanism');

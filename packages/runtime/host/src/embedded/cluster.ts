@@ -140,7 +140,9 @@ export class Cluster {
       0,
       requiredAuthorizers(first.descriptor, first.epoch.members, first.epoch.config),
     );
-    const [plan] = await Promise.all(asked.map((node) => node.migration.start(target, options)));
+    // A scheduled epoch may have begun on only some of them.
+    const fromEpoch = first.epoch.governance === undefined ? undefined : first.epoch.number;
+    const [plan] = await Promise.all(asked.map((node) => node.migration.start(target, { ...options, fromEpoch })));
     await this.until(
       () => this.#all.every(({ fault, epoch }) => fault !== null || epoch.number >= plan!.to.number),
       5000,

@@ -1,54 +1,16 @@
-import { canonicalJson, codes, HyperSyncError, isHyperSyncError, type JsonValue } from '@hypersync/base';
-import type { Descriptor, Member, NodeId } from '@hypersync/interface';
-import { canonicalSettings } from '@hypersync/settings';
-import { describeConviction, readmitted } from '../epoch/convictions.ts';
-import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import { encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
-import { featureVersionOf, hasCheckpoints, nextFeatures, withUpgradePolicy } from '../epoch/features.ts';
-import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
-import { quorumOf } from '../epoch/quorum.ts';
-import { governEpoch } from '../governance/ledger.ts';
-import { withConfiguredWeights, withGovernance, type GovernanceChange } from '../governance/requests.ts';
-import type { ChangeNotifier } from '../primitives/notifier.ts';
-import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
-import { lostInTransfer, lostOperations, lostWithMembers, withLosses } from './losses.ts';
+import type { NodeEvent } from '../epoch/node-event.ts';
+import type { MigrationMessage } from '../epoch/peer-messages.ts';
+import { requiredAuthorizers } from './compatibility.ts';
+import { buildPlan, requestEpoch, type Mechanisms, type MigrationPlan, type MigrationTarget } from './plan.ts';
+import { PreflightExchange, type PreflightDeps } from './preflight-exchange.ts';
+import { isFulfilled, isOnlyRenewed, RecentEpochs, requireNoSlashUndone, type EpochStart } from './renewals.ts';
 
-/** The mechanism, settings and members that the next epoch should have. */
-export interface MigrationTarget {
-  readonly mechanism: string;
-  /**
-   * Settings that override the current configuration if the mechanism stays the same, and otherwise the defaults of the
-   * mechanism and tier.
-   */
-  readonly config?: Epoch['config'];
-  /** The members of the next epoch. The default is the current members. */
-  readonly members?: Epoch['members'];
-  /** Raises the cluster feature version, which cannot be undone. Every member must be ready for it. */
-  readonly featureVersion?: number;
-  /** Settings of the built-in store that override the current ones. They require feature version 2. */
-  readonly store?: Epoch['store'];
-  /** Enables or changes governance, or disables it if null. The default keeps it as it is. */
-  readonly governance?: GovernanceChange;
-  /** Replaces the policy of unattended upgrades, or removes it if null. The default keeps it as it is. */
-  readonly unattended?: Epoch['unattended'] | null;
-}
-
-/** The result of a dry run: what a migration would do and what prevents it. */
-export interface MigrationPlan {
-  readonly from: { readonly epoch: number; readonly mechanism: string };
-  readonly to: Epoch;
-  /** Members that are unreachable and not part of the next epoch. The current epoch ends without them. */
-  readonly lost: readonly NodeId[];
-  /** Whether the migration is possible in principle, and what it loses. */
-  readonly move: MigrationAssessment;
-  /** The minimum number of members that must each receive the request from the operator. */
-  readonly askers: number;
-  /** Each member's preflight result: empty if it is ready, otherwise the reason, worded to follow the member's name. */
-  readonly members: Readonly<Record<NodeId, string>>;
-  /** Why the migration cannot start, or null if it can. */
-  readonly problem: string | null;
-}
+export type { MigrationPlan, MigrationTarget } from './plan.ts';
+export type { Presence } from './preflight-exchange.ts';
 
 /**
  * The phase of a migration.
@@ -60,79 +22,66 @@ export interface MigrationPlan {
  */
 export type MigrationPhase = 'idle' | 'preparing' | 'sealing' | 'draining';
 
-/**
- * A peer's reachability. `pending` means that it is neither connected nor suspected, as just after a start or a brief
- * silence.
- */
-export type Presence = 'connected' | 'pending' | 'unreachable';
+export interface MigrationOptions {
+  /** Accepts the losses listed in the plan. @default false */
+  readonly allowWeaker?: boolean;
+  /** Timeout for the whole migration, in ms. @default 30000 */
+  readonly timeoutMs?: number;
+  /**
+   * The epoch on which the caller based the target; by default, the current one. The request fails if anything but
+   * scheduled epochs has changed the cluster since.
+   */
+  readonly fromEpoch?: number | undefined;
+}
 
-export interface MigrationDeps {
-  readonly self: NodeId;
+export interface MigrationDeps extends PreflightDeps, Mechanisms {
   readonly member: () => EpochMember;
   /** Why this node no longer participates; otherwise null. */
   readonly ended: () => HyperSyncError | null;
   readonly behind: () => readonly NodeId[];
   readonly agreement: () => Readonly<Record<NodeId, boolean | null>>;
-  readonly notifier: ChangeNotifier;
-  readonly send: (to: NodeId, message: PeerMessage) => boolean;
-  readonly presence: (member: NodeId) => Presence;
-  /** Connects to prospective members. An empty list disconnects them. */
-  readonly invite: (members: Epoch['members']) => void;
-  /** This and `defaultsOf` throw HS-2012 if the mechanism is not installed. */
-  readonly descriptorOf: (mechanism: string) => Descriptor;
-  readonly defaultsOf: (mechanism: string) => Epoch['config'];
-  /** Runs this node's preflight checks for an epoch, and throws the first problem found. */
-  readonly preflight: (epoch: Epoch, coordinator: NodeId) => Promise<void>;
 }
 
-/** Slightly longer than the longest reconnect backoff. */
-const CONNECT_MS = 6_000;
-const PREPARE_MS = 10_000;
 const RETRY_MS = 100;
+/** How long to wait for a scheduled epoch that has begun elsewhere to begin on this node. */
+const RENEWAL_MS = 5_000;
 const MAY_STILL_FINISH =
   'Run hypersync migrate status to see the outcome, and hypersync status to see which members are missing. It is safe to repeat the request.';
-const UNREACHABLE = 'is unreachable';
-/** Limit on unanswered `prepare` requests from one member. */
-const MAX_PENDING_PER_PEER = 4;
-/**
- * How long a peer's `prepare` keeps the phase at `preparing`. It must expire, because a peer that crashes never sends
- * `over`.
- */
-const PEER_PREPARE_TTL_MS = CONNECT_MS + PREPARE_MS;
 
 /**
  * Migrates a running cluster to its next epoch; any member can coordinate. Until the stop sign is decided, nothing has
  * changed and the migration can be abandoned. After that, each member completes it independently of the coordinator.
+ *
+ * A request that loses to a scheduled epoch is planned again on that epoch. Every member that received it derives the
+ * same record again, so their requests still match under a Byzantine mechanism.
  */
 export class Migration {
   readonly #deps: MigrationDeps;
-  /** This node's pending `prepare` requests by ID, with the answers so far. */
-  readonly #requests = new Map<number, { readonly epoch: Uint8Array; readonly answers: Map<NodeId, string> }>();
-  /** Number of unanswered `prepare` requests from each peer. They are handled one at a time. */
-  readonly #pendingByPeer = new Map<NodeId, number>();
-  #answering = Promise.resolve();
-  #lastId = 0;
+  readonly #exchange: PreflightExchange;
+  readonly #recent = new RecentEpochs();
   #phase: 'idle' | 'preparing' | 'sealing' = 'idle';
   #isCancelled = false;
-  /** The time and epoch number of each peer's latest `prepare`. */
-  readonly #peerPrepares = new Map<NodeId, { readonly at: number; readonly epoch: number }>();
-  /** Peers that were sent `prepare` and not yet `over`. */
-  readonly #contacted = new Set<NodeId>();
 
   constructor(deps: MigrationDeps) {
     this.#deps = deps;
+    this.#exchange = new PreflightExchange({
+      ...deps,
+      epochNumber: () => this.#epoch.number,
+      waitUntil: (condition, timeoutMs) => this.#until(condition, timeoutMs),
+    });
   }
 
   /** The current phase as this node sees it, also when another node coordinates. */
   get phase(): MigrationPhase {
     if (this.#phase !== 'idle') return this.#phase;
-    const { sealed, genesis } = this.#deps.member();
-    if (sealed) return 'sealing';
-    const isPeerPreparing = this.#peerPrepares
-      .values()
-      .some(({ at, epoch }) => epoch > genesis.epoch.number && performance.now() - at < PEER_PREPARE_TTL_MS);
-    if (isPeerPreparing) return 'preparing';
+    if (this.#deps.member().sealed) return 'sealing';
+    if (this.#exchange.isPeerPreparing) return 'preparing';
     return this.#deps.behind().length > 0 ? 'draining' : 'idle';
+  }
+
+  /** @internal Whether a scheduled epoch is about to begin or has just begun, so that members may briefly lag. */
+  get isRenewing(): boolean {
+    return this.#recent.isRenewing;
   }
 
   /**
@@ -169,50 +118,18 @@ export class Migration {
    */
   async plan(target: MigrationTarget): Promise<MigrationPlan> {
     this.#requireIdle();
+    const base = this.#deps.member().genesis;
     try {
-      return await this.#plan(target, Number.POSITIVE_INFINITY);
+      for (;;) {
+        const member = this.#deps.member();
+        const to = this.#request(member.genesis, target, base);
+        const plan = await this.#plan(member, to, Number.POSITIVE_INFINITY);
+        const isOutdated = plan.problem !== null && (await this.#hasEnded(member));
+        if (!isOutdated || !isOnlyRenewed(base, this.#deps.member().genesis)) return plan;
+      }
     } finally {
-      if (this.#phase === 'idle') this.#endPreparation();
+      if (this.#phase === 'idle') this.#exchange.end();
     }
-  }
-
-  #endPreparation(): void {
-    for (const other of this.#contacted) this.#deps.send(other, { t: 'over' });
-    this.#contacted.clear();
-    this.#deps.invite([]);
-  }
-
-  #requireIdle(): void {
-    if (this.#phase !== 'idle')
-      throw new HyperSyncError(codes.migrationSuperseded, 'This node is already coordinating a migration.');
-  }
-
-  async #plan(target: MigrationTarget, until: number): Promise<MigrationPlan> {
-    const { genesis, descriptor, state } = this.#deps.member();
-    const current = genesis.epoch;
-    const { mechanism } = target;
-    const wanted = withConfiguredWeights(genesis, target.members);
-    const base = mechanism === current.mechanism ? current.config : this.#deps.defaultsOf(mechanism);
-    const config = { ...base, ...canonicalSettings(target.config ?? {}) };
-    const plain = { number: current.number + 1, mechanism, config, members: wanted, ...nextFeatures(current, target) };
-    const next = this.#deps.descriptorOf(mechanism);
-    const governed = withGovernance(plain, next, genesis, target.governance);
-    const to = withUpgradePolicy(governed, current, target.unattended);
-    const members = await this.#preflightAll(to, current, until);
-    const nextIds = new Set(to.members.map(({ id }) => id));
-    const lost = Object.keys(members).filter((id) => members[id] === UNREACHABLE && !nextIds.has(id));
-    const returning = readmitted(genesis.convictions ?? [], current.members, to.members);
-    const move = withLosses(assessMigration(descriptor, next), [
-      ...lostOperations(state.machine, next),
-      ...lostWithMembers(lost, descriptor),
-      ...lostInTransfer(descriptor, current.config, next),
-      ...returning.map((convicted) => `the exclusion of ${describeConviction(convicted)}`),
-    ]);
-    const expected = governEpoch(to, next, { ...genesis, convicted: [], uptimeReports: new Map() }).epoch;
-    const problem = move.kind === 'refused' ? move.reason : this.#findObstacle(members, lost, current, expected);
-    const askers = requiredAuthorizers(descriptor, current.members, current.config);
-    const from = { epoch: current.number, mechanism: current.mechanism };
-    return { from, to, lost, move, askers, members, problem };
   }
 
   /**
@@ -220,43 +137,150 @@ export class Migration {
    * target excludes it. Under the Byzantine fault model, other members must receive the same request meanwhile (see
    * {@link MigrationPlan.askers}).
    *
-   * @param options.allowWeaker Accepts the losses listed in the plan. The default is false.
-   * @param options.timeoutMs Timeout for the whole migration, in ms. The default is 30,000.
    * @throws HS-2053 if the plan has a problem.
    * @throws HS-2055 if the plan has losses that were not accepted.
    * @throws HS-2054 if another migration took precedence.
+   * @throws HS-2315 if the cluster has changed since `options.fromEpoch`.
    * @throws HS-2057 if it was cancelled.
    * @throws HS-2017 if members do not answer or the epoch does not end in time.
    * @throws HS-2021 if this node is stopped meanwhile. The other members may still complete the migration.
    */
-  async start(
-    target: MigrationTarget,
-    options: { readonly allowWeaker?: boolean; readonly timeoutMs?: number } = {},
-  ): Promise<MigrationPlan> {
+  async start(target: MigrationTarget, options: MigrationOptions = {}): Promise<MigrationPlan> {
     this.#requireIdle();
     const until = performance.now() + (options.timeoutMs ?? 30_000);
+    const { fromEpoch = this.#epoch.number, allowWeaker = false } = options;
     this.#phase = 'preparing';
     this.#isCancelled = false;
     try {
       await this.#awaitInitialState(until, 'The migration did not start, and nothing has changed.');
-      const plan = await this.#plan(target, until);
-      if (plan.problem !== null)
-        throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
-      if (plan.move.kind === 'consent' && options.allowWeaker !== true) {
-        const what = `Migrating from "${plan.from.mechanism}" to "${plan.to.mechanism}" loses: ${plan.move.losses.join('; ')}.`;
-        throw new HyperSyncError(codes.migrationNeedsConsent, what, { details: { losses: plan.move.losses } });
-      }
-      if (this.#isCancelled)
-        throw new HyperSyncError(codes.migrationCancelled, 'The migration was cancelled before the epoch ended.');
-      this.#phase = 'sealing';
-      await this.#seal(plan, until);
+      if (fromEpoch > this.#epoch.number && this.#epoch.governance !== undefined)
+        await this.#until(() => this.#epoch.number >= fromEpoch, Math.min(RENEWAL_MS, until - performance.now()));
+      const base = fromEpoch > this.#epoch.number ? undefined : this.#recent.at(fromEpoch);
+      if (base === undefined) throw staleEpochError(this.#epoch, fromEpoch);
+      const plan =
+        this.#checkLateRequest(target, base, fromEpoch) ?? (await this.#migrate(target, base, allowWeaker, until));
       await this.#awaitInitialState(until, 'The migration may still finish.');
       return plan;
     } finally {
-      this.#endPreparation();
+      this.#exchange.end();
       this.#phase = 'idle';
       this.#deps.notifier.notify();
     }
+  }
+
+  /** @internal Follows the node from epoch to epoch. */
+  onEvent(event: NodeEvent): void {
+    if (event.type === 'epoch') this.#recent.enter(this.#deps.member().genesis);
+    else if (event.type === 'sealed') this.#recent.seal(event.end.sign);
+    else if (event.type === 'peer' && event.peer.connected) this.resendPrepare(event.peer.id);
+  }
+
+  /** Handles a peer's migration message. */
+  receive(from: NodeId, message: MigrationMessage): void {
+    this.#exchange.receive(from, message);
+  }
+
+  /** @internal Repeats unanswered `prepare` requests to a peer that has reconnected. */
+  resendPrepare(peer: NodeId): void {
+    this.#exchange.resendPrepare(peer);
+  }
+
+  /** @deprecated Use {@link resendPrepare}. */
+  askAgain(peer: NodeId): void {
+    this.resendPrepare(peer);
+  }
+
+  get #epoch(): Epoch {
+    return this.#deps.member().genesis.epoch;
+  }
+
+  #requireIdle(): void {
+    if (this.#phase !== 'idle')
+      throw new HyperSyncError(codes.migrationSuperseded, 'This node is already coordinating a migration.');
+  }
+
+  /** Returns the record to request after `genesis`, for a target that the caller based on `base`. */
+  #request(genesis: EpochStart, target: MigrationTarget, base: EpochStart): Epoch {
+    return requestEpoch(genesis, this.#recent.rebase(target, base, genesis), this.#deps);
+  }
+
+  async #plan(member: EpochMember, to: Epoch, until: number): Promise<MigrationPlan> {
+    const results = await this.#exchange.askAll(to, member.genesis.epoch, until);
+    return buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results);
+  }
+
+  /**
+   * Checks a request that arrives after its epoch has ended. Returns its plan if the other members that received it, or
+   * a scheduled epoch, have already brought about what it asks for, and null if it remains to be carried out.
+   *
+   * @throws HS-2315 if another change came first.
+   */
+  #checkLateRequest(target: MigrationTarget, base: EpochStart, fromEpoch: number): MigrationPlan | null {
+    const { genesis, descriptor } = this.#deps.member();
+    const now = genesis.epoch;
+    if (fromEpoch === now.number) return null;
+    const to = this.#request(base, target, base);
+    if (isFulfilled(to, base, genesis))
+      return {
+        from: { epoch: fromEpoch, mechanism: base.epoch.mechanism },
+        to: { ...to, number: now.number },
+        lost: [],
+        move: { kind: 'direct' },
+        askers: requiredAuthorizers(descriptor, now.members, now.config),
+        members: {},
+        problem: null,
+      };
+    if (isOnlyRenewed(base, genesis)) return null;
+    throw staleEpochError(now, fromEpoch);
+  }
+
+  /** Tries to end one epoch after the other with the request, as long as only scheduled epochs come first. */
+  async #migrate(
+    target: MigrationTarget,
+    base: EpochStart,
+    allowWeaker: boolean,
+    until: number,
+  ): Promise<MigrationPlan> {
+    for (;;) {
+      this.#phase = 'preparing';
+      const member = this.#deps.member();
+      const plan = await this.#plan(member, this.#request(member.genesis, target, base), until);
+      try {
+        this.#requireApproval(plan, allowWeaker);
+        this.#phase = 'sealing';
+        await this.#seal(plan, until);
+      } catch (thrown) {
+        // The end of the epoch interrupts preflight checks and requests, so such a failure says nothing about the target.
+        const isInterruption = isHyperSyncError(thrown) && INTERRUPTIONS.has(thrown.code);
+        if (!isInterruption || !(await this.#hasEnded(member))) throw thrown;
+      }
+      const { genesis } = this.#deps.member();
+      // This node is still in the old epoch only if the request has removed it.
+      if (genesis.epoch.number < plan.to.number || isFulfilled(plan.to, member.genesis, genesis)) return plan;
+      requireNoSlashUndone(target, base, genesis);
+      if (!isOnlyRenewed(base, genesis) || this.#recent.wasOverruled(plan.to))
+        throw new HyperSyncError(
+          codes.migrationSuperseded,
+          `The cluster is in epoch ${genesis.epoch.number} with mechanism "${genesis.epoch.mechanism}", which is not the epoch requested. Another migration came before or after this one, or the state grew too large for the target mechanism.`,
+        );
+    }
+  }
+
+  #requireApproval(plan: MigrationPlan, allowWeaker: boolean): void {
+    if (plan.problem !== null)
+      throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
+    if (plan.move.kind === 'consent' && !allowWeaker) {
+      const what = `Migrating from "${plan.from.mechanism}" to "${plan.to.mechanism}" loses: ${plan.move.losses.join('; ')}.`;
+      throw new HyperSyncError(codes.migrationNeedsConsent, what, { details: { losses: plan.move.losses } });
+    }
+    if (this.#isCancelled)
+      throw new HyperSyncError(codes.migrationCancelled, 'The migration was cancelled before the epoch ended.');
+  }
+
+  /** Under governance, whether this node has left the member's epoch. If that is sealed, it waits for the next one. */
+  async #hasEnded({ genesis: { epoch }, sealed }: EpochMember): Promise<boolean> {
+    const hasLeft = (): boolean => this.#epoch.number > epoch.number;
+    return epoch.governance !== undefined && (sealed ? this.#until(hasLeft, RENEWAL_MS) : hasLeft());
   }
 
   /**
@@ -285,147 +309,11 @@ export class Migration {
     throw ended()!;
   }
 
-  /** Handles a peer's migration message. */
-  receive(from: NodeId, message: MigrationMessage): void {
-    if (message.t === 'prepare') return this.#queue(from, message);
-    if (message.t === 'over') this.#peerPrepares.delete(from);
-    else this.#requests.get(message.id)?.answers.set(from, message.problem);
-    this.#deps.notifier.notify();
-  }
-
-  /**
-   * @internal Repeats unanswered `prepare` requests to a peer that has reconnected. The request or its answer may have
-   * been lost with the old connection.
-   */
-  resendPrepare(peer: NodeId): void {
-    for (const [id, { epoch, answers }] of this.#requests)
-      if (this.#contacted.has(peer) && !answers.has(peer)) this.#deps.send(peer, { t: 'prepare', id, epoch });
-  }
-
-  /** @deprecated Use {@link resendPrepare}. */
-  askAgain(peer: NodeId): void {
-    this.resendPrepare(peer);
-  }
-
-  async #preflightAll(to: Epoch, current: Epoch, until: number): Promise<Record<NodeId, string>> {
-    const { self, send, presence } = this.#deps;
-    const answers = new Map<NodeId, string>();
-    const known = new Set(current.members.map((member) => member.id));
-    const newcomers = to.members.filter((member) => !known.has(member.id));
-    const all = [...known, ...newcomers.map((member) => member.id)].sort();
-    if (newcomers.length > 0) this.#deps.invite(newcomers);
-    const others = all.filter((member) => member !== self);
-    // Always wait for a new member to connect. It may reuse the name of a removed member that still counts as
-    // unreachable.
-    const isAwaited = (id: NodeId): boolean =>
-      known.has(id) ? presence(id) === 'pending' : presence(id) !== 'connected';
-    await this.#waitFor(() => others.filter(isAwaited), CONNECT_MS, until);
-    const id = ++this.#lastId;
-    const epoch = encodeEpoch(to);
-    this.#requests.set(id, { epoch, answers });
-    for (const other of others) {
-      this.#contacted.add(other);
-      send(other, { t: 'prepare', id, epoch });
-    }
-    if (all.includes(self)) answers.set(self, await this.#runPreflight(to, self));
-    // Do not wait for members that have disconnected: they did not get the request or cannot answer it.
-    const silent = (): NodeId[] => others.filter((other) => !answers.has(other) && presence(other) === 'connected');
-    await this.#waitFor(silent, PREPARE_MS, until).finally(() => this.#requests.delete(id));
-    return Object.fromEntries(all.map((member) => [member, explained(answers.get(member) ?? UNREACHABLE, to)]));
-  }
-
-  /**
-   * Waits up to `waitMs` for `missing` to become empty. Members still missing then count as unreachable.
-   *
-   * @throws HS-2017 if the caller's deadline passes first.
-   */
-  async #waitFor(missing: () => readonly NodeId[], waitMs: number, until: number): Promise<void> {
-    const leftMs = until - performance.now();
-    const allAnswered = await this.#until(() => missing().length === 0, Math.min(waitMs, leftMs));
-    if (!allAnswered && leftMs < waitMs)
-      throw new HyperSyncError(
-        codes.requestTimeout,
-        `The migration did not start because these members did not answer in time: ${missing().join(', ')}. Nothing has changed.`,
-      );
-  }
-
-  /**
-   * Returns what prevents the migration, or null. Both the current and the next epoch need a quorum among the ready
-   * members.
-   */
-  #findObstacle(
-    members: Readonly<Record<NodeId, string>>,
-    lost: readonly NodeId[],
-    current: Epoch,
-    to: Epoch,
-  ): string | null {
-    // Ignore objections from departing members. Otherwise a Byzantine member, or one with a full disk, could never be
-    // removed.
-    const nextIds = new Set(to.members.map(({ id }) => id));
-    const notReady = Object.entries(members).filter(([id, problem]) => problem !== '' && nextIds.has(id));
-    const reasons = notReady.map(([id, problem]) => `Node "${id}" ${problem}`).join('; ');
-    const refusal = notReady.find(([, problem]) => problem !== UNREACHABLE);
-    if (refusal !== undefined) return reasons;
-    if (featureVersionOf(to) > featureVersionOf(current) && notReady.length > 0)
-      return `${reasons}. Every member must confirm that it supports feature version ${featureVersionOf(to)}`;
-    const unknown = notReady.filter(([id]) => !current.members.some((member) => member.id === id));
-    if (unknown.length > 0)
-      return `These new members do not answer: ${unknown.map(([id]) => id).join(', ')}. Start each of them with "join: true" before adding it`;
-    const { descriptor, driver } = this.#deps.member();
-    if (needsAllToSeal(descriptor) && notReady.length > 0)
-      return `${reasons}. An epoch of "${descriptor.id}" can end only with all of its members, so remove any member that is permanently lost`;
-    const unavailable = new Set([...lost, ...notReady.map(([id]) => id)]);
-    const available = ({ members }: Epoch): NodeId[] =>
-      members.map(({ id }) => id).filter((id) => !unavailable.has(id));
-    const next = this.#deps.descriptorOf(to.mechanism);
-    const stays = ({ id }: Member): boolean => !unavailable.has(id) && nextIds.has(id);
-    const hasNewcomers = to.members.some(({ id }) => !current.members.some((member) => member.id === id));
-    if (hasNewcomers && !includesHonestMember({ ...current, faults: descriptor.faults }, stays))
-      return 'Too few current members remain to transfer the state to the new ones. Add the new members first, then remove the old ones';
-    const enough =
-      quorumOf(descriptor, current, driver.lastStatus?.detail).isMetBy(available(current)) &&
-      quorumOf(next, to).isMetBy(available(to));
-    return enough ? null : `${reasons}. The remaining members do not form a quorum`;
-  }
-
-  #queue(from: NodeId, { id, epoch }: Extract<PeerMessage, { t: 'prepare' }>): void {
-    const waiting = this.#pendingByPeer.get(from) ?? 0;
-    if (waiting >= MAX_PENDING_PER_PEER) return this.#answer(from, id, 'has too many pending migration requests');
-    this.#pendingByPeer.set(from, waiting + 1);
-    this.#answering = this.#answering.then(async () => {
-      this.#answer(from, id, await this.#preflightProposal(from, epoch));
-      this.#pendingByPeer.set(from, this.#pendingByPeer.get(from)! - 1);
-    });
-  }
-
-  #answer(to: NodeId, id: number, problem: string): void {
-    this.#deps.send(to, { t: 'ready', id, problem: problem.slice(0, 1000).toWellFormed() });
-  }
-
-  async #preflightProposal(from: NodeId, bytes: Uint8Array): Promise<string> {
-    try {
-      const epoch = decodeEpoch(bytes, `The migration request from node "${from}"`);
-      this.#peerPrepares.set(from, { at: performance.now(), epoch: epoch.number });
-      return await this.#runPreflight(epoch, from);
-    } catch (thrown) {
-      return `cannot read the request: ${asClause(thrown as Error)}`;
-    }
-  }
-
-  async #runPreflight(epoch: Epoch, coordinator: NodeId): Promise<string> {
-    try {
-      await this.#deps.preflight(epoch, coordinator);
-      return '';
-    } catch (thrown) {
-      return isHyperSyncError(thrown) ? `reports ${thrown.code}: ${asClause(thrown)}` : `failed: ${String(thrown)}`;
-    }
-  }
-
+  /** Proposes the stop sign, and waits until this node has left the epoch, on this request or on another. */
   async #seal({ to, lost, askers }: MigrationPlan, until: number): Promise<void> {
     const { self, member, ended } = this.#deps;
     const sign = { nextEpoch: to.number, metadata: encodeEpoch(to) };
     const stays = to.members.some(({ id }) => id === self);
-    const mayConvict = member().descriptor.faults.model !== 'crash';
     const arrived = (): boolean =>
       member().genesis.epoch.number >= to.number || (!stays && ended()?.code === codes.nodeNotInCluster);
     while (!arrived() && performance.now() < until) {
@@ -446,24 +334,13 @@ export class Migration {
       const message = `Epoch ${to.number - 1} did not end in time${others}. The migration may still finish.`;
       throw new HyperSyncError(codes.requestTimeout, message, { hint: MAY_STILL_FINISH });
     }
-    const now = { ...member().genesis.epoch, members: withConfiguredWeights(member().genesis) };
-    const members = to.members.filter(({ id }) => !mayConvict || now.members.some((one) => one.id === id));
-    const wanted = canonicalJson({ ...to, number: now.number, members } as unknown as JsonValue);
-    // Later epochs count too: the others may have gone through several while this node was unreachable.
-    if (now.number >= to.number && canonicalJson(now as unknown as JsonValue) !== wanted)
-      throw new HyperSyncError(
-        codes.migrationSuperseded,
-        `The cluster is in epoch ${now.number} with mechanism "${now.mechanism}", which is not the epoch requested. Another migration came before or after this one, or the state grew too large for the target mechanism.`,
-      );
   }
 }
 
-/** Returns an error's message without its final period, to be embedded in a longer sentence. */
-const asClause = ({ message }: Error): string => message.replace(/\.$/, '');
+const INTERRUPTIONS: ReadonlySet<string> = new Set([codes.migrationNotPossible, codes.operationRejected]);
 
-/** Rewords the answer of an older release to an epoch record with a feature version that it does not know. */
-function explained(answer: string, to: Epoch): string {
-  return hasCheckpoints(to) && /describes no epoch|but this runtime supports only up to/.test(answer)
-    ? `runs a release that does not support feature version ${featureVersionOf(to)}`
-    : answer;
+function staleEpochError({ number }: Epoch, fromEpoch: number): HyperSyncError {
+  return new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not epoch ${fromEpoch}.`, {
+    details: { epoch: number, fromEpoch },
+  });
 }

@@ -6,6 +6,7 @@ import { encodeEpoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
+import type { Migration } from '../migration/coordinator.ts';
 import { Alarm, type Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
 import { Store } from '../store/store.ts';
@@ -17,11 +18,13 @@ const REPORTS_PER_EPOCH = 10;
 const MIN_SAMPLES = 3;
 /** How often a request to end the epoch is repeated, because a failed migration may have replaced it. */
 const REPEAT_MS = 10_000;
+/** How long a scheduled end yields to a migration that a peer prepares. A faulty peer can delay it by no more. */
+const YIELD_MS = 20_000;
 
 /** The parts of a node that its governor uses. */
 interface GovernedNode extends Pick<StoreHost, 'id' | 'member' | 'ended' | 'propose' | 'read'> {
   readonly peers: readonly PeerState[];
-  readonly migration: { readonly isCoordinating: boolean };
+  readonly migration: Pick<Migration, 'isCoordinating' | 'phase'>;
 }
 
 /** This node's progress in one epoch. Times are in ms on the monotonic clock. */
@@ -113,7 +116,8 @@ export class Governor {
 
   async #endEpochIfDue(round: Round): Promise<void> {
     const now = this.#now;
-    const isOver = round.hasProof || now - round.startedAt >= round.intervalMs;
+    const yieldMs = this.#node.migration.phase === 'preparing' ? YIELD_MS : 0;
+    const isOver = round.hasProof || now - round.startedAt >= round.intervalMs + yieldMs;
     const shouldRequest = isOver && now - round.requestedAt >= REPEAT_MS;
     const shouldReport = round.samples >= MIN_SAMPLES && now - round.reportedAt >= round.intervalMs / REPORTS_PER_EPOCH;
     // Committing a report first also gives the mechanism a decision in which to commit its evidence.

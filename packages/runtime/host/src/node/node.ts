@@ -109,11 +109,11 @@ export class Node {
       observer: this.integrity.observer,
       emit: (event) => {
         if (event.type === 'epoch') this.record.entered(this.epoch);
+        this.migration.onEvent(event);
         this.emit(event);
         this.#governor.onEvent(event);
         if (event.type === 'epoch' || event.type === 'node-failed') this.store.recheckWatches();
         if (event.type === 'epoch' && this.store.isAvailable) this.#housekeeping.wake();
-        if (event.type === 'peer' && event.peer.connected) this.migration.resendPrepare(event.peer.id);
       },
       notifier: this.#notifier,
       storeChanged: this.#housekeeping.wake,

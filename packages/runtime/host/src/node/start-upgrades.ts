@@ -52,7 +52,7 @@ function viewOf(node: Node): ClusterView | null {
   if (!node.isMember || node.ended !== null) return null;
   const { epoch, descriptor, health, fault, leader } = node;
   const members = epoch.members.map(({ id }) => id);
-  const { phase } = node.migration;
+  const { phase, isRenewing } = node.migration;
   return {
     fingerprint: sha256Hex(shape.encode([epoch.mechanism, featureVersionOf(epoch), members.toSorted()])),
     members,
@@ -61,7 +61,8 @@ function viewOf(node: Node): ClusterView | null {
     leader,
     isReady: health.ready,
     fault: fault && `${fault.code}: ${fault.message}`,
-    isMigrating: phase === 'preparing' || phase === 'sealing',
+    isMigrating: phase === 'preparing' || (phase === 'sealing' && !isRenewing),
+    isRenewing,
     isQuorum: (ids) =>
       ids.length > 0 && quorumOf(descriptor, epoch, node.member.driver.lastStatus?.detail).isMetBy(ids),
   };

@@ -1,6 +1,6 @@
 import { errorFrom } from '@hypersync/base';
 import type { AuditLog } from '../audit/audit-log.ts';
-import type { MigrationPlan, MigrationTarget } from '../migration/coordinator.ts';
+import type { MigrationOptions, MigrationPlan, MigrationTarget } from '../migration/coordinator.ts';
 import type { Node } from '../node/node.ts';
 
 /**
@@ -14,7 +14,7 @@ export async function migrateFor(
   { by, audit }: { readonly by: string; readonly audit: AuditLog | null },
   node: Node,
   target: MigrationTarget,
-  options: { readonly allowWeaker?: boolean } = {},
+  options: MigrationOptions = {},
 ): Promise<MigrationPlan> {
   const { mechanism: from, number } = node.epoch;
   const members = target.members === undefined ? {} : { members: target.members.map(({ id }) => id) };
@@ -34,6 +34,6 @@ export async function migrateFor(
     await audit?.record({ by, event: 'migration.failed', facts: { ...facts, code } }).catch(() => undefined);
     throw error;
   }
-  await audit?.record({ by, event: 'migration.done', facts });
+  await audit?.record({ by, event: 'migration.done', facts: { ...facts, epoch: plan.to.number } });
   return plan;
 }

@@ -21,6 +21,8 @@ export interface ClusterView {
   /** Why this member's mechanism is not running; null if it is. */
   readonly fault: string | null;
   readonly isMigrating: boolean;
+  /** Whether a scheduled epoch is beginning, during which healthy members are briefly behind or not ready. */
+  readonly isRenewing?: boolean;
   readonly isQuorum: (members: readonly NodeId[]) => boolean;
 }
 

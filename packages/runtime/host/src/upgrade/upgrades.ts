@@ -21,6 +21,8 @@ export interface UpgradesDeps extends Omit<MemberDeps, 'run' | 'updater'> {
 /** The time between two steps, and between two reports that have not changed. */
 const BUSY = { tickMs: 50, repeatMs: 500 } as const;
 const IDLE = { tickMs: 500, repeatMs: 5000 } as const;
+const RENEWAL_POLL_MS = 100;
+const RENEWAL_POLLS = 50;
 
 /** Runs a node's part in the upgrades of its cluster. */
 export class ClusterUpgrades implements Upgrades, AsyncDisposable {
@@ -60,6 +62,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     };
     this.requireIdle();
     const answers = new Map(await Promise.all(this.#cluster().members.map(ask)));
+    await this.#outwaitRenewal();
     this.requireIdle();
     return planOf(answers, this.#cluster(), mechanism());
   }
@@ -105,6 +108,15 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     const cluster = this.#deps.cluster();
     if (cluster !== null) return cluster;
     throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" is not a member of a cluster.`);
+  }
+
+  /** Gives the members a few seconds to enter a scheduled epoch, so that none is taken for unhealthy. */
+  async #outwaitRenewal(): Promise<void> {
+    for (let polls = 0; polls < RENEWAL_POLLS; polls++) {
+      const { isRenewing, up, members } = this.#cluster();
+      if (isRenewing !== true || up.length === members.length) return;
+      await new Promise((resolve) => setTimeout(resolve, RENEWAL_POLL_MS));
+    }
   }
 
   /** Tells the other members before it returns, so that the caller's request outlives this one. */

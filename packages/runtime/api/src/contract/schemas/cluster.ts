@@ -234,7 +234,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         type: 'integer',
         minimum: 1,
         description:
-          'The epoch that the migration was planned for. The request is rejected if the cluster is in another epoch.',
+          'The epoch on which the request is based. It is rejected if anything but scheduled epochs has changed the cluster since.',
       },
       allowWeaker: flag(
         'Accept a migration that weakens guarantees or loses data, as listed in the `losses` of the plan.',

@@ -74,7 +74,12 @@ export const GOVERNANCE_SCHEMAS: Readonly<Record<string, Schema>> = {
   GovernanceChange: object(
     'What to change in the next epoch. With only `fromEpoch`, the weights are recomputed.',
     {
-      fromEpoch: { type: 'integer', minimum: 1, description: 'The current epoch. Any other is rejected.' },
+      fromEpoch: {
+        type: 'integer',
+        minimum: 1,
+        description:
+          'The epoch on which the request is based. It is rejected if anything but scheduled epochs has changed the cluster since.',
+      },
       enabled: flag('Enables governance, or disables it and discards its ledger.'),
       ...SETTINGS,
       stakes: {

@@ -35,7 +35,12 @@ export const UNATTENDED_SCHEMAS: Readonly<Record<string, Schema>> = {
   UpgradePolicyChange: object(
     'The policy of the next epoch.',
     {
-      fromEpoch: { type: 'integer', minimum: 1, description: 'The current epoch. Any other is rejected.' },
+      fromEpoch: {
+        type: 'integer',
+        minimum: 1,
+        description:
+          'The epoch on which the request is based. It is rejected if anything but scheduled epochs has changed the cluster since.',
+      },
       policy: refOrNull('UpgradePolicy', 'It replaces the current policy. Null turns unattended upgrades off.'),
     },
     ['fromEpoch'],

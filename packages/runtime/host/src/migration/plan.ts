@@ -1,0 +1,138 @@
+/** @file Turns a target into the request for the next epoch, and the members' preflight results into a plan. */
+import type { Descriptor, Member, NodeId } from '@hypersync/interface';
+import { canonicalSettings } from '@hypersync/settings';
+import { describeConviction, readmitted } from '../epoch/convictions.ts';
+import type { Epoch, Genesis } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
+import { featureVersionOf, nextFeatures, withUpgradePolicy } from '../epoch/features.ts';
+import { quorumOf } from '../epoch/quorum.ts';
+import { governEpoch } from '../governance/ledger.ts';
+import { withConfiguredWeights, withGovernance, type GovernanceChange } from '../governance/requests.ts';
+import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
+import { lostInTransfer, lostOperations, lostWithMembers, withLosses } from './losses.ts';
+import { UNREACHABLE } from './preflight-exchange.ts';
+
+/** The mechanism, settings and members that the next epoch should have. */
+export interface MigrationTarget {
+  readonly mechanism: string;
+  /**
+   * Settings that override the current configuration if the mechanism stays the same, and otherwise the defaults of the
+   * mechanism and tier.
+   */
+  readonly config?: Epoch['config'];
+  /** The members of the next epoch. The default is the current members. */
+  readonly members?: Epoch['members'];
+  /** Raises the cluster feature version, which cannot be undone. Every member must be ready for it. */
+  readonly featureVersion?: number;
+  /** Settings of the built-in store that override the current ones. They require feature version 2. */
+  readonly store?: Epoch['store'];
+  /** Enables or changes governance, or disables it if null. The default keeps it as it is. */
+  readonly governance?: GovernanceChange;
+  /** Replaces the policy of unattended upgrades, or removes it if null. The default keeps it as it is. */
+  readonly unattended?: Epoch['unattended'] | null;
+}
+
+/** The result of a dry run: what a migration would do and what prevents it. */
+export interface MigrationPlan {
+  readonly from: { readonly epoch: number; readonly mechanism: string };
+  readonly to: Epoch;
+  /** Members that are unreachable and not part of the next epoch. The current epoch ends without them. */
+  readonly lost: readonly NodeId[];
+  /** Whether the migration is possible in principle, and what it loses. */
+  readonly move: MigrationAssessment;
+  /** The minimum number of members that must each receive the request from the operator. */
+  readonly askers: number;
+  /** Each member's preflight result: empty if it is ready, otherwise the reason, worded to follow the member's name. */
+  readonly members: Readonly<Record<NodeId, string>>;
+  /** Why the migration cannot start, or null if it can. */
+  readonly problem: string | null;
+}
+
+/** The installed mechanisms. Both functions throw HS-2012 for any other. */
+export interface Mechanisms {
+  readonly descriptorOf: (mechanism: string) => Descriptor;
+  readonly defaultsOf: (mechanism: string) => Epoch['config'];
+}
+
+/** Returns the record that the stop sign must carry for the epoch after `genesis` to meet the target. */
+export function requestEpoch(
+  genesis: Pick<Genesis, 'epoch' | 'ledger'>,
+  target: MigrationTarget,
+  { descriptorOf, defaultsOf }: Mechanisms,
+): Epoch {
+  const current = genesis.epoch;
+  const { mechanism } = target;
+  const members = withConfiguredWeights(genesis, target.members);
+  const base = mechanism === current.mechanism ? current.config : defaultsOf(mechanism);
+  const config = { ...base, ...canonicalSettings(target.config ?? {}) };
+  const plain = { number: current.number + 1, mechanism, config, members, ...nextFeatures(current, target) };
+  const governed = withGovernance(plain, descriptorOf(mechanism), genesis, target.governance);
+  return withUpgradePolicy(governed, current, target.unattended);
+}
+
+/**
+ * Judges the move from a member's epoch to the requested one.
+ *
+ * @param next The descriptor of the requested mechanism.
+ * @param members Each member's preflight result.
+ */
+export function buildPlan(
+  member: EpochMember,
+  to: Epoch,
+  next: Descriptor,
+  members: MigrationPlan['members'],
+): MigrationPlan {
+  const { genesis, descriptor, state } = member;
+  const current = genesis.epoch;
+  const nextIds = new Set(to.members.map(({ id }) => id));
+  const lost = Object.keys(members).filter((id) => members[id] === UNREACHABLE && !nextIds.has(id));
+  const returning = readmitted(genesis.convictions ?? [], current.members, to.members);
+  const move = withLosses(assessMigration(descriptor, next), [
+    ...lostOperations(state.machine, next),
+    ...lostWithMembers(lost, descriptor),
+    ...lostInTransfer(descriptor, current.config, next),
+    ...returning.map((convicted) => `the exclusion of ${describeConviction(convicted)}`),
+  ]);
+  const expected = governEpoch(to, next, { ...genesis, convicted: [], uptimeReports: new Map() }).epoch;
+  const problem = move.kind === 'refused' ? move.reason : findObstacle(member, expected, next, { members, lost });
+  const askers = requiredAuthorizers(descriptor, current.members, current.config);
+  const from = { epoch: current.number, mechanism: current.mechanism };
+  return { from, to, lost, move, askers, members, problem };
+}
+
+/**
+ * Returns what prevents the migration, or null. Both the current and the next epoch need a quorum among the ready
+ * members.
+ */
+function findObstacle(
+  { genesis: { epoch: current }, descriptor, driver }: EpochMember,
+  to: Epoch,
+  next: Descriptor,
+  { members, lost }: Pick<MigrationPlan, 'members' | 'lost'>,
+): string | null {
+  // Ignore objections from departing members. Otherwise a Byzantine member, or one with a full disk, could never be
+  // removed.
+  const nextIds = new Set(to.members.map(({ id }) => id));
+  const notReady = Object.entries(members).filter(([id, problem]) => problem !== '' && nextIds.has(id));
+  const reasons = notReady.map(([id, problem]) => `Node "${id}" ${problem}`).join('; ');
+  const refusal = notReady.find(([, problem]) => problem !== UNREACHABLE);
+  if (refusal !== undefined) return reasons;
+  if (featureVersionOf(to) > featureVersionOf(current) && notReady.length > 0)
+    return `${reasons}. Every member must confirm that it supports feature version ${featureVersionOf(to)}`;
+  const unknown = notReady.filter(([id]) => !current.members.some((member) => member.id === id));
+  if (unknown.length > 0)
+    return `These new members do not answer: ${unknown.map(([id]) => id).join(', ')}. Start each of them with "join: true" before adding it`;
+  if (needsAllToSeal(descriptor) && notReady.length > 0)
+    return `${reasons}. An epoch of "${descriptor.id}" can end only with all of its members, so remove any member that is permanently lost`;
+  const unavailable = new Set([...lost, ...notReady.map(([id]) => id)]);
+  const available = ({ members }: Epoch): NodeId[] => members.map(({ id }) => id).filter((id) => !unavailable.has(id));
+  const stays = ({ id }: Member): boolean => !unavailable.has(id) && nextIds.has(id);
+  const hasNewcomers = to.members.some(({ id }) => !current.members.some((member) => member.id === id));
+  if (hasNewcomers && !includesHonestMember({ ...current, faults: descriptor.faults }, stays))
+    return 'Too few current members remain to transfer the state to the new ones. Add the new members first, then remove the old ones';
+  const enough =
+    quorumOf(descriptor, current, driver.lastStatus?.detail).isMetBy(available(current)) &&
+    quorumOf(next, to).isMetBy(available(to));
+  return enough ? null : `${reasons}. The remaining members do not form a quorum`;
+}

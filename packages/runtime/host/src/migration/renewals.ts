@@ -1,0 +1,128 @@
+/**
+ * @file Tells scheduled epochs from an operator's changes. A scheduled epoch renews the one before it: it recomputes
+ * the weights and expels convicted members, and changes nothing else.
+ */
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { NodeId, StopSign } from '@hypersync/interface';
+import { describeConviction, type Convicted } from '../epoch/convictions.ts';
+import { encodeEpoch, type Epoch, type Genesis } from '../epoch/epoch.ts';
+import { accountsOf } from '../governance/ledger.ts';
+import { unchangedEpoch, withConfiguredWeights } from '../governance/requests.ts';
+import type { MigrationTarget } from './plan.ts';
+
+/** A genesis without the application's state. */
+export type EpochStart = Pick<Genesis, 'epoch' | 'ledger' | 'convictions'>;
+
+/** The number of epochs on which a request can be based. */
+const EPOCHS_KEPT = 64;
+/** How long members may take to become ready in a new epoch. */
+const SETTLE_MS = 3_000;
+
+/** The last epochs that this process has entered. */
+export class RecentEpochs {
+  #starts: readonly EpochStart[] = [];
+  /** The record in the last stop sign that this node saw decided. */
+  #decided: Uint8Array | null = null;
+  #renewingUntil = 0;
+
+  /** Whether a scheduled epoch is about to begin or has just begun. */
+  get isRenewing(): boolean {
+    return performance.now() < this.#renewingUntil;
+  }
+
+  enter({ epoch, ledger, convictions }: EpochStart): void {
+    const previous = this.#starts.at(-1);
+    const start = { epoch, ledger, convictions };
+    this.#starts = [...this.#starts.slice(1 - EPOCHS_KEPT), start];
+    this.#renewingUntil = previous !== undefined && isOnlyRenewed(previous, start) ? performance.now() + SETTLE_MS : 0;
+  }
+
+  seal({ nextEpoch, metadata }: StopSign): void {
+    this.#decided = metadata;
+    const current = this.#starts.at(-1);
+    if (current?.epoch.governance === undefined) return;
+    if (isSame(metadata, encodeEpoch(unchangedEpoch(current, nextEpoch))))
+      this.#renewingUntil = Number.POSITIVE_INFINITY;
+  }
+
+  /** Returns an epoch or, if this node has skipped it, the last one before it. */
+  at(number: number): EpochStart | undefined {
+    return this.#starts.findLast(({ epoch }) => epoch.number <= number);
+  }
+
+  /**
+   * Whether the log decided on this request. If the next epoch differs from it nevertheless, the state did not fit, and
+   * repeating the request cannot help.
+   */
+  wasOverruled(requested: Epoch): boolean {
+    return this.#decided !== null && isSame(this.#decided, encodeEpoch(requested));
+  }
+
+  /**
+   * Adapts a target that was based on one epoch to a later one. Members that were convicted in between stay out, and
+   * weights that governance computed for a recent epoch stand for the configured ones.
+   *
+   * @throws HS-2054 if the target sets the stake of such a member, which would undo the slash.
+   */
+  rebase(target: MigrationTarget, base: EpochStart, now: EpochStart): MigrationTarget {
+    requireNoSlashUndone(target, base, now);
+    if (target.members === undefined || now.ledger?.isActive !== true) return target;
+    const remaining = without(convictedSince(base, now), target.members);
+    const members = this.#starts.reduceRight((some, start) => withConfiguredWeights(start, some), remaining);
+    return { ...target, members };
+  }
+}
+
+/** @throws HS-2054 if the target sets the stake of a member that was convicted after `base`. */
+export function requireNoSlashUndone(target: MigrationTarget, base: EpochStart, now: EpochStart): void {
+  const convicted = convictedSince(base, now);
+  const slashed = convicted.find(({ member }) => Object.hasOwn(target.governance?.stakes ?? {}, member));
+  if (slashed !== undefined)
+    throw new HyperSyncError(
+      codes.migrationSuperseded,
+      `The request sets the stake of ${describeConviction(slashed)}, and was made before that conviction.`,
+      { hint: 'Run hypersync governance status. Repeat the request only if you mean to replace the slashed stake.' },
+    );
+}
+
+/** Whether nothing but scheduled epochs lies between two epochs. */
+export function isOnlyRenewed(base: EpochStart, now: EpochStart): boolean {
+  if (base.epoch.governance === undefined || !hasSettings(unchangedEpoch(base, 0), base, now)) return false;
+  const convicted = convictedSince(base, now).map(({ member }) => member);
+  const before = stakesIn(base);
+  const after = stakesIn(now);
+  return [...before.keys(), ...after.keys()].every(
+    (id) => convicted.includes(id) || (before.get(id) ?? 0) === (after.get(id) ?? 0),
+  );
+}
+
+/**
+ * Whether a later epoch has what was requested in `base`. Later epochs than the requested one count too, because the
+ * others may have gone through several while this node was unreachable.
+ */
+export function isFulfilled(requested: Epoch, base: EpochStart, now: EpochStart): boolean {
+  if (!hasSettings(unchangedEpoch({ epoch: requested }, 0), base, now)) return false;
+  const stakes = stakesIn(now);
+  return Object.entries(requested.governance?.stakes ?? {}).every(([id, amount]) => (stakes.get(id) ?? 0) === amount);
+}
+
+/** Whether an epoch has this record with the configured weights, apart from the members convicted since `base`. */
+function hasSettings(record: Epoch, base: EpochStart, now: EpochStart): boolean {
+  const members = without(convictedSince(base, now), record.members);
+  return isSame(encodeEpoch({ ...record, members }), encodeEpoch(unchangedEpoch(now, record.number)));
+}
+
+function convictedSince(base: EpochStart, { convictions = [] }: EpochStart): readonly Convicted[] {
+  return convictions.slice(base.convictions?.length ?? 0);
+}
+
+function without(convicted: readonly Convicted[], members: Epoch['members']): Epoch['members'] {
+  return members.filter(({ id }) => !convicted.some(({ member }) => member === id));
+}
+
+function stakesIn({ epoch, ledger }: EpochStart): ReadonlyMap<NodeId, number> {
+  const { stakes } = accountsOf(ledger, epoch.governance?.minimumStake ?? 1);
+  return new Map(stakes.members().map((id) => [id, Number(stakes.bondedOf(id))]));
+}
+
+const isSame = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
