@@ -153,6 +153,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'lifecycle',
     'integrity',
     'upgrade',
+    'security',
     'node',
     'unattended',
     'multisig',

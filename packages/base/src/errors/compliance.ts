@@ -41,6 +41,37 @@ export const COMPLIANCE_ERRORS = {
     exit: 75,
     http: 503,
   },
+  'HS-2625': {
+    title: 'Policy would lock its author out',
+    cause:
+      'Under the new policy, the client that applies it could not change the policy again from the same address. That needs the actions access:admin and cluster:read.',
+    hint: 'Give that client the role admin in the policy, or apply it as a client that keeps those actions. hypersync access explain names the rule that decides.',
+    exit: 65,
+    http: 409,
+  },
+  'HS-2626': {
+    title: 'Members have different security settings',
+    cause:
+      "Until a cluster adopts its security settings, each member reads them from its own files, and these members' files differ.",
+    hint: "Make the files agree, or pass --override to give the cluster this node's settings. hypersync status shows what differs.",
+    exit: 78,
+    http: 409,
+  },
+  'HS-2627': {
+    title: 'Member cannot meet a security setting',
+    cause:
+      'The member lacks a key that the setting needs, or it holds data keys that would be abandoned if personal data were turned off.',
+    hint: 'Correct the configuration of that member and restart it, or leave the setting as it is.',
+    exit: 78,
+    http: 409,
+  },
+  'HS-2628': {
+    title: 'Security settings changed meanwhile',
+    cause: 'Someone else changed the security settings after this change was planned. Nothing has changed.',
+    hint: 'Repeat the command, and review the difference that it shows.',
+    exit: 75,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -50,4 +81,8 @@ export const COMPLIANCE_CODES = {
   invalidHold: 'HS-2622',
   holdsUnreadable: 'HS-2623',
   auditUnavailable: 'HS-2624',
+  policyLocksOut: 'HS-2625',
+  securitySettingsDiffer: 'HS-2626',
+  securitySettingUnmet: 'HS-2627',
+  securitySettingsChanged: 'HS-2628',
 } as const satisfies Record<string, keyof typeof COMPLIANCE_ERRORS>;

@@ -14,6 +14,7 @@ export const ACTIONS = {
   'cluster:read': 'read',
   'cluster:write': 'write',
   'cluster:admin': 'admin',
+  'access:admin': 'admin',
   'metrics:read': 'read',
   'personal-data:read': 'read',
   'personal-data:write': 'write',

@@ -41,6 +41,8 @@ export interface Call {
   /** The operationId. */
   readonly operation: string;
   readonly caller: ClientIdentity;
+  /** The IP address of the connection. */
+  readonly address: string;
   /** Checks further permissions of the caller, such as those for the keys that the request names. */
   readonly guard: AccessGuard;
   /**

@@ -43,8 +43,8 @@ export interface Api {
   readonly address: string;
   /** Starts serving requests from this node. */
   attach(node: Node): void;
-  /** Starts serving personal data. Call it before `attach`. */
-  attachPersonalData?(source: PersonalDataSource): void;
+  /** Starts serving personal data, or with null stops it. */
+  attachPersonalData?(source: PersonalDataSource | null): void;
   /** Appends the metrics of another service, in the Prometheus text format, to those of the node. */
   attachMetrics?(source: () => string): void;
   /**

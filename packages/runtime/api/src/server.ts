@@ -146,6 +146,7 @@ class Pipeline {
     const call: Call = {
       operation: id,
       ...admitted,
+      address: request.ip,
       parameters,
       body,
       idempotencyKey,

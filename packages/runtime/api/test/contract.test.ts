@@ -4,6 +4,7 @@ import { OPERATIONS, type OperationId } from '../src/contract/operations/index.t
 import type { Operation } from '../src/contract/operation.ts';
 import { RequestValidator } from '../src/contract/request-validator.ts';
 import { answered, complaints } from './contract.ts';
+import { openEmbeddedSecurity, type EmbeddedSecurity } from '../../cli/src/node/security/embedded-security.ts';
 import { FakeUpgrades } from '../../host/test/fake-upgrades.ts';
 import { ask, startRunning, type Running } from './running.ts';
 
@@ -21,15 +22,20 @@ function exampleOf({ path, parameters = {} }: Operation): string {
 
 describe('the contract', () => {
   let running: Running;
+  let security: EmbeddedSecurity;
   beforeAll(async () => {
     running = await startRunning({ mechanisms: ['raft', 'paxos'], personalData: true });
     running.nodes[0]!.upgrades = new FakeUpgrades();
+    security = await openEmbeddedSecurity(running.nodes[0]!, undefined, null);
     await running.nodes[0]!.propose({ key: 'color', value: 'red' }, { timeoutMs: 20_000 });
   });
-  afterAll(() => running[Symbol.asyncDispose]());
+  afterAll(async () => {
+    await security.close();
+    await running[Symbol.asyncDispose]();
+  });
 
   /** Operations that change the cluster run in order. Streams have their own tests. */
-  const LAST = ['selectMechanism', 'startMigration', 'changeUnattendedUpgrades'];
+  const LAST = ['selectMechanism', 'startMigration', 'changeUnattendedUpgrades', 'changeSecuritySettings'];
   const examples = operations.filter(([id]) => !['leaderz', 'watchDecisions', 'watchKeys'].includes(id));
   const ordered = examples.toSorted(([a], [b]) => LAST.indexOf(a) - LAST.indexOf(b));
 

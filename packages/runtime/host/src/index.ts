@@ -74,13 +74,13 @@ export { runningQuarantines } from './metrics/running-quarantines.ts';
 export { describeQuarantine, type Quarantine, type Quarantines } from './plugins/quarantines.ts';
 export type { NodeStore, StoreOptions, StoreStatus, StoreWatch } from './node/node-store.ts';
 export { FEATURE_VERSION } from './epoch/epoch.ts';
-export { featureVersionOf, requireUpgradePolicySupport, storeSettingsOf } from './epoch/features.ts';
+export { featureVersionOf, requireUpgradePolicySupport, storeSettingsOf, withSecurity } from './epoch/features.ts';
 export type { StoreSettings } from './store/settings.ts';
 export { STORE_SETTING_RANGES } from './store/settings.ts';
 export type { StateUsage } from './lifecycle/state-usage.ts';
 export { executeFor } from './service/execute-for.ts';
 export { IdempotentOperation } from './requests/client-operation.ts';
-export { resumeBackup, startBackup } from './service/backup.ts';
+export { resumeBackup, securityToSave, startBackup } from './service/backup.ts';
 export { readEntry } from './service/local-store.ts';
 export { GOVERNANCE_RANGES, MAX_STAKE, type GovernanceSettings } from './epoch/governance-record.ts';
 export {
@@ -100,6 +100,18 @@ export {
   type MemberStanding,
   type StakeHistoryEntry,
 } from './node/governance-report.ts';
+export {
+  AUDIT_FULL_ACTIONS,
+  DEFAULT_SECURITY,
+  isSecuritySettings,
+  SECURITY_LIMITS,
+  securityDigest,
+  unpackSecurity,
+  type AuditRequirements,
+  type SecuritySettings,
+} from './epoch/security-settings.ts';
+export * from './security/api.ts';
+export { describeSettings, SettingsComparison, type SettingsSummary } from './security/comparison.ts';
 export { quorumOf } from './epoch/quorum.ts';
 export type * from './upgrade/api.ts';
 export { UpdaterLink } from './upgrade/updater-link.ts';

@@ -31,6 +31,8 @@ export interface NodeConfigurationFile {
     readonly audit?: {
       readonly retention_days?: number;
       readonly when_full?: AuditFullAction;
+      readonly record_reads?: readonly string[];
+      readonly record_writes?: readonly string[];
       readonly checkpoint_key_file?: string;
       readonly checkpoint_dir?: string;
       readonly checkpoint_interval?: string;
@@ -56,6 +58,7 @@ export interface NodeConfigurationFile {
       readonly ca_file?: string;
       readonly api_tokens_file?: string;
       readonly access_policy_file?: string;
+      readonly recovery_admin?: string;
       readonly signing_key_file?: string;
     };
     readonly fault_tolerance: {

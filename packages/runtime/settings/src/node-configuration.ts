@@ -31,6 +31,8 @@ export interface NodeConfiguration {
   readonly features?: FeatureConfiguration;
   /** Present if personal data is enabled. Without `keyDir`, the keys are in the data directory. */
   readonly personalData?: { readonly keyDir: string | null };
+  /** The configured directory of the data keys, which also applies if the cluster turns personal data on. */
+  readonly dataKeyDir?: string;
   /** Present if epochs and checkpoints get ML-DSA-87 certificates. */
   readonly multiSignatures?: { readonly keyFile: string; readonly membersFile: string };
   readonly weight: number;
@@ -53,6 +55,8 @@ export interface NodeConfiguration {
   readonly apiTokens: string | null;
   /** The path of the access policy, if there is one. */
   readonly accessPolicy?: string;
+  /** The client that may change the policy through this node, whatever the policy says. */
+  readonly recoveryAdmin?: string;
   readonly audit?: AuditConfiguration;
   readonly suspectThreshold: number;
   readonly heartbeatIntervalMs: number;
@@ -63,6 +67,9 @@ export interface NodeConfiguration {
 export interface AuditConfiguration {
   readonly retentionDays: number | null;
   readonly whenFull: AuditFullAction;
+  /** The prefixes under which reads (`writes`: writes) are recorded with their client. */
+  readonly reads?: readonly string[];
+  readonly writes?: readonly string[];
   readonly checkpoints: { readonly keyFile: string; readonly directory: string; readonly intervalMs: number } | null;
 }
 
@@ -148,6 +155,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     signingKey: file('signing_key_file'),
     apiTokens: file('api_tokens_file'),
     ...(security.access_policy_file !== undefined && { accessPolicy: file('access_policy_file')! }),
+    ...(security.recovery_admin !== undefined && { recoveryAdmin: security.recovery_admin }),
     ...(consensus.audit !== undefined && { audit: auditOf(settings) }),
     suspectThreshold: faults.suspect_threshold,
     heartbeatIntervalMs: milliseconds(faults.heartbeat_interval),
@@ -156,13 +164,14 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
 }
 
 /** Returns the settings of the optional services that are enabled. */
-function servicesOf(settings: NodeSettings): Pick<NodeConfiguration, 'personalData' | 'multiSignatures'> {
+function servicesOf(settings: NodeSettings): Pick<NodeConfiguration, 'personalData' | 'dataKeyDir' | 'multiSignatures'> {
   const { personal_data: personal, multi_signatures: signatures } = settings.document.consensus;
   const absolute = (section: string, key: string, path: string): string =>
     settings.absolute(['consensus', section, key], path);
   const keyDir = personal?.key_dir === undefined ? null : absolute('personal_data', 'key_dir', personal.key_dir);
   return {
     ...(personal?.enabled === true && { personalData: { keyDir } }),
+    ...(keyDir !== null && { dataKeyDir: keyDir }),
     ...(signatures !== undefined && {
       multiSignatures: {
         keyFile: absolute('multi_signatures', 'key_file', signatures.key_file),
@@ -184,6 +193,8 @@ function auditOf(settings: NodeSettings): AuditConfiguration {
   return {
     retentionDays: audit.retention_days ?? null,
     whenFull: audit.when_full ?? 'continue',
+    ...(audit.record_reads !== undefined && { reads: audit.record_reads }),
+    ...(audit.record_writes !== undefined && { writes: audit.record_writes }),
     checkpoints: signs ? { keyFile: need('checkpoint_key_file'), directory: need('checkpoint_dir'), intervalMs } : null,
   };
 }

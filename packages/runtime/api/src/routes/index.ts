@@ -9,6 +9,7 @@ import * as leases from './leases.ts';
 import * as migration from './migration.ts';
 import * as node from './node.ts';
 import * as personalData from './personal-data.ts';
+import * as security from './security.ts';
 import * as snapshot from './snapshot.ts';
 import * as upgrade from './upgrade.ts';
 import * as unattended from './unattended.ts';
@@ -24,6 +25,7 @@ export const HANDLERS: Readonly<Record<OperationId, Handler>> = {
   ...migration,
   ...node,
   ...personalData,
+  ...security,
   ...snapshot,
   ...upgrade,
   ...unattended,

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { resumeBackup, snapshotLines, startBackup, type Node } from '@hypersync/host';
+import { resumeBackup, securityToSave, snapshotLines, startBackup, type Node } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 import { RawResponse } from '../raw-response.ts';
 import { invalidRequest } from '../store/parameters.ts';
@@ -33,5 +33,5 @@ async function backupOf(node: Node, { revision, hold, skip = 0 }: Resumption, at
     return { facts: { epoch: head.position.epoch, revision: head.revision! }, text };
   }
   const state = await node.entries();
-  return { facts: { epoch: state.position.epoch }, text: snapshotLines(state, at) };
+  return { facts: { epoch: state.position.epoch }, text: snapshotLines(state, at, securityToSave(node)) };
 }

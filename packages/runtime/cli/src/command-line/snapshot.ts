@@ -1,6 +1,7 @@
+import { Option } from 'commander';
 import type { SnapshotFlags } from '../commands/snapshot.ts';
 import type { Add } from './add.ts';
-import { viaApi } from './cluster.ts';
+import { PARTIAL, viaApi } from './cluster.ts';
 
 /** Registers the command that backs up and restores the state. */
 export function addSnapshot(add: Add): void {
@@ -11,6 +12,13 @@ export function addSnapshot(add: Add): void {
       async (context, flags, args) => (await import('../commands/online.ts')).snapshot(context, flags, args),
     )
       .option('--clients <list>', 'for restore: comma-separated host:port of client services')
-      .option('--exact', 'for restore: replace all keys and leases with the saved ones, instead of merging'),
+      .option('--exact', 'for restore: replace all keys and leases with the saved ones, instead of merging')
+      .addOption(
+        new Option(
+          '--security <settings>',
+          'for restore: take the saved security settings or not (default: only if the cluster has none)',
+        ).choices(['restore', 'keep']),
+      )
+      .option('--partial', PARTIAL),
   );
 }

@@ -12,6 +12,7 @@ import {
   type Host,
   type Log,
   type Node,
+  type SecurityProblem,
 } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { podApi, type DiscoverySource } from '@hypersync/network';
@@ -24,14 +25,15 @@ import { dataDirOf } from '../data-directory.ts';
 import type { Environment } from '../environment.ts';
 import { openEventLog } from '../node/event-log.ts';
 import { withInstallation } from '../installation.ts';
-import { serveClients, serveEtcd, startApi, logRefusals, openCompliance } from '../node/node-services.ts';
+import { serveClients, serveEtcd, startApi, logRefusals } from '../node/node-services.ts';
 import { withPeerNames } from '../node/peer-names.ts';
 import { logQuarantines } from '../node/quarantine-log.ts';
 import { quotedList } from '../report.ts';
 import { initialSelection, writeSelection } from '../selection.ts';
+import { openSecurity } from '../node/security/own-settings.ts';
 import { notifySystemd } from '../node/systemd.ts';
 import { joinUpgrades, openUpdaterLink } from '../node/upgrades.ts';
-import { startOptionalServices } from './serve/optional-services.ts';
+import { OptionalServices } from './serve/optional-services.ts';
 
 /** Runs one node until SIGTERM or SIGINT. */
 export function serve(context: Context, flags: ConfigurationFlags): Promise<number> {
@@ -47,11 +49,13 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const link = opened.use(await openUpdaterLink(context, host, dataDir, log));
     const audit = await openAuditLog({ directory: `${dataDir}/audit`, node: nodeId });
     opened.defer(() => audit.close());
-    const policy = await openCompliance(context, configuration, { audit, log, opened });
     const choice = choiceOf(context, host, configuration);
     const access = new AccessReloader(configuration, { log, audit });
     opened.defer(access.watch());
     opened.defer(environment.onHangUp(() => void access.reload()));
+    const otherProblems = (): readonly SecurityProblem[] => access.problems;
+    const security = await openSecurity(context, configuration, { audit, log, opened, otherProblems });
+    const { policy } = security;
     const listening = listenerOpener(configuration, log);
     // The API opens before the node and closes after it, so that probes are answered throughout.
     const api = await listening('api_address', () =>
@@ -79,9 +83,11 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     });
     const node = await made.start().catch(link.failStart);
     opened.defer(() => node.stop());
+    const services = opened.use(new OptionalServices(node, configuration, { host, dataDir, api, audit, log }));
+    await security.attach(node, services);
+    services.requireStarted();
     opened.use(await joinUpgrades(node, { host, dataDir, link, log, audit }));
     access.attach({ node: made });
-    opened.use(await startOptionalServices(node, configuration, { dataDir, api, audit, log }));
     api?.attach(node);
     const clients = await listening('client_address', () => serveClients(node, configuration, access, audit, policy));
     if (clients !== null) opened.defer(() => clients.close());

@@ -1,10 +1,11 @@
 import { absolute, usageError, type Context } from '../context.ts';
-import { remoteOf, withClient, type NodeFlags } from '../remote/endpoints.ts';
+import { remoteOf, withClient } from '../remote/endpoints.ts';
 import { keysText, verifyFile, type SnapshotSummary } from '../snapshot/file.ts';
 import { prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
+import { restoreSecurity, type SecurityFlags } from '../snapshot/restore-security.ts';
 import { saveSnapshot } from '../snapshot/save.ts';
 
-export interface SnapshotFlags extends NodeFlags {
+export interface SnapshotFlags extends SecurityFlags {
   readonly exact?: boolean;
 }
 
@@ -21,6 +22,7 @@ export async function snapshot(context: Context, flags: SnapshotFlags, args: rea
   const perform = new Map(Object.entries({ save, verify, restore })).get(action);
   if (perform === undefined) throw usageError('The action of snapshot must be save, verify or restore.');
   if (flags.exact === true && perform !== restore) throw usageError('--exact applies only to snapshot restore.');
+  if (flags.security !== undefined && perform !== restore) throw usageError('--security applies only to snapshot restore.');
   const { head, entries, outcome, fields } = await perform(context, flags, file);
   const { mechanism, position, at, revision } = head;
   context.report.result(
@@ -41,6 +43,7 @@ async function verify(context: Context, _flags: SnapshotFlags, file: string): Pr
 async function restore(context: Context, flags: SnapshotFlags, file: string): Promise<Done> {
   const { exact = false } = flags;
   const source = await prepareRestore(context, file);
+  const security = await restoreSecurity(context, flags, source);
   const { atomic } = await withClient(context, flags, (client) => restoreSnapshot(context, client, source, exact));
-  return { ...source, outcome: 'was restored', fields: { exact, atomic } };
+  return { ...source, outcome: 'was restored', fields: { exact, atomic, security } };
 }

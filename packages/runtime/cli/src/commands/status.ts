@@ -6,10 +6,12 @@ import {
   type Health,
   type IntegrityReport,
   type Quarantine,
+  type SecurityReport,
   type StateUsage,
   type Unreadiness,
   type UpgradeProgress,
 } from '@hypersync/host';
+import { findingLines } from './access/settings-text.ts';
 import { integerFlag, type Context } from '../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import { withInstallation } from '../installation.ts';
@@ -70,6 +72,8 @@ interface Running {
   readonly repairs: number;
   /** The upgrade in progress, or else the last one. */
   readonly upgrade: UpgradeProgress | null;
+  /** Null for a node of an earlier release. */
+  readonly security: SecurityReport | null;
 }
 
 /** Shows the desired, installed and running state side by side. Exits with an error if the node is not ready. */
@@ -173,6 +177,7 @@ interface ClusterAnswer extends ReportedUpgrades {
   readonly state?: StateUsage | null;
   /** Nodes of release 0.2.0 do not report this either. */
   readonly integrity?: Pick<IntegrityReport, 'damage' | 'repaired'>;
+  readonly security?: SecurityReport | null;
 }
 
 async function runningOf(remote: Remote): Promise<Running> {
@@ -208,6 +213,7 @@ async function runningOf(remote: Remote): Promise<Running> {
     damage: cluster.integrity?.damage ?? [],
     repairs: Object.values(cluster.integrity?.repaired ?? {}).reduce((sum, count) => sum + count, 0),
     upgrade: cluster.upgrades?.upgrade ?? null,
+    security: cluster.security ?? null,
   };
 }
 
@@ -293,6 +299,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
       : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
     ...stateLines(running, style),
     ...damageLines(running, style),
+    ...(running.security === null ? [] : findingLines(running.security).map(style.yellow)),
     ...migrationLines(running),
     ...releaseLines(running, style),
     ...quarantineLines(running, style),

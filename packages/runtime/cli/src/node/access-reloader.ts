@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Api } from '@hypersync/api';
 import { errorFrom, systemClock, type Clock } from '@hypersync/base';
-import type { AuditLog, Log, NewNode } from '@hypersync/host';
+import type { AuditLog, Log, NewNode, SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import type { ClientService, ClientToken, Credentials } from '@hypersync/network';
 import { checkHandshake, checkTls, isApiGuarded, readTokens } from './check-start.ts';
@@ -62,6 +62,11 @@ export class AccessReloader {
   /** The access list in force; null if no token file is configured. */
   get tokens(): readonly ClientToken[] | null {
     return this.#current.tokens;
+  }
+
+  /** The last reload, if it failed. */
+  get problems(): readonly SecurityProblem[] {
+    return this.#refusal === null ? [] : [{ kind: 'credentials-refused', message: this.#refusal }];
   }
 
   /** Adds listeners once they are open, and gives them what is in force, which may have changed while they opened. */
@@ -146,11 +151,9 @@ export class AccessReloader {
 
   #logRefusal(thrown: unknown): void {
     const { code, message } = errorFrom(thrown);
-    if (message === this.#refusal) return;
-    this.#refusal = message;
-    this.#deps.log.error(
-      { event: 'access.refused', code },
-      `The reload failed, and the previous certificates and tokens stay in use. ${code}: ${message}`,
-    );
+    const refusal = `The reload failed, and the previous certificates and tokens stay in use. ${code}: ${message}`;
+    if (refusal === this.#refusal) return;
+    this.#refusal = refusal;
+    this.#deps.log.error({ event: 'access.refused', code }, refusal);
   }
 }

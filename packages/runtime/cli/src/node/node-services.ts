@@ -4,12 +4,11 @@ import type { EtcdApi } from '@hypersync/etcd-api';
 import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type Node } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { openClientService, type ClientService, type Refusal } from '@hypersync/network';
-import { DEFAULT_POLICY, type DecisionPoint } from '@hypersync/access';
+import type { DecisionPoint } from '@hypersync/access';
 import { catalogOfHost } from '../catalog.ts';
 import type { AccessReloader } from './access-reloader.ts';
 import { isApiGuarded, rosterOf } from './check-start.ts';
 import type { Context } from '../context.ts';
-import { dataDirOf } from '../data-directory.ts';
 
 /** The certificates and tokens in force. They change when their files do. */
 type CurrentAccess = Pick<AccessReloader, 'credentials' | 'tokens'>;
@@ -22,31 +21,6 @@ export interface ApiDeps {
   readonly log: Log;
   /** Absent if a mechanism is already chosen. */
   readonly select?: (selection: Selection) => Promise<void>;
-}
-
-/**
- * Starts the access policy and the maintenance of the audit log, as far as they are configured, and returns the
- * decision point for all listeners. They stop when `opened` is disposed.
- */
-export async function openCompliance(
-  context: Context,
-  configuration: NodeConfiguration,
-  { audit, log, opened }: Pick<ApiDeps, 'audit' | 'log'> & { readonly opened: AsyncDisposableStack },
-): Promise<DecisionPoint> {
-  const { nodeId: node, accessPolicy, audit: settings } = configuration;
-  let restrict = (policy: DecisionPoint): DecisionPoint => policy;
-  if (settings !== undefined) {
-    const { AuditKeeper, refusingWhenFull } = await import('../commands/audit/keeper.ts');
-    const directory = `${dataDirOf(context, configuration)}/audit`;
-    opened.defer(new AuditKeeper(settings, { node, directory, audit, log }).start());
-    restrict = (policy) => refusingWhenFull(policy, audit, settings.whenFull);
-  }
-  if (accessPolicy === undefined) return restrict(DEFAULT_POLICY);
-  const { PolicyFile } = await import('../commands/access/policy-file.ts');
-  const file = await PolicyFile.open(accessPolicy, { audit, log });
-  opened.defer(() => file.close());
-  opened.defer(context.environment.onHangUp(() => void file.reload()));
-  return restrict(file.controller);
 }
 
 /**

@@ -1,9 +1,9 @@
 import { openApi } from '@hypersync/api';
-import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
-import { clientHandler, openAuditLog, type AuditLog, type Host, type Node } from '@hypersync/host';
+import { clientHandler, openAuditLog, type Host, type Node } from '@hypersync/host';
 import { openClientService, type ClientToken, type Credentials, type Roster } from '@hypersync/network';
 import { catalogOfHost } from '../catalog.ts';
 import { offer } from '../offer.ts';
+import { openEmbeddedSecurity } from './security/embedded-security.ts';
 
 /** Options for {@link serveNode}. */
 export interface ServeOptions {
@@ -20,7 +20,10 @@ export interface ServeOptions {
   readonly credentials: Credentials | null;
   /** The access list, from `parseTokens`. With neither this nor `credentials`, every local caller is an admin. */
   readonly tokens?: readonly ClientToken[];
-  /** The text of an access policy. Without it, the role of the token or certificate decides. */
+  /**
+   * The text of an access policy. Without it, the role of the token or certificate decides. It has no effect once the
+   * cluster decides its security settings.
+   */
   readonly policy?: string;
   /** Where to keep the audit log of administrative requests. `hypersync audit` expects `<data directory>/audit`. */
   readonly auditDir?: string;
@@ -43,7 +46,7 @@ export interface NodeServices {
   /**
    * Replaces the access policy, also for open watches. It needs listeners that were opened with `policy`.
    *
-   * @throws HS-1007 or HS-1104 if the text is invalid. The old policy then stays in force.
+   * @throws HS-1007 or HS-1104 if the text is invalid or the cluster decides the policy. The old policy then stays.
    */
   changePolicy(policy: string): Promise<void>;
   /** Finishes the requests in progress and closes the listeners. The node keeps running. */
@@ -73,8 +76,8 @@ export async function serveNode(node: Node, options: ServeOptions): Promise<Node
   };
   try {
     const audit = auditDir === undefined ? null : await keep(openAuditLog({ directory: auditDir, node: node.id }));
-    const access = options.policy === undefined ? null : await keep(openPolicy(options.policy, audit));
-    const common = { tokens, roster, ...(access && { policy: access.controller }) };
+    const security = await keep(openEmbeddedSecurity(node, options.policy, audit));
+    const common = { tokens, roster, policy: security.policy };
     const forClients = { handler: clientHandler(node, audit), ...(credentials ? { credentials } : PLAINTEXT) };
     const catalog = catalogOfHost(offer(), host);
     const forApi = { host, node, catalog, ...(credentials && { tls: credentials }), ...(audit && { audit }) };
@@ -92,31 +95,13 @@ export async function serveNode(node: Node, options: ServeOptions): Promise<Node
       changeTokens: (next) => {
         for (const service of [clients, api]) service?.changeTokens(next);
       },
-      changePolicy: async (next) => {
-        if (access === null) throw new HyperSyncError(codes.invalidConfiguration, 'serveNode was given no policy.');
-        await access.change(next);
-      },
+      changePolicy: (next) => security.changePolicy(next),
       close,
     };
   } catch (thrown) {
     await close();
     throw thrown;
   }
-}
-
-async function openPolicy(text: string, audit: AuditLog | null) {
-  const { AccessController, Policy } = await import('@hypersync/compliance/access');
-  const parse = async (next: string) => {
-    const policy = await Policy.parse(next, 'policy');
-    audit?.note({ by: 'local', event: 'access.policy-loaded', facts: { sha256: sha256Hex(toUtf8(next)) } });
-    return policy;
-  };
-  const controller = new AccessController(await parse(text), { audit });
-  return {
-    controller,
-    change: async (next: string) => controller.replace(await parse(next)),
-    close: async () => controller.close(),
-  };
 }
 
 const PLAINTEXT = { insecure: true } as const;

@@ -8,7 +8,7 @@ type EventEntry = readonly [
 ];
 
 const REFUSALS = 'one per error code, with count, last and from';
-const MIGRATION = 'from, to, epoch, members, governance, unattended';
+const MIGRATION = 'from, to, epoch, members, governance, unattended, security';
 
 export const AUDIT_EVENTS = {
   'access.read': ['access', 'The node reloaded its certificates and tokens.', 'access'],
@@ -16,6 +16,12 @@ export const AUDIT_EVENTS = {
   'access.denials-counted': ['access', 'A client had further denials, which were only counted.', 'count'],
   'access.policy-loaded': ['access', 'An access policy came into force.', 'file, sha256'],
   'access.policy-refused': ['access', 'A changed policy file was unusable, and the old policy stays.', 'file, code'],
+  'access.settings-changed': [
+    'access',
+    "The cluster's security settings came into force. `policy` is the SHA-256 of the policy.",
+    'epoch, revision, sha256, policy, audit, personalData, multiSignatures',
+  ],
+  'access.recovery-admin': ['access', 'The node started with a client that the policy does not restrict.', 'client'],
   'api.refused': ['access', 'The REST API refused connections or requests.', REFUSALS],
   'clients.refused': ['access', 'The client port refused connections or requests.', REFUSALS],
   'etcd.refused': ['access', 'The etcd port refused connections or requests.', REFUSALS],
@@ -51,7 +57,7 @@ export const AUDIT_EVENTS = {
   ],
   'cluster.recovered': ['administration', 'A recovery completed.', 'from, mechanism, members, epoch, kept'],
 
-  'audit.configured': ['audit', 'The node started with these settings.', 'retentionDays, whenFull, checkpoints'],
+  'audit.configured': ['audit', 'These settings came into force.', 'retentionDays, whenFull, checkpoints'],
   'audit.skipped': ['audit', 'Entries were lost while the log could not be written.', 'entries'],
   'audit.damaged': ['audit', 'The newest file was damaged, and the log continues in another.', 'file, problem'],
   'audit.pruned': ['audit', 'Retention removes a file.', 'from, through, hash, retentionDays'],

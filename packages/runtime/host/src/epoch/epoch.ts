@@ -19,6 +19,7 @@ import {
   type GovernanceLedger,
   type GovernanceRecord,
 } from './governance-record.ts';
+import { isSecurityRecord, type SecurityRecord } from './security-settings.ts';
 import { isUpgradePolicy, type UpgradePolicy } from './upgrade-policy.ts';
 
 /** A member of the cluster, with the address and key by which the others reach and authenticate it. */
@@ -54,6 +55,8 @@ export interface Epoch {
   readonly governance?: GovernanceRecord;
   /** Present if unattended upgrades are enabled. Requires feature version 3. */
   readonly unattended?: UpgradePolicy;
+  /** Present if the cluster, and not each member's files, decides the security settings. Requires feature version 3. */
+  readonly security?: SecurityRecord;
 }
 
 /** The newest feature version that this runtime supports. New clusters start with it. */
@@ -139,11 +142,12 @@ export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
   throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid epoch record.`);
 }
 
-function hasNoFeatures({ store, governance, unattended }: Epoch): boolean {
-  return store === undefined && governance === undefined && unattended === undefined;
+function hasNoFeatures({ store, governance, unattended, security }: Epoch): boolean {
+  return [store, governance, unattended, security].every((feature) => feature === undefined);
 }
 
-function hasValidFeatures({ store = {}, governance, unattended }: Epoch, featureVersion: number): boolean {
+function hasValidFeatures({ store = {}, governance, unattended, security }: Epoch, featureVersion: number): boolean {
+  if (security !== undefined && (featureVersion < 3 || !isSecurityRecord(security))) return false;
   if (unattended !== undefined && (featureVersion < 3 || !isUpgradePolicy(unattended))) return false;
   return isStoreSettings(store) && (governance === undefined || isGovernanceRecord(governance));
 }

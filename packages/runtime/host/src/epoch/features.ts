@@ -6,11 +6,13 @@
  * 2. The state is on disk, in checkpoints. The built-in store has revisions, transactions, leases and key watches.
  *    A log entry can hold several writes.
  * 3. The deduplication table keeps an operation when it drops its result. Leases keep their remaining time across
- *    restarts, and disk space returns without further writes. The epoch record can hold an upgrade policy.
+ *    restarts, and disk space returns without further writes. The epoch record can hold an upgrade policy and
+ *    the security settings.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';
 import { FEATURE_VERSION, isStoreSettings, type Epoch } from './epoch.ts';
+import { isSecuritySettings, packSecurity, type SecuritySettings } from './security-settings.ts';
 import { isKnownTimeZone, isUpgradePolicy, type UpgradePolicy } from './upgrade-policy.ts';
 
 export type Features = Pick<Epoch, 'featureVersion' | 'store'>;
@@ -84,6 +86,26 @@ export function requireUpgradePolicySupport(epoch: Pick<Epoch, 'featureVersion'>
     `Unattended upgrades need feature version 3, and this cluster is at ${version}.`,
     { hint: 'Upgrade every member, and then run hypersync feature-version raise.' },
   );
+}
+
+/**
+ * Adds the security settings to the request for an epoch. Once a cluster has them, every later epoch does.
+ *
+ * @param change The new settings. The default keeps those of `current`.
+ * @throws HS-2019 below feature version 3.
+ * @throws HS-1007 if a setting is invalid, and HS-1008 if they are too large.
+ */
+export function withSecurity(next: Epoch, current: Epoch, change: SecuritySettings | undefined): Epoch {
+  if (change === undefined) return current.security === undefined ? next : { ...next, security: current.security };
+  const version = featureVersionOf(next);
+  if (version < 3)
+    throw new HyperSyncError(
+      codes.unsupportedOperation,
+      `A cluster needs feature version 3 to decide its security settings, and this one is at ${version}.`,
+      { hint: "Upgrade every member, and then run hypersync feature-version raise. Until then, edit each node's files." },
+    );
+  if (!isSecuritySettings(change)) throw invalid('A security setting is missing, too long or invalid.');
+  return { ...next, security: packSecurity(change) };
 }
 
 /** The share of the snapshot size limit that the state may use. The rest is for writes in flight and deduplication. */

@@ -9,6 +9,7 @@ import { installationMetrics } from './installation-metrics.ts';
 import { integrityMetrics } from './integrity-metrics.ts';
 import type * as Prometheus from '@prometheus-io/client';
 import { runningQuarantines } from './running-quarantines.ts';
+import { securityMetrics } from './security-metrics.ts';
 import { upgradeMetrics } from './upgrade-metrics.ts';
 
 export interface MetricsOptions {
@@ -57,7 +58,8 @@ export class Metrics {
     );
     const cluster = clusterMetrics(node, await reportOf(node));
     const integrity = await integrityMetrics(node);
-    return [...installation, quarantined, ...cluster, ...integrity, ...upgradeMetrics(node), ...this.#governance(node)];
+    const services = [...upgradeMetrics(node), ...securityMetrics(node), ...this.#governance(node)];
+    return [...installation, quarantined, ...cluster, ...integrity, ...services];
   }
 
   /** Governance metrics exist only under the Byzantine fault model. */

@@ -5,8 +5,9 @@ import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
-import { featureVersionOf, nextFeatures, withUpgradePolicy } from '../epoch/features.ts';
+import { featureVersionOf, nextFeatures, withSecurity, withUpgradePolicy } from '../epoch/features.ts';
 import { quorumOf } from '../epoch/quorum.ts';
+import type { SecuritySettings } from '../epoch/security-settings.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { withConfiguredWeights, withGovernance, type GovernanceChange } from '../governance/requests.ts';
 import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
@@ -31,6 +32,8 @@ export interface MigrationTarget {
   readonly governance?: GovernanceChange;
   /** Replaces the policy of unattended upgrades, or removes it if null. The default keeps it as it is. */
   readonly unattended?: Epoch['unattended'] | null;
+  /** Replaces the security settings, which the cluster decides from then on. The default keeps them as they are. */
+  readonly security?: SecuritySettings;
 }
 
 /** The result of a dry run: what a migration would do and what prevents it. */
@@ -68,7 +71,7 @@ export function requestEpoch(
   const config = { ...base, ...canonicalSettings(target.config ?? {}) };
   const plain = { number: current.number + 1, mechanism, config, members, ...nextFeatures(current, target) };
   const governed = withGovernance(plain, descriptorOf(mechanism), genesis, target.governance);
-  return withUpgradePolicy(governed, current, target.unattended);
+  return withSecurity(withUpgradePolicy(governed, current, target.unattended), current, target.security);
 }
 
 /**

@@ -36,6 +36,7 @@ import {
 } from '../requests/calls.ts';
 import { PeerCalls } from '../requests/peer-calls.ts';
 import { DEFAULT_RETRY_POLICY, submitWithRetries } from '../requests/retry.ts';
+import type { NodeSecurity } from '../security/api.ts';
 import type { Proposal } from '../state/operations.ts';
 import type { SavedState } from '../state/saved-state.ts';
 import { NodeStats } from '../telemetry/node-stats.ts';
@@ -74,6 +75,9 @@ export class Node {
   readonly integrity: Integrity;
   /** Upgrades of the cluster. It is null unless `hypersync serve` runs the node, which an updater can then restart. */
   upgrades: Upgrades | null = null;
+  /** The security settings in force. It is null unless `hypersync serve` or `serveNode` serves the node. */
+  security: NodeSecurity | null = null;
+  readonly #listeners = new Set<(event: NodeEvent) => void>();
   readonly #housekeeping: StoreHousekeeping;
   readonly #governor: Governor;
   /** The node's statistics and recent events since it started. */
@@ -111,6 +115,7 @@ export class Node {
         if (event.type === 'epoch') this.record.entered(this.epoch);
         this.migration.onEvent(event);
         this.emit(event);
+        if (event.type !== 'decision') for (const listener of this.#listeners) listener(event);
         this.#governor.onEvent(event);
         if (event.type === 'epoch' || event.type === 'node-failed') this.store.recheckWatches();
         if (event.type === 'epoch' && this.store.isAvailable) this.#housekeeping.wake();
@@ -346,6 +351,15 @@ export class Node {
    */
   events(): AsyncIterableIterator<NodeEvent | Lagged> {
     return this.#events.subscribe();
+  }
+
+  /**
+   * @internal Calls `listener` with the events of the lifecycle, until the returned function is called. It learns of an
+   * epoch before anything is decided in it, and must not throw.
+   */
+  onLifecycle(listener: (event: NodeEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 
   /** Waits for `condition`, checking it after every step of this node. Resolves to false on timeout. */

@@ -25,7 +25,7 @@ type Reply = Extract<CallMessage, { t: 'reply' }>;
  */
 export class PeerCalls {
   readonly #deps: PeerCallDeps;
-  readonly #handlers = new Map<string, PeerCallHandler>();
+  readonly #handlers = new Map<string, { readonly handler: PeerCallHandler; readonly prospective: boolean }>();
   readonly #pending = new Map<string, (reply: Reply) => void>();
   readonly #active = new Map<NodeId, number>();
   /** It starts at random, so that a reply to an earlier process does not match. */
@@ -35,9 +35,13 @@ export class PeerCalls {
     this.#deps = deps;
   }
 
-  /** Answers the calls of a topic until the returned function is called. */
-  serve(topic: string, handler: PeerCallHandler): () => void {
-    this.#handlers.set(topic, handler);
+  /**
+   * Answers the calls of a topic until the returned function is called.
+   *
+   * @param options.prospective Also answers between a member and a node that is about to join.
+   */
+  serve(topic: string, handler: PeerCallHandler, { prospective = false } = {}): () => void {
+    this.#handlers.set(topic, { handler, prospective });
     return () => void this.#handlers.delete(topic);
   }
 
@@ -71,8 +75,8 @@ export class PeerCalls {
   }
 
   async #handle(from: NodeId, topic: string, bytes: Uint8Array): Promise<Uint8Array> {
-    if (!this.#deps.isMember(from)) throw failure('It does not count this node as a member.');
-    const handler = this.#handlers.get(topic);
+    const { handler, prospective = false } = this.#handlers.get(topic) ?? {};
+    if (!prospective && !this.#deps.isMember(from)) throw failure('It does not count this node as a member.');
     if (handler === undefined) throw failure(`It is starting, or is not configured for ${topic}.`);
     const active = this.#active.get(from) ?? 0;
     if (active >= MAX_ACTIVE) throw failure('It is handling too many calls of this node.');

@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto';
 import { codes, isHyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { keyAfter, type KeyEntry } from '@hypersync/kv-model';
+import { DEFAULT_SECURITY, securityDigest, unpackSecurity, type SecuritySettings } from '../epoch/security-settings.ts';
 import type { Node } from '../node/node.ts';
 import { endOfTurn } from '../primitives/time.ts';
 import { SnapshotWriter, type SnapshotHead } from '../state/saved-state.ts';
@@ -49,8 +50,15 @@ export async function startBackup(
     revision,
     ...(hold !== undefined && { hold }),
     leases: Object.fromEntries(saved.map(({ id, ttlSeconds }) => [id, ttlSeconds])),
+    security: securityToSave(node),
   };
   return { head, text: textOf(node, head, { revision, hold, skip: 0 }) };
+}
+
+/** Returns the security settings for the header of a backup; undefined if they are the defaults. */
+export function securityToSave({ epoch, security }: Node): SecuritySettings | undefined {
+  const settings = epoch.security === undefined ? security?.settings : unpackSecurity(epoch.security);
+  return settings && securityDigest(settings) !== securityDigest(DEFAULT_SECURITY) ? settings : undefined;
 }
 
 /**

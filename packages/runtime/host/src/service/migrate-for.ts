@@ -1,5 +1,6 @@
 import { errorFrom } from '@hypersync/base';
 import type { AuditLog } from '../audit/audit-log.ts';
+import { securityDigest } from '../epoch/security-settings.ts';
 import type { MigrationOptions, MigrationPlan, MigrationTarget } from '../migration/coordinator.ts';
 import type { Node } from '../node/node.ts';
 
@@ -20,7 +21,9 @@ export async function migrateFor(
   const members = target.members === undefined ? {} : { members: target.members.map(({ id }) => id) };
   const governance = target.governance === undefined ? {} : { governance: JSON.stringify(target.governance) };
   const unattended = target.unattended === undefined ? {} : { unattended: JSON.stringify(target.unattended) };
-  const facts = { from, to: target.mechanism, epoch: number + 1, ...members, ...governance, ...unattended };
+  const security = target.security === undefined ? {} : { security: securityDigest(target.security) };
+  const changes = { ...members, ...governance, ...unattended, ...security };
+  const facts = { from, to: target.mechanism, epoch: number + 1, ...changes };
   await audit?.record({ by, event: 'migration.asked', facts });
   let plan: MigrationPlan;
   try {

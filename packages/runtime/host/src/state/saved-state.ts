@@ -23,6 +23,8 @@ export interface SnapshotHead {
   readonly hold?: number;
   /** The TTL of each lease in seconds, by lease ID. */
   readonly leases?: Readonly<Record<string, number>>;
+  /** The security settings that were in force, unless they were the defaults. It is up to the reader to check them. */
+  readonly security?: unknown;
 }
 
 /** An entry of a snapshot file. */
@@ -74,9 +76,9 @@ export class SnapshotWriter {
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 /** Encodes a state that is in memory, as {@link SnapshotWriter} describes. */
-export function* snapshotLines({ mechanism, position, entries }: SavedState, at: string): Generator<string> {
+export function* snapshotLines({ mechanism, position, entries }: SavedState, at: string, security?: unknown): Generator<string> {
   const writer = new SnapshotWriter();
-  yield writer.header({ mechanism, position, at });
+  yield writer.header({ mechanism, position, at, security });
   for (const entry of entries) yield writer.entry(entry);
   yield writer.trailer();
 }

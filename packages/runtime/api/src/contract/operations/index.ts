@@ -7,6 +7,7 @@ import { LEASES } from './leases.ts';
 import { NODE } from './node.ts';
 import { PERSONAL_DATA } from './personal-data.ts';
 import { UPGRADE } from './upgrade.ts';
+import { SECURITY } from './security.ts';
 import { UNATTENDED } from './unattended.ts';
 
 /** All operations by operationId, from which code generators derive method names. */
@@ -16,6 +17,7 @@ export const OPERATIONS = {
   ...GOVERNANCE,
   ...UPGRADE,
   ...UNATTENDED,
+  ...SECURITY,
   ...DATA,
   ...KEYS,
   ...LEASES,

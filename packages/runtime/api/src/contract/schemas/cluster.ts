@@ -119,8 +119,9 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       state: refOrNull('StateUsage', 'Null if the size of the state is not known.'),
       integrity: ref('Integrity'),
       upgrades: UPGRADES,
+      security: refOrNull('SecurityReport', 'Null if an application opens the listeners itself.'),
     },
-    ['health', 'migrationTarget', 'featureVersion', 'availableFeatureVersion', 'state', 'integrity', 'upgrades'],
+    ['health', 'migrationTarget', 'featureVersion', 'availableFeatureVersion', 'state', 'integrity', 'upgrades', 'security'],
   ),
   StateUsage: object('The size and the quota of the replicated state.', {
     bytes: count('The size that counts against the quota.'),

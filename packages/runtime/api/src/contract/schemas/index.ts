@@ -4,6 +4,7 @@ import { CLUSTER_SCHEMAS } from './cluster.ts';
 import { GOVERNANCE_SCHEMAS } from './governance.ts';
 import { NODE_SCHEMAS } from './node.ts';
 import { PERSONAL_DATA_SCHEMAS } from './personal-data.ts';
+import { SECURITY_SCHEMAS } from './security.ts';
 import { STORE_SCHEMAS } from './store.ts';
 import { UPGRADE_SCHEMAS } from './upgrade.ts';
 import { UNATTENDED_SCHEMAS } from './unattended.ts';
@@ -19,5 +20,6 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
   ...GOVERNANCE_SCHEMAS,
   ...UPGRADE_SCHEMAS,
   ...UNATTENDED_SCHEMAS,
+  ...SECURITY_SCHEMAS,
   ...CATALOGUE_SCHEMAS,
 };

@@ -1,11 +1,12 @@
 import { isIP } from 'node:net';
-import { parseInstant, systemClock, toUtf8 } from '@hypersync/base';
+import { isHyperSyncError, parseInstant, systemClock, toUtf8 } from '@hypersync/base';
 import { describeVerdict, Policy } from '@hypersync/compliance/access';
 import { ACTIONS, isKeyAction, permissionsFor, type Action, type Role } from '@hypersync/access';
 import { prefixRange } from '@hypersync/kv-model';
 import { absolute, usageError, type Context } from '../../context.ts';
-import { ownNode } from '../../remote/endpoints.ts';
+import { ownNode, remoteOf } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
+import { readSecurity, type SecurityState } from './change.ts';
 import { readPolicy } from './policy-file.ts';
 
 export interface ExplainFlags {
@@ -19,6 +20,7 @@ export interface ExplainFlags {
 }
 
 const EXIT_DENIED = 77;
+const NO_RULES = 'version: 1';
 
 /** Evaluates a request as a node would, and names the rule that decides each permission that it needs. */
 export async function explain(
@@ -32,8 +34,7 @@ export async function explain(
   const now = flags.at === undefined ? systemClock.now() : parseInstant(flags.at);
   if (now === null) throw usageError('--at must be a time such as 2030-01-31T17:00:00Z.');
   if (address !== undefined && isIP(address) === 0) throw usageError('--address must be an IP address.');
-  const file = policyFileOf(context, flags);
-  const policy = await (file === null ? Policy.parse('version: 1', 'the default policy') : readPolicy(file));
+  const { file, policy } = await findPolicy(context, flags);
   const verdicts = policy.verdictsFor({ name: name!, role, address }, policy.closedAt(now));
   const checks = permissions.map((permission) => {
     const verdict = verdicts.of(permission);
@@ -63,10 +64,28 @@ function keysOf(action: Action, { key, prefix }: ExplainFlags) {
   return key ?? prefixRange(toUtf8(prefix!));
 }
 
-/** Returns null for a node that has no policy file. */
-function policyFileOf(context: Context, flags: ExplainFlags): string | null {
-  if (flags.policy !== undefined) return absolute(context.environment, flags.policy);
+/** Returns the policy to examine, with its file if it has one. A node that runs is asked who decides. */
+async function findPolicy(context: Context, flags: ExplainFlags): Promise<{ file: string | null; policy: Policy }> {
+  const named = flags.policy === undefined ? null : absolute(context.environment, flags.policy);
+  if (named !== null) return { file: named, policy: await readPolicy(named) };
   const configuration = ownNode(context, flags.config === undefined ? {} : { config: flags.config });
-  if (configuration !== null) return configuration.accessPolicy ?? null;
-  throw usageError('No policy was specified. Pass it with --policy, or the configuration of a node with --config.');
+  if (configuration === null)
+    throw usageError('No policy was specified. Pass it with --policy, or the configuration of a node with --config.');
+  const state = await askNode(context, flags);
+  if (state?.source === 'cluster')
+    return { file: null, policy: await Policy.parse(state.settings.policy ?? NO_RULES, "the cluster's policy") };
+  const file = configuration.accessPolicy ?? null;
+  return { file, policy: await (file === null ? Policy.parse(NO_RULES, 'the default policy') : readPolicy(file)) };
+}
+
+async function askNode(context: Context, { config }: ExplainFlags): Promise<SecurityState | null> {
+  try {
+    return await readSecurity(remoteOf(context, config === undefined ? {} : { config }));
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    context.report.note(
+      `The node did not say which policy is in force (${thrown.code}), so this is the answer of its files. If the cluster decides, pass the output of hypersync access show --policy with --policy.`,
+    );
+    return null;
+  }
 }

@@ -1,6 +1,9 @@
-import { errorFrom, LIMITS, readUserText, sha256Hex, toUtf8 } from '@hypersync/base';
+import { canonicalJsonBytes, errorFrom, LIMITS, readUserText, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import { AccessController, Policy } from '@hypersync/compliance/access';
 import type { AuditLog, Log } from '@hypersync/host';
+import { parseAccessPolicyFile } from '@hypersync/settings/access-policy-file';
+
+export { AccessController, Policy };
 
 interface PolicyFileDeps {
   readonly log: Pick<Log, 'info' | 'error'>;
@@ -16,12 +19,22 @@ export function readPolicy(path: string): Promise<Policy> {
   return Policy.parse(readText(path), path);
 }
 
+/** Returns a digest of a valid policy that does not depend on its comments, line ends or layout. */
+export function policyDigest(text: string): string {
+  return sha256Hex(canonicalJsonBytes(parseAccessPolicyFile(text, 'policy').document as unknown as JsonValue));
+}
+
 /**
  * Keeps a node's decision point in step with its policy file. It is independent of `AccessReloader`, so that a mistake
  * in the policy cannot block the revocation of a token.
  */
 export class PolicyFile {
   readonly controller: AccessController;
+  /** The text that `controller` enforces, and its {@link policyDigest}. */
+  text: string;
+  digest: string;
+  /** Why the last reload failed; null if it succeeded. */
+  refusal: string | null = null;
   readonly #path: string;
   readonly #deps: PolicyFileDeps;
   readonly #timer = setInterval(() => void this.poll(), POLL_MS).unref();
@@ -35,7 +48,8 @@ export class PolicyFile {
     this.controller = new AccessController(policy, deps);
     this.#path = path;
     this.#deps = deps;
-    this.#seen = this.#tried = text;
+    this.text = this.#seen = this.#tried = text;
+    this.digest = policyDigest(text);
     this.#announce(text);
   }
 
@@ -77,7 +91,11 @@ export class PolicyFile {
   #adopt(read: () => string): Promise<void> {
     const load = async (): Promise<void> => {
       const text = read();
-      this.controller.replace(await Policy.parse(text, this.#path));
+      const policy = await Policy.parse(text, this.#path);
+      this.text = text;
+      this.digest = policyDigest(text);
+      this.refusal = null;
+      this.controller.replace(policy);
       this.#announce(text);
     };
     return (this.#queue = this.#queue.then(load).catch((thrown: unknown) => this.#refuse(thrown)));
@@ -86,12 +104,13 @@ export class PolicyFile {
   #announce(text: string): void {
     const [event, facts] = ['access.policy-loaded', { file: this.#path, sha256: sha256Hex(toUtf8(text)) }] as const;
     this.#deps.audit.note({ by: 'local', event, facts });
-    this.#deps.log.info({ event, ...facts }, 'The access policy is in force.');
+    this.#deps.log.info({ event, ...facts }, 'The node loaded its policy file.');
   }
 
   #refuse(thrown: unknown): void {
     const [event, { code, message }] = ['access.policy-refused', errorFrom(thrown)] as const;
     this.#deps.audit.note({ by: 'local', event, facts: { file: this.#path, code } });
-    this.#deps.log.error({ event, code }, `The previous access policy stays in force. ${code}: ${message}`);
+    this.refusal = `The policy file was refused, and the previous access policy stays in force. ${code}: ${message}`;
+    this.#deps.log.error({ event, code }, this.refusal);
   }
 }

@@ -13,8 +13,6 @@ import {
 import { applyRetention, type AuditLog, type Log } from '@hypersync/host';
 import type { AuditConfiguration } from '@hypersync/settings';
 
-export { refusingWhenFull } from '@hypersync/compliance/audit';
-
 interface KeeperDeps {
   readonly node: string;
   /** The directory of the audit log. */

@@ -1,0 +1,89 @@
+import { LIMITS } from '@hypersync/base';
+import { AUDIT_FULL_ACTIONS, SECURITY_LIMITS, SECURITY_PROBLEM_KINDS, SETTING_NAMES } from '@hypersync/host';
+import type { Schema } from '../operation.ts';
+import { choice, count, flag, list, object, orNull, ref, text } from '../schema.ts';
+
+const prefixes = (what: string): Schema => ({
+  ...list(
+    { ...text('A prefix. The empty one covers all keys.'), maxLength: SECURITY_LIMITS.prefixLength },
+    `The prefixes under which ${what} are recorded with their client.`,
+  ),
+  maxItems: SECURITY_LIMITS.prefixes,
+});
+
+const AUDIT = {
+  retentionDays: {
+    ...orNull(count('How long entries are kept; null keeps them forever.')),
+    minimum: 1,
+    maximum: SECURITY_LIMITS.retentionDays,
+  },
+  whenFull: choice(AUDIT_FULL_ACTIONS, 'What a node refuses while its log cannot be written.'),
+  checkpoints: flag('Whether every member signs checkpoints of its log.'),
+  reads: prefixes('reads'),
+  writes: prefixes('writes'),
+};
+
+const SETTINGS = {
+  policy: { ...orNull(text('The access policy, as YAML; null if roles alone decide.')), maxLength: LIMITS.configBytes },
+  audit: object("What every member's audit log must do.", AUDIT),
+  personalData: flag('Whether personal data is on.'),
+  multiSignatures: flag('Whether multi-signatures are on.'),
+};
+
+const SOURCE = choice(['cluster', 'files'], "Whether the log or each member's files decide the settings.");
+
+const REPORT = {
+  source: SOURCE,
+  hasPolicy: flag('Whether an access policy is in force.'),
+  differences: list(
+    object('A member whose files differ from those of this node.', {
+      member: text('Node ID.'),
+      settings: list(choice(SETTING_NAMES, 'A setting.'), 'The settings that differ.'),
+    }),
+    'It is empty if the cluster decides.',
+  ),
+  problems: list(
+    object('A condition of this node that needs an operator.', {
+      kind: choice(SECURITY_PROBLEM_KINDS, 'The kind of problem.'),
+      message: text('What is wrong, and what to do.'),
+    }),
+    'The problems of this node.',
+  ),
+};
+
+export const SECURITY_SCHEMAS: Readonly<Record<string, Schema>> = {
+  SecuritySettings: object('The settings on which all members must agree.', SETTINGS),
+  SecurityReport: object('The state of the security settings on this node.', REPORT),
+  SecurityState: object('The security settings in force on this node.', {
+    ...REPORT,
+    sha256: orNull(text("The digest of the cluster's settings; null while files decide.")),
+    settings: ref('SecuritySettings'),
+  }),
+  SecurityChange: object(
+    'A change of the security settings.',
+    {
+      settings: object(
+        'The settings to change. With none, the cluster adopts those of this node.',
+        { ...SETTINGS, audit: object('The audit requirements to change.', AUDIT, Object.keys(AUDIT)) },
+        Object.keys(SETTINGS),
+      ),
+      replaces: orNull(text('The `replaces` of the plan. The change is refused if the settings have changed since.')),
+      override: flag("Takes the other settings from this node's files, although the files of other members differ."),
+    },
+    ['replaces', 'override'],
+  ),
+  SecurityPlan: object('What a change of the security settings would do.', {
+    source: SOURCE,
+    replaces: orNull(text("The digest of the cluster's current settings; null while files decide.")),
+    before: ref('SecuritySettings'),
+    after: ref('SecuritySettings'),
+    warnings: list(text('A warning.'), 'Likely mistakes, which do not prevent the change.'),
+  }),
+  SecurityChanged: object('The result of a change of the security settings.', {
+    epoch: count('The current epoch.'),
+    mechanism: text('Mechanism ID.'),
+    effect: choice(['migrated', 'unchanged'], 'Whether this request ended an epoch.'),
+    sha256: text('The digest of the settings.'),
+    revision: orNull(count('The last revision under the previous settings; null if this node does not know it.')),
+  }),
+};

@@ -1,0 +1,85 @@
+/** @file Plans a change of the cluster's security settings, shows it, and makes it. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { SecurityChange, SecurityPlan, SecurityReport, SecuritySettings } from '@hypersync/host';
+import { confirm } from '../../confirm.ts';
+import type { Context } from '../../context.ts';
+import type { AuthorizerFlags, EpochChange } from '../../remote/authorizers.ts';
+import { remoteOf } from '../../remote/endpoints.ts';
+import { changeEpoch, type Migrated } from '../../remote/epoch-change.ts';
+import type { Remote } from '../../remote/remote.ts';
+import { plain } from '../../report.ts';
+import { differenceLines } from './settings-text.ts';
+
+const PATH = '/v1/cluster/security';
+
+export interface ChangeFlags extends AuthorizerFlags {
+  readonly dryRun?: boolean;
+  readonly override?: boolean;
+  readonly yes?: boolean;
+}
+
+export interface SecurityState extends SecurityReport {
+  readonly sha256: string | null;
+  readonly settings: SecuritySettings;
+}
+
+export interface Planned extends SecurityPlan {
+  readonly replaces: string | null;
+}
+
+interface Changed extends Migrated {
+  readonly revision: number | null;
+}
+
+export function readSecurity(remote: Remote): Promise<SecurityState> {
+  return remote.request<SecurityState>('GET', PATH).catch(explainOlderNode);
+}
+
+export function planChange(context: Context, flags: ChangeFlags, settings: SecurityChange): Promise<Planned> {
+  const body = { settings, override: flags.override === true };
+  return remoteOf(context, flags).request<Planned>('POST', `${PATH}/plan`, body).catch(explainOlderNode);
+}
+
+/** Sends all settings, so that Byzantine members propose the same whatever their own files say. */
+export function commitChange(context: Context, flags: ChangeFlags, command: EpochChange, plan: Planned): Promise<Changed> {
+  const body = { settings: plan.after, replaces: plan.replaces, override: true };
+  return changeEpoch<Changed>(context, flags, command, body, PATH);
+}
+
+/** Runs a command that changes the settings. On a terminal it asks first. */
+export async function changeSettings(
+  context: Context,
+  flags: ChangeFlags,
+  command: EpochChange,
+  plan: Planned,
+): Promise<number> {
+  const { environment, report } = context;
+  const { source, before, after, warnings } = plan;
+  const difference = differenceLines(before, after);
+  const finish = (effect: string, text: string, { epoch, revision }: Partial<Changed> = {}): number => {
+    const position = { epoch: epoch ?? null, revision: revision ?? null };
+    const result = { effect, ...position, difference, warnings, settings: after };
+    report.result({ schemaVersion: 1, kind: 'access-change', ...result }, text);
+    return 0;
+  };
+  for (const warning of warnings) report.note(plain(`Warning: ${warning}`));
+  if (source === 'cluster' && difference.length === 0) return finish('unchanged', 'The cluster already has these settings.');
+  const adoption = "From now on the cluster decides the security settings, and the members' files no longer do.";
+  const preview = [...difference, ...(source === 'files' ? [adoption] : [])].join('\n');
+  if (flags.dryRun === true) return finish('planned', `${preview}\nThis was a dry run. Nothing has changed.`);
+  const asks = flags.yes !== true && environment.isInteractive?.() === true;
+  if (asks && !(await confirm(environment, `${preview}\nApply this on all members?`)))
+    throw new HyperSyncError(codes.confirmationRequired, 'The change was not confirmed. Nothing has changed.');
+  const repeated = { ...command, flags: { ...command.flags, override: flags.override } };
+  const changed = await commitChange(context, flags, repeated, plan);
+  const since = changed.revision === null ? '' : `, after revision ${changed.revision}`;
+  const outcome = `The settings are in force on all members from epoch ${changed.epoch}${since}.`;
+  return finish('applied', asks ? outcome : `${preview}\n${outcome}`, changed);
+}
+
+function explainOlderNode(thrown: unknown): never {
+  if (!(thrown instanceof HyperSyncError) || thrown.code !== codes.routeNotFound) throw thrown;
+  throw new HyperSyncError(codes.unsupportedOperation, 'The node runs a release that reads these settings only from files.', {
+    hint: 'Upgrade every member, and then run hypersync feature-version raise.',
+  });
+}

@@ -1,0 +1,37 @@
+/** @file Reads the security settings that a member's own files give it. */
+import { DEFAULT_SECURITY, type AuditLog, type Log, type SecurityProblem } from '@hypersync/host';
+import type { NodeConfiguration } from '@hypersync/settings';
+import type { Context } from '../../context.ts';
+import { ServedSecurity, type OwnPolicy, type SecurityDeps } from './served-security.ts';
+
+interface OwnSettingsDeps {
+  readonly audit: AuditLog;
+  readonly log: Log;
+  readonly opened: AsyncDisposableStack;
+  readonly otherProblems: () => readonly SecurityProblem[];
+}
+
+/** Puts the settings of a node's configuration in force. They stop when `opened` is disposed. */
+export async function openSecurity(
+  { environment }: Context,
+  configuration: NodeConfiguration,
+  { opened, ...deps }: OwnSettingsDeps,
+): Promise<ServedSecurity> {
+  const { accessPolicy, recoveryAdmin, audit, personalData, multiSignatures } = configuration;
+  let ownPolicy: OwnPolicy | null = null;
+  if (accessPolicy !== undefined) {
+    const { PolicyFile } = await import('../../commands/access/policy-file.ts');
+    const file = await PolicyFile.open(accessPolicy, deps);
+    opened.defer(() => file.close());
+    opened.defer(environment.onHangUp(() => void file.reload()));
+    ownPolicy = file;
+  }
+  const ownSettings = {
+    audit: { ...DEFAULT_SECURITY.audit, ...audit, checkpoints: audit?.checkpoints != null },
+    personalData: personalData !== undefined,
+    multiSignatures: multiSignatures !== undefined,
+  };
+  const warningsAbout: SecurityDeps['warningsAbout'] = async (policy) =>
+    (await import('../../commands/access/warnings.ts')).warningsAbout(policy, configuration);
+  return opened.use(await ServedSecurity.open({ ...deps, ownPolicy, ownSettings, recoveryAdmin, warningsAbout }));
+}

@@ -1,0 +1,56 @@
+/** @file Checks a change of the security settings before it is proposed. */
+import { codes, HyperSyncError, systemClock } from '@hypersync/base';
+import type { Policy } from '@hypersync/compliance/access';
+import {
+  describeSettings,
+  type SecurityAuthor,
+  type SecurityChange,
+  type SecuritySettings,
+  type SettingName,
+  type SettingsDifference,
+} from '@hypersync/host';
+import { POLICY_ADMINISTRATION } from './enforcement.ts';
+
+/** Returns the settings after a change. Prefixes are sorted, so that equal requirements have equal digests. */
+export function applyChange(settings: SecuritySettings, change: SecurityChange): SecuritySettings {
+  const audit = { ...settings.audit, ...change.audit };
+  const sorted = (prefixes: readonly string[]): readonly string[] => [...new Set(prefixes)].sort();
+  return { ...settings, ...change, audit: { ...audit, reads: sorted(audit.reads), writes: sorted(audit.writes) } };
+}
+
+/**
+ * Checks that the cluster does not adopt this node's files in a setting in which other members differ.
+ *
+ * @throws HS-2626 if it would.
+ */
+export function requireAgreement(self: string, differences: readonly SettingsDifference[], change: SecurityChange): void {
+  // A change of some audit requirements takes the others from the files.
+  const isInherited = (name: SettingName): boolean => name === 'audit' || change[name] === undefined;
+  for (const { member, settings } of differences) {
+    const inherited = settings.filter(isInherited);
+    if (inherited.length === 0) continue;
+    const message = `The files of nodes "${self}" and "${member}" differ in ${describeSettings(inherited)}.`;
+    throw new HyperSyncError(codes.securitySettingsDiffer, `${message} Nothing has changed.`);
+  }
+}
+
+/**
+ * Checks a policy, and that its author could change it again.
+ *
+ * @throws HS-1007, HS-1008 or HS-1104 if it is invalid.
+ * @throws HS-2625 if it locks the author out.
+ */
+export async function checkPolicy(text: string | null, author: SecurityAuthor): Promise<Policy> {
+  const access = await import('@hypersync/compliance/access');
+  const policy = await access.Policy.parse(text ?? 'version: 1', 'policy');
+  const verdicts = policy.verdictsFor(author, policy.closedAt(systemClock.now()));
+  for (const action of POLICY_ADMINISTRATION) {
+    const verdict = verdicts.of({ action });
+    if (verdict.allowed) continue;
+    throw new HyperSyncError(
+      codes.policyLocksOut,
+      `Client "${author.name}" would be denied ${action}: ${access.describeVerdict(verdict)}. Nothing has changed.`,
+    );
+  }
+  return policy;
+}

@@ -1,0 +1,88 @@
+/** @file Brings back the security settings of a backup, before its data. */
+import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { isSecuritySettings, type SecuritySettings } from '@hypersync/host';
+import { commitChange, planChange, readSecurity, type SecurityState } from '../commands/access/change.ts';
+import { differenceLines } from '../commands/access/settings-text.ts';
+import type { Context } from '../context.ts';
+import { namedApis, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
+import type { Restorable } from './restore.ts';
+
+export interface SecurityFlags extends NodeFlags {
+  /** By default, the saved settings are restored only into a cluster that has no policy and has adopted nothing. */
+  readonly security?: 'restore' | 'keep';
+}
+
+/** `absent` means that the backup has only the default settings. */
+export type SecurityOutcome = 'absent' | 'unchanged' | 'restored' | 'kept';
+
+/** With these, the restore goes on, because a caller that may restore keys has never needed more. */
+const OUT_OF_REACH: ReadonlySet<ErrorCode> = new Set([
+  codes.invalidUsage,
+  codes.connectionLost,
+  codes.apiUnauthenticated,
+  codes.apiForbidden,
+  codes.unsupportedOperation,
+]);
+
+/** @throws If the settings should be restored and the cluster refuses them. Nothing has been restored then. */
+export async function restoreSecurity(context: Context, flags: SecurityFlags, source: Restorable): Promise<SecurityOutcome> {
+  const { security: saved } = source.head;
+  if (saved === undefined) return 'absent';
+  if (flags.security === 'keep') return 'kept';
+  try {
+    if (!isSecuritySettings(saved))
+      throw new HyperSyncError(codes.snapshotCorrupt, `${source.file} has settings that this release cannot use.`);
+    return await restoreInto(context, flags, saved, await readTarget(context, flags), source.file);
+  } catch (thrown) {
+    const { code, message, hint } = errorFrom(thrown);
+    if (flags.security === 'restore' || !OUT_OF_REACH.has(code))
+      throw new HyperSyncError(code, `The security settings of the backup, and so its keys, were not restored. ${message}`, {
+        hint: `${hint} To restore the keys under the cluster's present settings, pass --security keep.`,
+      });
+    context.report.note(
+      `Warning: The backup has security settings, which were not compared or restored. ${message} If this cluster has no access policy, every client can read all restored keys.`,
+    );
+    return 'kept';
+  }
+}
+
+function readTarget(context: Context, flags: SecurityFlags): Promise<SecurityState> {
+  // The node that is configured on this host may belong to another cluster than the one that `--clients` names.
+  if (flags.clients !== undefined && namedApis(context, flags) === null)
+    throw new HyperSyncError(codes.invalidUsage, 'That needs --api beside --clients.');
+  return readSecurity(remoteOf(context, flags));
+}
+
+async function restoreInto(
+  context: Context,
+  flags: SecurityFlags,
+  saved: SecuritySettings,
+  { source, settings: present }: SecurityState,
+  file: string,
+): Promise<SecurityOutcome> {
+  const { report } = context;
+  // What needs a key of each member stays as the members have it. Personal data is never turned off.
+  const wanted: SecuritySettings = {
+    policy: saved.policy,
+    audit: { ...saved.audit, checkpoints: present.audit.checkpoints },
+    personalData: saved.personalData || present.personalData,
+    multiSignatures: present.multiSignatures,
+  };
+  if (saved.multiSignatures && !present.multiSignatures) report.note(needsKeys('multi-signatures'));
+  if (saved.audit.checkpoints && !present.audit.checkpoints) report.note(needsKeys('audit-checkpoints'));
+  const difference = differenceLines(present, wanted);
+  if (difference.length === 0) return 'unchanged';
+  if (flags.security !== 'restore' && (source === 'cluster' || present.policy !== null)) {
+    const head = 'The cluster keeps its security settings. With --security restore, they would change as follows:';
+    report.note([head, ...difference].join('\n'));
+    return 'kept';
+  }
+  const plan = await planChange(context, flags, wanted);
+  const command = { words: ['snapshot', 'restore', file], flags: { security: flags.security } };
+  const { epoch } = await commitChange(context, flags, command, plan);
+  report.note([`The security settings of the backup are in force from epoch ${epoch}:`, ...difference].join('\n'));
+  return 'restored';
+}
+
+const needsKeys = (flag: string): string =>
+  `Warning: The saved cluster had ${flag} on. Give every member a key, and run hypersync access set --${flag} on.`;

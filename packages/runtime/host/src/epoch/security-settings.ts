@@ -1,0 +1,125 @@
+/** @file The security settings of a cluster, and the form in which the epoch record holds them. */
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, sha256Hex, type JsonValue } from '@hypersync/base';
+
+export const AUDIT_FULL_ACTIONS = ['continue', 'refuse-writes', 'refuse-all'] as const;
+
+/** What every member's audit log must do. */
+export interface AuditRequirements {
+  /** Null keeps entries forever. */
+  readonly retentionDays: number | null;
+  readonly whenFull: (typeof AUDIT_FULL_ACTIONS)[number];
+  /** Whether the log is signed. The key and the directory are each member's own. */
+  readonly checkpoints: boolean;
+  /** The prefixes under which reads are recorded with their client. */
+  readonly reads: readonly string[];
+  /** The prefixes under which writes are recorded with their client. */
+  readonly writes: readonly string[];
+}
+
+/** The settings on which all members must agree. */
+export interface SecuritySettings {
+  /** The text of the access policy; null if roles alone decide. */
+  readonly policy: string | null;
+  readonly audit: AuditRequirements;
+  readonly personalData: boolean;
+  readonly multiSignatures: boolean;
+}
+
+/** The settings in an epoch record. A long policy is compressed, because the record must fit into a stop sign. */
+export interface SecurityRecord extends Omit<SecuritySettings, 'policy'> {
+  readonly policy: string | { readonly brotli: string } | null;
+}
+
+export const DEFAULT_SECURITY: SecuritySettings = {
+  policy: null,
+  audit: { retentionDays: null, whenFull: 'continue', checkpoints: false, reads: [], writes: [] },
+  personalData: false,
+  multiSignatures: false,
+};
+
+export const SECURITY_LIMITS = {
+  retentionDays: 36_500,
+  prefixes: 32,
+  prefixLength: 256,
+  /** The size of a {@link SecurityRecord}. The rest of the epoch record is for the members. */
+  recordBytes: 48 * 1024,
+} as const;
+
+/**
+ * Shorter policies stay as they are. Byzantine members must propose identical records, and only text is certain not to
+ * depend on the version of a library.
+ */
+const PLAIN_POLICY_BYTES = 24 * 1024;
+
+/** @throws HS-1008 if the settings do not fit into an epoch record. */
+export function packSecurity(settings: SecuritySettings): SecurityRecord {
+  const record = { ...settings, policy: packPolicy(settings.policy) };
+  const { length } = canonicalJsonBytes(record as unknown as JsonValue);
+  if (length <= SECURITY_LIMITS.recordBytes) return record;
+  throw new HyperSyncError(
+    codes.limitExceeded,
+    `The security settings take ${length} bytes after compression, and the limit is ${SECURITY_LIMITS.recordBytes}.`,
+    { hint: 'Remove comments from the policy, or replace rules for single clients with rules for roles and tenants.' },
+  );
+}
+
+function packPolicy(text: string | null): SecurityRecord['policy'] {
+  if (text === null || Buffer.byteLength(text) <= PLAIN_POLICY_BYTES) return text;
+  return { brotli: brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } }).toString('base64') };
+}
+
+export function unpackSecurity({ policy, ...rest }: SecurityRecord): SecuritySettings {
+  if (policy === null || typeof policy === 'string') return { ...rest, policy };
+  const bytes = brotliDecompressSync(Buffer.from(policy.brotli, 'base64'), { maxOutputLength: LIMITS.configBytes });
+  return { ...rest, policy: bytes.toString() };
+}
+
+/** Returns the SHA-256 that identifies these settings. */
+export function securityDigest(settings: SecuritySettings): string {
+  return sha256Hex(canonicalJsonBytes(settings as unknown as JsonValue));
+}
+
+export function isSecuritySettings(value: unknown): value is SecuritySettings {
+  const { policy, audit, personalData, multiSignatures, ...unknown } = fieldsOf(value);
+  return (
+    Object.keys(unknown).length === 0 &&
+    (policy === null || isText(policy, LIMITS.configBytes)) &&
+    isAuditRequirements(audit) &&
+    typeof personalData === 'boolean' &&
+    typeof multiSignatures === 'boolean'
+  );
+}
+
+/** Checks the form of a record. Whether its policy is valid is up to each member's preflight. */
+export function isSecurityRecord(value: unknown): value is SecurityRecord {
+  try {
+    return isSecuritySettings(unpackSecurity(value as SecurityRecord));
+  } catch {
+    // The value has no policy in either form, or it does not decompress within the limit.
+    return false;
+  }
+}
+
+function isAuditRequirements(value: unknown): boolean {
+  const { retentionDays: days, whenFull, checkpoints, reads, writes, ...unknown } = fieldsOf(value);
+  const isDays = typeof days === 'number' && Number.isInteger(days) && days >= 1;
+  return (
+    Object.keys(unknown).length === 0 &&
+    (days === null || (isDays && days <= SECURITY_LIMITS.retentionDays)) &&
+    AUDIT_FULL_ACTIONS.some((action) => action === whenFull) &&
+    typeof checkpoints === 'boolean' &&
+    [reads, writes].every(isPrefixList)
+  );
+}
+
+function isPrefixList(value: unknown): boolean {
+  const { prefixes, prefixLength } = SECURITY_LIMITS;
+  return Array.isArray(value) && value.length <= prefixes && value.every((one) => isText(one, 4 * prefixLength));
+}
+
+const isText = (value: unknown, maxBytes: number): boolean =>
+  typeof value === 'string' && value.isWellFormed() && Buffer.byteLength(value) <= maxBytes;
+
+const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null ? { ...value } : {};

@@ -1,0 +1,32 @@
+import type { Node } from '../node/node.ts';
+import { SECURITY_PROBLEM_KINDS } from '../security/api.ts';
+import { each, single, type Family } from './family.ts';
+
+/** Returns a node's metrics about its security settings. A node that is not served has no samples of them. */
+export function securityMetrics({ security }: Node): readonly Family[] {
+  const report = security?.report;
+  return [
+    single(
+      'gauge',
+      'hypersync_security_settings_in_log',
+      'Whether the cluster decides the security settings, instead of the files of each member.',
+      report === undefined ? null : report.source === 'cluster',
+    ),
+    single(
+      'gauge',
+      'hypersync_security_members_differing',
+      'Number of members whose security settings differ from those of this node.',
+      report?.differences.length ?? null,
+    ),
+    each(
+      [
+        'gauge',
+        'hypersync_security_problem',
+        'Whether this node has a problem of this kind, such as a refused reload of its policy file.',
+      ],
+      'kind',
+      report === undefined ? [] : SECURITY_PROBLEM_KINDS,
+      (kind) => [kind, report?.problems.some((problem) => problem.kind === kind) === true],
+    ),
+  ];
+}

@@ -1,0 +1,77 @@
+/** @file What a served node tells and accepts about its security settings. */
+import type { NodeId } from '@hypersync/interface';
+import type { AuditRequirements, SecuritySettings } from '../epoch/security-settings.ts';
+
+/** Who decides the settings: the epoch record, or the configuration of each member. */
+export type SettingsSource = 'cluster' | 'files';
+
+export const SETTING_NAMES = ['policy', 'audit', 'personalData', 'multiSignatures'] as const;
+export type SettingName = (typeof SETTING_NAMES)[number];
+
+/** The settings in which another member differs from this one. */
+export interface SettingsDifference {
+  readonly member: NodeId;
+  readonly settings: readonly SettingName[];
+}
+
+export const SECURITY_PROBLEM_KINDS = [
+  'policy-refused',
+  'credentials-refused',
+  'policy-ignored',
+  'setting-unmet',
+  'recovery-admin',
+  'audit-file',
+] as const;
+
+/** A condition of one member that an operator must act on. */
+export interface SecurityProblem {
+  readonly kind: (typeof SECURITY_PROBLEM_KINDS)[number];
+  /** What is wrong and what to do, in full sentences. */
+  readonly message: string;
+}
+
+/** The state of the security settings on one node. It does not contain the policy. */
+export interface SecurityReport {
+  readonly source: SettingsSource;
+  readonly hasPolicy: boolean;
+  readonly differences: readonly SettingsDifference[];
+  readonly problems: readonly SecurityProblem[];
+}
+
+/** The settings to change. The others stay as they are. */
+export interface SecurityChange extends Partial<Omit<SecuritySettings, 'audit'>> {
+  readonly audit?: Partial<AuditRequirements>;
+}
+
+/** The client that asks for a change. */
+export interface SecurityAuthor {
+  readonly name: string;
+  readonly role: 'read' | 'write' | 'admin';
+  readonly address: string | undefined;
+}
+
+export interface SecurityPlan {
+  readonly source: SettingsSource;
+  readonly before: SecuritySettings;
+  readonly after: SecuritySettings;
+  readonly warnings: readonly string[];
+}
+
+export interface NodeSecurity {
+  /** The settings in force on this node. */
+  readonly settings: SecuritySettings;
+  readonly report: SecurityReport;
+  /** The revision of the store when this node put the settings in force; null if it does not know. */
+  readonly revision: number | null;
+  /** Compares the settings with the other members now. */
+  compare(): Promise<void>;
+  /**
+   * Checks a change, and returns the settings that it leads to.
+   *
+   * @param options.override Takes this node's files although other members have different ones.
+   * @throws HS-2625 if the author would be locked out.
+   * @throws HS-2626 if the members differ in a setting that the change does not name.
+   * @throws HS-1007, HS-1008 or HS-1104 if the policy or a setting is invalid.
+   */
+  plan(change: SecurityChange, author: SecurityAuthor, options: { readonly override: boolean }): Promise<SecurityPlan>;
+}

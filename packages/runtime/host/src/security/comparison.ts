@@ -1,0 +1,136 @@
+/** @file Compares the security settings of the members, which can differ while each reads its own files. */
+import { codes, HyperSyncError, isHyperSyncError, toUtf8 } from '@hypersync/base';
+import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import type { NodeId } from '@hypersync/interface';
+import type { Epoch } from '../epoch/epoch.ts';
+import type { EpochChecks } from '../migration/epoch-checks.ts';
+import type { PeerCalls } from '../requests/peer-calls.ts';
+import { SETTING_NAMES, type SettingName, type SettingsDifference } from './api.ts';
+
+/** A short text for each setting, which is equal on two members exactly if the setting is. */
+export type SettingsSummary = Readonly<Record<SettingName, string>>;
+
+interface ComparedNode {
+  readonly id: NodeId;
+  readonly isMember: boolean;
+  readonly epoch: Epoch;
+  readonly ended: HyperSyncError | null;
+  readonly peerCalls: PeerCalls;
+  readonly epochChecks: EpochChecks;
+}
+
+const TOPIC = 'security settings';
+const INTERVAL_MS = 10_000;
+const MAX_SUMMARY_BYTES = 1024;
+
+const LABELS: Readonly<Record<SettingName, string>> = {
+  policy: 'the access policy',
+  audit: 'the audit requirements',
+  personalData: 'whether personal data is on',
+  multiSignatures: 'whether multi-signatures are on',
+};
+
+/** Completes a sentence such as "The members differ in ". */
+export function describeSettings(names: readonly SettingName[]): string {
+  return new Intl.ListFormat('en-GB').format(names.map((name) => LABELS[name]));
+}
+
+/**
+ * Exchanges summaries with the other members while files decide, and objects to a new member whose summary differs. A
+ * member that does not answer, such as one of an older release, is not reported.
+ */
+export class SettingsComparison implements Disposable {
+  readonly #node: ComparedNode;
+  readonly #own: () => SettingsSummary;
+  readonly #summaries = new Map<NodeId, SettingsSummary>();
+  readonly #opened = new DisposableStack();
+  readonly #onFailure = backgroundErrorHandler('Comparing the security settings');
+
+  constructor(node: ComparedNode, own: () => SettingsSummary) {
+    this.#node = node;
+    this.#own = own;
+    const answer = async (request: Uint8Array, from: NodeId): Promise<Uint8Array> => {
+      this.#remember(from, decode(request));
+      return encode(own());
+    };
+    this.#opened.defer(node.peerCalls.serve(TOPIC, answer, { prospective: true }));
+    this.#opened.defer(node.epochChecks.add((next, coordinator) => this.#checkNewMembers(next, coordinator)));
+    const timer = setInterval(() => this.refreshSoon(), INTERVAL_MS).unref();
+    this.#opened.defer(() => clearInterval(timer));
+  }
+
+  /** The differences from what each member last reported. */
+  get differences(): readonly SettingsDifference[] {
+    return this.#others()
+      .map((member) => ({ member, settings: this.#differing(this.#summaries.get(member) ?? null) }))
+      .filter(({ settings }) => settings.length > 0);
+  }
+
+  /** Exchanges summaries with every other member, and returns those that did not answer. */
+  async refresh(): Promise<readonly NodeId[]> {
+    const others = this.#others();
+    for (const id of this.#summaries.keys()) if (!others.includes(id)) this.#summaries.delete(id);
+    const summaries = await Promise.all(others.map((id) => this.#ask(id)));
+    return others.filter((_, i) => summaries[i] === null);
+  }
+
+  refreshSoon(): void {
+    this.refresh().catch(this.#onFailure);
+  }
+
+  [Symbol.dispose](): void {
+    this.#opened.dispose();
+  }
+
+  #others(): readonly NodeId[] {
+    const node = this.#node;
+    if (!node.isMember || node.ended !== null || node.epoch.security !== undefined) return [];
+    return node.epoch.members.map(({ id }) => id).filter((id) => id !== node.id);
+  }
+
+  #remember(member: NodeId, summary: SettingsSummary | null): void {
+    if (summary !== null && this.#others().includes(member)) this.#summaries.set(member, summary);
+  }
+
+  async #ask(member: NodeId): Promise<SettingsSummary | null> {
+    try {
+      const summary = decode(await this.#node.peerCalls.call(member, TOPIC, encode(this.#own())));
+      this.#remember(member, summary);
+      return summary;
+    } catch (thrown) {
+      if (isHyperSyncError(thrown) && thrown.code === codes.connectionLost) return null;
+      throw thrown;
+    }
+  }
+
+  #differing(other: SettingsSummary | null): readonly SettingName[] {
+    const own = this.#own();
+    return other === null ? [] : SETTING_NAMES.filter((name) => other[name] !== own[name]);
+  }
+
+  /** Both sides compare, because the objection of a coordinator that leaves the cluster does not count. */
+  async #checkNewMembers(next: Epoch, coordinator: NodeId): Promise<void> {
+    const node = this.#node;
+    if (next.security !== undefined || (node.isMember && coordinator !== node.id)) return;
+    const isNew = (id: NodeId): boolean => !node.epoch.members.some((member) => member.id === id);
+    const peers = node.isMember ? next.members.map(({ id }) => id).filter(isNew) : [coordinator];
+    const summaries = await Promise.all(peers.map((id) => this.#ask(id)));
+    for (const [i, summary] of summaries.entries()) {
+      const differing = this.#differing(summary);
+      if (differing.length === 0) continue;
+      throw new HyperSyncError(
+        codes.securitySettingsDiffer,
+        `Its files and those of node "${peers[i]}" differ in ${describeSettings(differing)}. Run hypersync access adopt, so that new members get the settings from the cluster, or give the new member the same files and restart it.`,
+      );
+    }
+  }
+}
+
+const encode = (summary: SettingsSummary): Uint8Array => toUtf8(SETTING_NAMES.map((name) => summary[name]).join('\n'));
+
+/** Returns null if the bytes are not a summary. */
+function decode(bytes: Uint8Array): SettingsSummary | null {
+  if (bytes.length > MAX_SUMMARY_BYTES) return null;
+  const [policy = '', audit = '', personalData = '', multiSignatures] = Buffer.from(bytes).toString().split('\n');
+  return multiSignatures === undefined ? null : { policy, audit, personalData, multiSignatures };
+}
