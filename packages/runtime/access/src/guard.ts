@@ -1,8 +1,8 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
-import type { StoreRequest, StoreResponse } from '@hypersync/kv-model';
-import type { Action } from './actions.ts';
+import { isReserved, RESERVED_PREFIX, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
+import { isKeyAction, type Action } from './actions.ts';
 import type { DecisionPoint, Permission, Requester } from './decision-point.ts';
-import { accessFor, ALL_KEYS, type LeaseAccess } from './permissions.ts';
+import { accessFor, ALL_KEYS, permissionsFor, type LeaseAccess } from './permissions.ts';
 
 type LeaseQuery = Extract<StoreRequest, { readonly type: 'lease' }>;
 
@@ -23,6 +23,8 @@ export interface DenialReporting {
 
 const POLICY_HINT = 'Ask the operator to run hypersync access explain, which names the rule that decides.';
 
+const BACKUP = permissionsFor('backup:read');
+
 /** Enforces the decisions of a decision point for one client of a listener. */
 export class AccessGuard {
   readonly #policy: DecisionPoint;
@@ -35,14 +37,21 @@ export class AccessGuard {
     this.#reporting = reporting;
   }
 
-  /** @throws The listener's error unless every permission is granted. */
+  /** @throws The listener's error unless every permission is granted. No policy grants a change to reserved keys. */
   require(permissions: readonly Permission[]): void {
+    for (const { action, keys } of permissions)
+      if (keys !== undefined && isReserved(keys) && isKeyAction(action)) this.#requireReserved(action);
     const denial = this.#policy.decide(this.#requester, permissions);
     if (denial === null) return;
     const { message, needed } = denial;
     this.#reporting.refused(message);
     const options = needed === undefined ? { hint: POLICY_HINT } : { details: { needed, role: this.#requester.role } };
     throw new HyperSyncError(this.#reporting.code, message, options);
+  }
+
+  /** Whether the client may read the reserved keys, as it could in a backup. */
+  seesReserved(): boolean {
+    return BACKUP.every((permission) => this.#policy.allows(this.#requester, permission));
   }
 
   /**
@@ -74,6 +83,17 @@ export class AccessGuard {
       return store.run().then((response) => (this.#requireListed('keys:read', response), response));
     const unsettled = leases.filter(({ action }) => !this.#policy.allows(this.#requester, { action, keys: ALL_KEYS }));
     return unsettled.length === 0 ? store.run() : this.#requireLeases(unsettled, store).then(() => store.run());
+  }
+
+  #requireReserved(action: Action): void {
+    const isRead = action === 'keys:read' || action === 'keys:watch';
+    if (isRead && this.seesReserved()) return;
+    const rule = isRead ? 'Reading them takes the right to back up' : 'No client may change them';
+    const message = `Client "${this.#requester.name}" is denied ${action}: the keys below ${RESERVED_PREFIX} are reserved. ${rule}.`;
+    this.#reporting.refused(message);
+    throw new HyperSyncError(this.#reporting.code, message, {
+      hint: 'Use hypersync personal-data for personal values, and another prefix for your own keys.',
+    });
   }
 
   async #requireLeases(leases: readonly LeaseAccess[], store: GuardedStore<unknown>): Promise<void> {

@@ -10,5 +10,5 @@ export {
   type Requester,
 } from './decision-point.ts';
 export { AccessGuard } from './guard.ts';
-export { accessFor, ALL_KEYS, permissionsFor, permissionsForProposal } from './permissions.ts';
+export { accessFor, ALL_KEYS, permissionsFor, permissionsForProposal, permissionsForValue } from './permissions.ts';
 export { ROLES, type ClientIdentity, type Role } from './roles.ts';

@@ -22,6 +22,11 @@ export function permissionsFor(action: Action, keys: KeyRange | string = ALL_KEY
 /** A value without a key can encode a write to any key, or be a command whose result reveals any state. */
 const UNKEYED = (['keys:write', 'keys:delete', 'keys:read'] as const).flatMap((action) => permissionsFor(action));
 
+/** Returns the permissions for a value without a key. If it encodes a write, `written` is the key of that. */
+export function permissionsForValue(written: string | undefined): readonly Permission[] {
+  return written === undefined ? UNKEYED : [...UNKEYED, { action: 'keys:write', keys: written }];
+}
+
 /** Returns the permissions for a proposal. A comparison reveals the value of its key. */
 export function permissionsForProposal(
   key: string | undefined,

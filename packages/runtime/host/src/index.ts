@@ -58,6 +58,7 @@ export type { StateMachine } from './state/state-machine.ts';
 export type { LogPosition } from '@hypersync/network';
 export type { WatchItem } from './telemetry/watch-buffer.ts';
 export { watchNode } from './service/watch.ts';
+export { withoutReserved } from './service/reserved-decisions.ts';
 export { checksumOf } from './telemetry/watch-buffer.ts';
 export type { Lagged } from './primitives/event-stream.ts';
 export { DEFAULT_KEY, proposed, type KeyedValue, type Proposal } from './state/operations.ts';

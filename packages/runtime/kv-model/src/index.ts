@@ -2,3 +2,4 @@
 export * from './model.ts';
 export { checkKeyWatch, checkStoreRequest } from './check-request.ts';
 export { decodeSavedEntries, encodeSavedEntry, type SavedEntry } from './saved-entry.ts';
+export { aroundReserved, isReserved, RESERVED_KEYS, RESERVED_PREFIX } from './reserved-keys.ts';

@@ -5,12 +5,13 @@ import {
   proposed,
   readEntry,
   watchNode,
+  withoutReserved,
   type Proposal,
   type ProposeOptions,
   type WatchItem,
 } from '@hypersync/host';
-import { formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
-import { permissionsFor, permissionsForProposal } from '@hypersync/access';
+import { decodeWrite, formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
+import { permissionsFor, permissionsForProposal, permissionsForValue } from '@hypersync/access';
 import { fromJson, toJson } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
 import { sessionOf } from '../idempotency.ts';
@@ -31,12 +32,15 @@ const UNCHANGED = 0;
 export const propose: Handler = async ({ body, caller, guard, idempotencyKey, trace }, { node }) => {
   const { key, value, expected, timeoutMs } = body as ProposalBody;
   guard.require(permissionsForProposal(key ?? undefined, value === null, expected !== undefined));
+  const proposal = proposalIn(body as ProposalBody);
+  const written = proposal instanceof Uint8Array ? decodeWrite(proposal) : null;
+  if (written !== null) guard.require(permissionsForValue(written.key));
   const options: ProposeOptions = {
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     ...(idempotencyKey === null ? {} : { session: sessionOf(caller, idempotencyKey, body) }),
     ...trace,
   };
-  const committed = await node().propose(proposalIn(body as ProposalBody), options);
+  const committed = await node().propose(proposal, options);
   const { answer, position, certificate, node: answered, attempts, current } = committed;
   return {
     success: expected === undefined || answer?.[0] !== UNCHANGED,
@@ -81,7 +85,7 @@ export const read: Handler = async (call, context) => {
  * Streams decisions, with log positions as event IDs. Without total order, an ID only shows that the client is
  * reconnecting.
  */
-export const watchDecisions: Handler = async ({ parameters, lastEventId }, { node, streams }) => {
+export const watchDecisions: Handler = async ({ guard, parameters, lastEventId }, { node, streams }) => {
   const asked = node();
   const from = positionAfter(lastEventId ?? String(parameters['after'] ?? ''));
   const withChecksums = parameters['ids'] === 'checksum';
@@ -98,7 +102,8 @@ export const watchDecisions: Handler = async ({ parameters, lastEventId }, { nod
       if (event.type !== 'decision') return null;
       const { applied } = event;
       const { position, proposer } = event.decision;
-      const { key, value } = proposed(asked.descriptor, event.decision);
+      const visible = withoutReserved(event.decision, () => guard.seesReserved());
+      const { key, value } = proposed(asked.descriptor, visible);
       return {
         ...(position.class === 'total-order'
           ? { id: idBefore({ epoch: position.epoch, index: position.index + 1 }, checksumOf(event.decision)) }

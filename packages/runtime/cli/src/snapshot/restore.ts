@@ -5,7 +5,7 @@ import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import type { NodeReport, SnapshotEntry } from '@hypersync/host';
 import { encodeWrite } from '@hypersync/network';
-import { encodeSavedEntry, type RestoreBeginRequest } from '@hypersync/kv-model';
+import { encodeSavedEntry, isReserved, RESERVED_PREFIX, type RestoreBeginRequest } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
 import { entriesIn, keysText, verifyFile, type SnapshotSummary } from './file.ts';
 import { Upload } from './upload.ts';
@@ -22,6 +22,7 @@ class Survey {
   largestWrite = 0;
   binaryKeys = 0;
   withSiblings = 0;
+  reservedKeys = 0;
   readonly usedLeases = new Set<number>();
 
   add({ key, keyBytes, values, lease }: SnapshotEntry): void {
@@ -32,6 +33,7 @@ class Survey {
     if (value.length > LIMITS.proposalBytes / 2)
       this.largestWrite = Math.max(this.largestWrite, encodeWrite({ key, value }).length);
     if (!isUtf8(keyBytes)) this.binaryKeys++;
+    if (isReserved(key)) this.reservedKeys++;
     if (values.length > 1) this.withSiblings++;
     if (lease !== 0) this.usedLeases.add(lease);
   }
@@ -146,9 +148,14 @@ async function writeEachKey(context: Context, client: Client, source: Restorable
   );
   if (survey.usedLeases.size > 0)
     context.report.note('Keys that had a lease are restored without it, and will not expire.');
+  if (survey.reservedKeys > 0)
+    context.report.note(
+      `Warning: The personal data in the file, ${keysText(survey.reservedKeys)} below ${RESERVED_PREFIX}, is left out. ` +
+        'Only an atomic restore, with the admin role and into a total-order cluster, brings it back.',
+    );
   await concurrently(entriesIn(context, file, source), async ({ key, values }) => {
     const value = values.at(-1);
-    if (value !== undefined) await client.propose(key, value);
+    if (value !== undefined && !isReserved(key)) await client.propose(key, value);
   });
 }
 

@@ -3,18 +3,22 @@ import {
   checkKeyWatch,
   checkStoreRequest,
   isStoreQuery,
+  type DeleteRequest,
   type KeyWatchBatch,
   type KeyWatchRequest,
   type LeaseInfo,
   type RangeRequest,
+  type StoreCommand,
   type StoreQuery,
   type StoreRequest,
   type StoreResponse,
+  type TxnRequest,
 } from '@hypersync/kv-model';
+import { featureVersionOf } from '../epoch/features.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import { complete, type Work } from '../state/work.ts';
 import type { Lease } from '../store/leases.ts';
-import { readLeasedKeys, readRange } from '../store/queries.ts';
+import { countKeys, readLeasedKeys, readRange } from '../store/queries.ts';
 import { Refusal } from '../store/refusal.ts';
 import { readResponse, resultLost } from '../store/responses.ts';
 import { StepMeter } from '../store/scans.ts';
@@ -22,6 +26,7 @@ import { Store } from '../store/store.ts';
 import type { StoreState } from '../store/store-state.ts';
 import { KeyWatch } from './key-watch.ts';
 import { QueryScheduler } from './query-scheduler.ts';
+import { joinResults, skipsReserved, splitRanges, type CountKeys } from './split-ranges.ts';
 import { executeWithoutStore, noStoreError } from './store-fallback.ts';
 import type { StoreHost } from './store-host.ts';
 import type { StoreHousekeeping } from './store-housekeeping.ts';
@@ -51,6 +56,8 @@ export interface StoreWatch extends AsyncIterableIterator<KeyWatchBatch> {
   /** Whether `next` has returned every change up to the node's current revision. */
   readonly isSynced: boolean;
 }
+
+type KeyCommand = DeleteRequest | TxnRequest;
 
 /** How often a query of the current revision starts again because that was compacted while it was being read. */
 const QUERY_RETRIES = 3;
@@ -85,7 +92,7 @@ export class NodeStore {
 
   /**
    * Carries out a request. A query is linearizable by default. A command takes effect once, also if it is retried with
-   * the same `session`.
+   * the same `session`. A range skips the reserved keys, unless it lies entirely among them.
    *
    * @throws HS-1008 or HS-2400 if the request is invalid.
    * @throws HS-2019 if the mechanism, the feature version or the state machine does not support it.
@@ -133,15 +140,31 @@ export class NodeStore {
   async #execute(request: StoreRequest, options: StoreOptions): Promise<StoreResponse> {
     if (!(this.#node.member.state.machine instanceof Store)) return executeWithoutStore(this.#node, request, options);
     const store = this.#store();
-    if (!isStoreQuery(request)) {
-      const { answer } = await this.#node.propose(new CommandOp(request), options);
-      const { state } = store;
-      return this.#queries.run(readResponse(state.keyspace, request, answer), () => {
-        if (!store.isUsable || store.state !== state) throw resultLost();
-      });
+    if (isStoreQuery(request)) {
+      await this.#node.read('', options);
+      return this.#query(request);
     }
-    await this.#node.read('', options);
-    return this.#query(request);
+    if ((request.type === 'delete' || request.type === 'txn') && skipsReserved(request))
+      return this.#proposeAroundReserved(store, request, options);
+    return this.#propose(store, request, options);
+  }
+
+  async #propose(store: Store, command: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
+    const { answer } = await this.#node.propose(new CommandOp(command), options);
+    const { state } = store;
+    return this.#queries.run(readResponse(state.keyspace, command, answer), () => {
+      if (!store.isUsable || store.state !== state) throw resultLost();
+    });
+  }
+
+  /** From feature version 3 on, the store itself skips the reserved keys. */
+  async #proposeAroundReserved(store: Store, request: KeyCommand, options: StoreOptions): Promise<StoreResponse> {
+    const isSplit = featureVersionOf(this.#node.member.genesis.epoch) < 3;
+    const count: CountKeys = (range, limit) =>
+      store.isUsable ? complete(countKeys(store.state.keyspace, range, limit)) : 0;
+    const command = isSplit ? (splitRanges(request, count) as KeyCommand) : request;
+    const response = (await this.#propose(store, command, options)) as StoreResponse<KeyCommand>;
+    return { ...joinResults(request, response, isSplit), revision: response.revision };
   }
 
   /** Commands are applied while a long query runs. It reads one revision, and starts again if the store loses that. */

@@ -2,7 +2,13 @@
 import { isUtf8 } from 'node:buffer';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { KeyedValues } from '@hypersync/interface';
-import type { KeyEntry, RangeRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
+import {
+  aroundReserved,
+  type KeyEntry,
+  type RangeRequest,
+  type StoreRequest,
+  type StoreResponse,
+} from '@hypersync/kv-model';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { exportState } from '../lifecycle/state-export.ts';
 import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
@@ -28,10 +34,10 @@ export async function executeWithoutStore(
 }
 
 async function list(node: StoreHost, request: RangeRequest, options: CallOptions): Promise<StoreResponse> {
-  const bounds = boundsOf(request);
+  const parts = (aroundReserved(request) ?? [request]).map(boundsOf);
   const matching = (await entriesOn(node, options))
     .map(({ key, values }) => ({ key: keyOfText(key), value: values.at(-1) }))
-    .filter(({ key, value }) => value !== undefined && isWithin(bounds, key))
+    .filter(({ key, value }) => value !== undefined && parts.some((bounds) => isWithin(bounds, key)))
     .sort((a, b) => (a.key < b.key ? -1 : 1));
   const budget = new ResponseBudget();
   const entries: KeyEntry[] = [];

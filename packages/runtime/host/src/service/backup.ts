@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { codes, isHyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import { keyAfter, type KeyEntry } from '@hypersync/kv-model';
+import { keyAfter, RESERVED_KEYS, type KeyEntry } from '@hypersync/kv-model';
 import { DEFAULT_SECURITY, securityDigest, unpackSecurity, type SecuritySettings } from '../epoch/security-settings.ts';
 import type { Node } from '../node/node.ts';
 import { endOfTurn } from '../primitives/time.ts';
@@ -110,11 +110,16 @@ async function* textOf(node: Node, head: SnapshotHead | null, cursor: BackupCurs
   yield writer.trailer();
 }
 
+/** All keys in order. A single range would skip the reserved ones. */
+const PARTS = [{ key: NO_BOUND, end: RESERVED_KEYS.key }, RESERVED_KEYS, { key: RESERVED_KEYS.end, end: NO_BOUND }];
+
 async function* pagesOf(node: Node, revision: number): AsyncGenerator<readonly KeyEntry[]> {
-  for (let key: Uint8Array = NO_BOUND; ; await endOfTurn()) {
-    const { entries, more } = localPage(node, { type: 'range', key, end: NO_BOUND, revision, limit: PAGE_KEYS });
-    yield entries;
-    if (!more) return;
-    key = keyAfter(entries.at(-1)!.key);
+  for (const { key: first, end } of PARTS) {
+    for (let key: Uint8Array = first; ; await endOfTurn()) {
+      const { entries, more } = localPage(node, { type: 'range', key, end, revision, limit: PAGE_KEYS });
+      yield entries;
+      if (!more) break;
+      key = keyAfter(entries.at(-1)!.key);
+    }
   }
 }

@@ -21,6 +21,7 @@ import { checksumOf, type WatchItem } from '../telemetry/watch-buffer.ts';
 import { executeFor } from './execute-for.ts';
 import { migrateFor } from './migrate-for.ts';
 import { QuorumWatchdog } from './quorum-watchdog.ts';
+import { withoutReserved } from './reserved-decisions.ts';
 import { SessionBinder } from './session-binder.ts';
 import { watchNode } from './watch.ts';
 
@@ -44,7 +45,7 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
       node.readFor(call, request.key, request as ReadOptions);
       return call.answer;
     },
-    watch: (from) => watchEventsOf(node, from),
+    watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved),
     execute: (request, options, { name: by }) =>
       watchdog.guard(executeFor({ by, audit }, node, request, bound(options, by, request) as StoreOptions)),
     watchKeys: (request) => whileInQuorum(node.store.watch(request), watchdog),
@@ -83,10 +84,14 @@ function proposalOf({ key, value, kind, expected, seen }: ProposeRequest): Propo
  * Maps watch events to the client protocol. It is not an async generator, because a generator cannot be ended while it
  * awaits.
  */
-function watchEventsOf(node: Node, from: ResumePosition | null): AsyncIterableIterator<ClientWatchEvent> {
+function watchEventsOf(
+  node: Node,
+  from: ResumePosition | null,
+  seesReserved: () => boolean,
+): AsyncIterableIterator<ClientWatchEvent> {
   const watched = watchNode(node, from);
   const convert = ({ done, value }: IteratorResult<WatchItem>): IteratorResult<ClientWatchEvent> =>
-    done === true ? { done, value: undefined } : { done: false, value: toClientEvent(node, value) };
+    done === true ? { done, value: undefined } : { done: false, value: toClientEvent(node, value, seesReserved) };
   return {
     [Symbol.asyncIterator]() {
       return this;
@@ -114,11 +119,12 @@ function whileInQuorum(
   };
 }
 
-function toClientEvent(node: Node, event: WatchItem): ClientWatchEvent {
+function toClientEvent(node: Node, event: WatchItem, seesReserved: () => boolean): ClientWatchEvent {
   if (event.type === 'bearing') return event;
   if (event.type !== 'decision') return { type: 'event', event: plain(describeEvent(event)) };
-  const { position, proposer, certificate } = event.decision;
-  const proposal = proposed(node.descriptor, event.decision);
+  const decision = withoutReserved(event.decision, seesReserved);
+  const { position, proposer, certificate } = decision;
+  const proposal = proposed(node.descriptor, decision);
   const checksum = checksumOf(event.decision);
   return { type: 'decision', position, proposer, certificate, applied: event.applied, checksum, ...proposal };
 }

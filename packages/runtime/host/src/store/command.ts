@@ -57,6 +57,10 @@ export function isCommand(bytes: Uint8Array): boolean {
   return bytes[0] === MARK[0] && MARK.every((byte, i) => bytes[i] === byte);
 }
 
+export function isRestoreChunk(bytes: Uint8Array): boolean {
+  return isCommand(bytes) && TYPES[bytes[MARK.length] ?? 0] === 'restore-chunk';
+}
+
 const scratch = new AbiWriter(Number.MAX_SAFE_INTEGER);
 
 /** A small result is in the Node.js buffer pool, so copy it before keeping it for long. */

@@ -2,12 +2,12 @@
  * @file Answers the requests that do not go through the log. Each reads one revision, which must stay available while
  * it is paused.
  */
-import type { KeyEntry, RangeRequest, StoreResponse } from '@hypersync/kv-model';
+import type { KeyEntry, KeyRange, RangeRequest, StoreResponse } from '@hypersync/kv-model';
 import type { Work } from '../state/work.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { boundsOf, entryOf } from './keyspace.ts';
 import { bytesOfKey, type Key, type Version } from './record.ts';
-import { ResponseBudget, StepMeter, visitKeys, visitPage } from './scans.ts';
+import { ResponseBudget, StepMeter, visitKeys, visitPage, visitRange } from './scans.ts';
 
 /**
  * Reads one page of a range, without counting.
@@ -18,7 +18,8 @@ export function* readPage(keyspace: IsolatedKeyspace, request: RangeRequest): Wo
   if (request.revision) keyspace.checkRevision(request.revision);
   const { revision } = keyspace.state;
   const entries: KeyEntry[] = [];
-  const more = yield* visitPage(keyspace, request, { revision, budget: new ResponseBudget() }, (key, version) => {
+  const scope = { revision, skipsReserved: true, budget: new ResponseBudget() };
+  const more = yield* visitPage(keyspace, request, scope, (key, version) => {
     const value = request.keysOnly === true ? undefined : keyspace.recordAt(version.locator)!.value;
     entries.push(entryOf(key, version, value));
   });
@@ -35,8 +36,16 @@ export function* readRange(keyspace: IsolatedKeyspace, request: RangeRequest): W
   if (request.count !== true) return page;
   if (!page.more) return { ...page, count: page.entries.length };
   let count = 0;
-  yield* visitKeys(keyspace, boundsOf(request), request.revision || page.revision, () => ++count > 0);
+  const scope = { revision: request.revision || page.revision, skipsReserved: true };
+  yield* visitRange(keyspace, request, scope, () => ++count > 0);
   return { ...page, count };
+}
+
+/** Counts the keys of a range, up to a limit. */
+export function* countKeys(keyspace: IsolatedKeyspace, range: KeyRange, limit: number): Work<number> {
+  let count = 0;
+  if (limit > 0) yield* visitKeys(keyspace, boundsOf(range), keyspace.state.revision, () => ++count < limit);
+  return count;
 }
 
 /**

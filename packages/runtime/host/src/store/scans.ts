@@ -3,7 +3,7 @@
  * background.
  */
 import { LIMITS } from '@hypersync/base';
-import type { RangeRequest } from '@hypersync/kv-model';
+import { aroundReserved, type KeyRange, type RangeRequest } from '@hypersync/kv-model';
 import type { Work } from '../state/work.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { boundsOf } from './keyspace.ts';
@@ -75,6 +75,22 @@ export function* visitKeys(keyspace: IsolatedKeyspace, bounds: Bounds, revision:
   }
 }
 
+/** How a request reads its ranges. */
+export interface ReadScope {
+  readonly revision: number;
+  /** False only for the commands of feature version 2, which every release must apply alike. */
+  readonly skipsReserved: boolean;
+}
+
+/** Like `visitKeys`, for the range of a request. */
+export function* visitRange(keyspace: IsolatedKeyspace, range: KeyRange, scope: ReadScope, visit: Visitor): Work {
+  const parts = scope.skipsReserved ? aroundReserved(range) : null;
+  if (parts === null) return yield* visitKeys(keyspace, boundsOf(range), scope.revision, visit);
+  let goesOn = true;
+  const visitPart: Visitor = (key, version) => (goesOn = visit(key, version));
+  for (const part of parts) if (goesOn) yield* visitKeys(keyspace, boundsOf(part), scope.revision, visitPart);
+}
+
 /**
  * Visits one page of a range, and returns whether more keys follow.
  *
@@ -83,12 +99,12 @@ export function* visitKeys(keyspace: IsolatedKeyspace, bounds: Bounds, revision:
 export function* visitPage(
   keyspace: IsolatedKeyspace,
   request: RangeRequest,
-  { revision, budget }: { readonly revision: number; readonly budget: ResponseBudget },
+  { revision, skipsReserved, budget }: ReadScope & { readonly budget: ResponseBudget },
   visit: (key: Key, version: Version) => void,
 ): Work<boolean> {
   let left = request.limit || Number.POSITIVE_INFINITY;
   let more = false;
-  yield* visitKeys(keyspace, boundsOf(request), request.revision || revision, (key, version) => {
+  yield* visitRange(keyspace, request, { revision: request.revision || revision, skipsReserved }, (key, version) => {
     more = left-- === 0 || !budget.take(key.length + (request.keysOnly === true ? 0 : version.size));
     if (!more) visit(key, version);
     return !more;

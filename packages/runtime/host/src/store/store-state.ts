@@ -129,7 +129,7 @@ export class StoreState {
   /** Like `execute` for a put, which is the most common command and never pauses. */
   put(request: PutRequest, rules: EpochRules): StoreResult<Locator> {
     try {
-      return new Transaction(this.keyspace, this.leases).runPut(request, rules.quotaBytes);
+      return new Transaction(this.keyspace, this.leases, rules.featureVersion).runPut(request, rules.quotaBytes);
     } finally {
       this.#compact(rules);
     }
@@ -213,7 +213,7 @@ export class StoreState {
       case 'put':
       case 'delete':
       case 'txn':
-        return yield* new Transaction(keyspace, leases).run(command, rules.quotaBytes);
+        return yield* new Transaction(keyspace, leases, rules.featureVersion).run(command, rules.quotaBytes);
       case 'grant': {
         const { lease, ttlSeconds, holdsHistory } = command;
         leases.grant(lease, ttlSeconds, holdsHistory === true ? keyspace.state.revision : 0);

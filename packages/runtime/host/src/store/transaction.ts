@@ -2,11 +2,11 @@ import { LIMITS } from '@hypersync/base';
 import type { Comparison, DeleteRequest, KeyRequest, KeyResult, PutRequest, RangeRequest } from '@hypersync/kv-model';
 import type { Work } from '../state/work.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
-import { boundsOf, quotaSize } from './keyspace.ts';
+import { quotaSize } from './keyspace.ts';
 import type { LeaseTable } from './leases.ts';
 import { keyOf, type Key, type Locator, type Version } from './record.ts';
 import { Refusal } from './refusal.ts';
-import { ResponseBudget, StepMeter, visitKeys, visitPage } from './scans.ts';
+import { ResponseBudget, StepMeter, visitPage, visitRange, type ReadScope } from './scans.ts';
 
 export { ResponseBudget };
 
@@ -29,6 +29,7 @@ export class Transaction {
   readonly #leases: LeaseTable;
   readonly #budget = new ResponseBudget();
   readonly #revision: number;
+  readonly #scope: ReadScope;
   /** The keys that each delete will remove. */
   readonly #deletes = new Map<DeleteRequest, { readonly keys: readonly Key[]; readonly more: boolean }>();
   readonly #deleted = new Set<Key>();
@@ -39,10 +40,11 @@ export class Transaction {
   #growth = 0;
   #compared = 0;
 
-  constructor(keyspace: IsolatedKeyspace, leases: LeaseTable) {
+  constructor(keyspace: IsolatedKeyspace, leases: LeaseTable, featureVersion: number) {
     this.#keyspace = keyspace;
     this.#leases = leases;
     this.#revision = keyspace.state.revision + 1;
+    this.#scope = { revision: LATEST, skipsReserved: featureVersion >= 3 };
   }
 
   /** @throws Refusal */
@@ -109,7 +111,7 @@ export class Transaction {
   *#planDelete(request: DeleteRequest): Work {
     const keys: Key[] = [];
     let more = false;
-    yield* visitKeys(this.#keyspace, boundsOf(request), LATEST, (key, { size }) => {
+    yield* visitRange(this.#keyspace, request, this.#scope, (key, { size }) => {
       if (this.#deleted.has(key)) return true;
       more = keys.length === request.limit;
       if (more) return false;
@@ -122,9 +124,8 @@ export class Transaction {
   }
 
   *#holds(comparison: Comparison): Work<boolean> {
-    // This is the outcome for a range without keys.
-    let holds = comparison.target !== 'value' && satisfies(-comparison.operand, comparison.operator);
-    yield* visitKeys(this.#keyspace, boundsOf(comparison), LATEST, (_, version) => {
+    let holds = holdsWithoutKeys(comparison);
+    yield* visitRange(this.#keyspace, comparison, this.#scope, (_, version) => {
       if (++this.#compared > LIMITS.deleteKeys) throw new Refusal('too-many-keys');
       const order =
         comparison.target === 'value'
@@ -148,7 +149,7 @@ export class Transaction {
       }
       case 'range': {
         const entries: Locator[] = [];
-        const scope = { revision: LATEST, budget: this.#budget };
+        const scope = { ...this.#scope, budget: this.#budget };
         const more = yield* visitPage(this.#keyspace, step, scope, (_, { locator }) => void entries.push(locator));
         return { type: 'range', entries, more };
       }
@@ -193,6 +194,11 @@ export class Transaction {
   #valueOf({ locator }: Version): Uint8Array {
     return this.#keyspace.recordAt(locator)!.value;
   }
+}
+
+/** Returns the outcome of a comparison for a range without keys. */
+export function holdsWithoutKeys({ target, operand, operator }: Comparison): boolean {
+  return target !== 'value' && satisfies(-operand, operator);
 }
 
 function satisfies(order: number, operator: Comparison['operator']): boolean {

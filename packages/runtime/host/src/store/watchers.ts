@@ -1,5 +1,11 @@
 import { LIMITS } from '@hypersync/base';
-import type { KeyChange, KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
+import {
+  aroundReserved,
+  isReserved,
+  type KeyChange,
+  type KeyWatchBatch,
+  type KeyWatchRequest,
+} from '@hypersync/kv-model';
 import { boundsOf, entryOf, type Keyspace } from './keyspace.ts';
 import { isWithin, type Bounds } from './memtable.ts';
 import { DELETED, SEGMENT_SPAN, type Key, type Locator, type LogRecord } from './record.ts';
@@ -14,6 +20,7 @@ const BATCH_BYTES = LIMITS.proposalBytes;
 /** A cursor over the changes to a range of keys. */
 export class Watcher {
   readonly bounds: Bounds;
+  readonly #skipsReserved: boolean;
   readonly #wantsPrevious: boolean;
   readonly #wake: () => void;
   /** All changes up to this revision have been returned. */
@@ -29,6 +36,7 @@ export class Watcher {
   /** `wake` is called when `next` may have something new. It must not call the store. */
   constructor(request: KeyWatchRequest, revision: number, wake: () => void) {
     this.bounds = boundsOf(request);
+    this.#skipsReserved = aroundReserved(request) !== null;
     this.#wantsPrevious = request.previous === true;
     this.#revision = revision;
     this.#wake = wake;
@@ -37,6 +45,10 @@ export class Watcher {
   /** Whether `next` should be called again without waiting for a wake-up. */
   get isBehind(): boolean {
     return this.#scanFrom !== null || this.#queue.length > 0;
+  }
+
+  covers(key: Key): boolean {
+    return isWithin(this.bounds, key) && !(this.#skipsReserved && isReserved(key));
   }
 
   changed(locator: Locator, revision: number): void {
@@ -114,7 +126,7 @@ export class Watcher {
     for (const { kind, key, locator, modRevision: revision } of records) {
       if ((kind !== 'put' && kind !== 'delete') || revision <= this.#revision || locator <= this.#returned) continue;
       this.#scanRevision = revision;
-      if (!isWithin(this.bounds, key)) continue;
+      if (!this.covers(key)) continue;
       if (this.#queue.length >= MAX_QUEUED) return void (this.#scanFrom = locator);
       this.#queue.push({ locator, revision });
     }
@@ -164,7 +176,7 @@ export class Watchers {
   readonly changed = (key: Key, locator: Locator, revision: number): void => {
     if (this.#size === 0) return;
     for (const watcher of this.#byKey.get(key) ?? []) watcher.changed(locator, revision);
-    for (const watcher of this.#ofRanges) if (isWithin(watcher.bounds, key)) watcher.changed(locator, revision);
+    for (const watcher of this.#ofRanges) if (watcher.covers(key)) watcher.changed(locator, revision);
   };
 
   /** Call when changes are about to happen that `changed` does not report. `revision` is the last that it did. */

@@ -22,8 +22,14 @@ export interface ClientHandler {
   /**
    * Streams events from decision `from`, as far as it is retained, or from now if null. The iterator's `return` must
    * settle a pending `next`.
+   *
+   * @param seesReserved Returns whether the client may now see the decisions about reserved keys.
    */
-  watch(from: ResumePosition | null, client: ClientIdentity): AsyncIterable<ClientWatchEvent>;
+  watch(
+    from: ResumePosition | null,
+    client: ClientIdentity,
+    seesReserved?: () => boolean,
+  ): AsyncIterable<ClientWatchEvent>;
   /** Validates and carries out a request to the built-in store. If absent, such requests fail with HS-2019. */
   execute?(request: StoreRequest, options: ExecuteOptions, client: ClientIdentity): Promise<StoreResponse>;
   /** Streams the changes to a range of keys. It ends like `watch`, and may be absent like `execute`. */

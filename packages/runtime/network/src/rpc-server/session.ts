@@ -5,6 +5,7 @@ import {
   type AccessGuard,
   permissionsFor,
   permissionsForProposal,
+  permissionsForValue,
   type ClientIdentity,
 } from '@hypersync/access';
 import {
@@ -17,6 +18,7 @@ import {
   watchedFrom,
   type Outcome,
 } from '../rpc/codec.ts';
+import { decodeWrite } from '../rpc/key-write.ts';
 import { MAX_REPLY_BYTES, type ProposeRequest } from '../rpc/messages.ts';
 import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
 import { executedOutcome, keyChangesOutcome } from '../rpc/store-responses.ts';
@@ -187,7 +189,7 @@ export class ClientSession implements Reader {
           id,
           bytes,
           DECISIONS,
-          () => handler.watch(watchedFrom(ask.value), client),
+          () => handler.watch(watchedFrom(ask.value), client, () => guard.seesReserved()),
           watchEventOutcome,
         );
       case 'execute':
@@ -322,10 +324,10 @@ function orRejection<T>(
   }
 }
 
-function permissionsOf({ key, kind }: ProposeRequest): readonly Permission[] {
-  const ignoresKey = kind === 'publish' || kind === 'input';
+function permissionsOf({ key, kind, value }: ProposeRequest): readonly Permission[] {
+  if (key === undefined || kind === 'publish' || kind === 'input') return permissionsForValue(decodeWrite(value)?.key);
   const deletes = kind === 'delete' || kind === 'compare-delete';
-  return permissionsForProposal(ignoresKey ? undefined : key, deletes, kind === 'compare' || kind === 'compare-delete');
+  return permissionsForProposal(key, deletes, kind === 'compare' || kind === 'compare-delete');
 }
 
 function noStore(): never {

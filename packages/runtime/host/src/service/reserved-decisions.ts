@@ -1,0 +1,28 @@
+/** @file Keeps the reserved keys out of the decision stream of a client that may not back them up. */
+import type { Decision } from '@hypersync/interface';
+import { isReserved, RESERVED_PREFIX, type KeyRequest } from '@hypersync/kv-model';
+import { decodeWrite } from '@hypersync/network';
+import { isOffer } from '../state/state-offers.ts';
+import { decodeCommand, isCommand, isRestoreChunk } from '../store/command.ts';
+
+const NOTHING = new Uint8Array();
+
+/** Returns a decision without its key, value and certificate if it can hold reserved keys and `maySee` returns false. */
+export function withoutReserved(decision: Decision, maySee: () => boolean): Decision {
+  if (!canHoldReserved(decision) || maySee()) return decision;
+  return { ...decision, key: '', value: NOTHING, certificate: NOTHING };
+}
+
+function canHoldReserved({ position, key, value }: Decision): boolean {
+  if (position.class !== 'total-order') return isReserved(key);
+  // These are cut at any byte, so the prefix may be in another part.
+  if (isOffer(value) || isRestoreChunk(value)) return true;
+  if (!Buffer.from(value.buffer, value.byteOffset, value.length).includes(RESERVED_PREFIX)) return false;
+  if (!isCommand(value)) return isReserved(decodeWrite(value)?.key ?? '');
+  const command = decodeCommand(value);
+  return (command?.type === 'put' || command?.type === 'delete' || command?.type === 'txn') && namesReserved(command);
+}
+
+function namesReserved(request: KeyRequest): boolean {
+  return request.type === 'txn' ? [...request.success, ...request.failure].some(namesReserved) : isReserved(request);
+}
