@@ -30,6 +30,13 @@ export interface DecisionPoint {
   allows(requester: Requester, permission: Permission): boolean;
   /** Returns the tenant that the policy gives a client, if any. */
   tenantOf?(requester: Requester): string | undefined;
+  /**
+   * Returns the keys on which a client may perform an action, as sorted ranges. It returns undefined, or is absent, if
+   * the client's role decides for all keys alike.
+   */
+  allowedKeys?(requester: Requester, action: Action): readonly KeyRange[] | undefined;
+  /** Returns the owner of the leases that a client grants. Without a policy, leases have none. */
+  leaseOwnerOf?(requester: Requester): string | undefined;
   /** Calls `listener` whenever earlier decisions may no longer hold. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
 }
@@ -45,6 +52,8 @@ export function delegateTo(current: () => DecisionPoint): DecisionPoint {
     decide: (requester, permissions) => current().decide(requester, permissions),
     allows: (requester, permission) => current().allows(requester, permission),
     tenantOf: (requester) => current().tenantOf?.(requester),
+    allowedKeys: (requester, action) => current().allowedKeys?.(requester, action),
+    leaseOwnerOf: (requester) => current().leaseOwnerOf?.(requester),
     onChange: (listener) => current().onChange(listener),
   };
 }

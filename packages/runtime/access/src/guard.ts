@@ -1,5 +1,12 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
-import { isReserved, RESERVED_PREFIX, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
+import {
+  isReserved,
+  RESERVED_PREFIX,
+  type KeyRange,
+  type LeaseActor,
+  type StoreRequest,
+  type StoreResponse,
+} from '@hypersync/kv-model';
 import { isKeyAction, type Action } from './actions.ts';
 import type { DecisionPoint, Permission, Requester } from './decision-point.ts';
 import { accessFor, ALL_KEYS, permissionsFor, type LeaseAccess } from './permissions.ts';
@@ -8,10 +15,10 @@ type LeaseQuery = Extract<StoreRequest, { readonly type: 'lease' }>;
 
 /** How a guard reaches the store. */
 export interface GuardedStore<Response> {
-  /** Carries out the client's request. */
-  run(): Promise<Response>;
+  /** Carries out the client's request, with the actor as its option. */
+  run(actor: LeaseActor | undefined): Promise<Response>;
   /** Answers a query of the guard itself. It must be linearizable, so it takes none of the client's options. */
-  query(request: LeaseQuery): Promise<StoreResponse>;
+  query(request: LeaseQuery, actor: LeaseActor | undefined): Promise<StoreResponse>;
 }
 
 /** How a listener reports denials. */
@@ -49,6 +56,11 @@ export class AccessGuard {
     throw new HyperSyncError(this.#reporting.code, message, options);
   }
 
+  /** Returns the keys on which the client may perform an action, as sorted ranges. */
+  allowedKeys(action: Action): readonly KeyRange[] {
+    return this.#policy.allowedKeys?.(this.#requester, action) ?? (this.#allowsAllKeys(action) ? [ALL_KEYS] : []);
+  }
+
   /** Whether the client may read the reserved keys, as it could in a backup. */
   seesReserved(): boolean {
     return BACKUP.every((permission) => this.#policy.allows(this.#requester, permission));
@@ -79,10 +91,41 @@ export class AccessGuard {
   execute<Response extends StoreResponse>(request: StoreRequest, store: GuardedStore<Response>): Promise<Response> {
     const { permissions, leases } = accessFor(request);
     this.require(permissions);
+    const actor = this.#actorFor(request, leases);
     if (request.type === 'lease' && request.keys === true)
-      return store.run().then((response) => (this.#requireListed('keys:read', response), response));
-    const unsettled = leases.filter(({ action }) => !this.#policy.allows(this.#requester, { action, keys: ALL_KEYS }));
-    return unsettled.length === 0 ? store.run() : this.#requireLeases(unsettled, store).then(() => store.run());
+      return store.run(actor).then((response) => (this.#requireListed('keys:read', response), response));
+    const unsettled = leases.filter(({ action }) => !this.#allowsAllKeys(action));
+    if (unsettled.length === 0) return store.run(actor);
+    return this.#requireLeases(unsettled, store, actor)
+      .then(() => store.run(actor))
+      .catch((thrown: unknown) => this.#rethrow(thrown));
+  }
+
+  /** Returns the actor for a request about leases. There is none without a policy, nor for an operator. */
+  #actorFor({ type }: StoreRequest, leases: readonly LeaseAccess[]): LeaseActor | undefined {
+    const action = type === 'lease' || type === 'leases' ? 'keys:read' : leases[0]?.action;
+    if (action === undefined && type !== 'grant') return undefined;
+    const owner = this.#policy.leaseOwnerOf?.(this.#requester);
+    if (owner === undefined || (action !== undefined && this.#isOperator(action))) return undefined;
+    return type === 'revoke' ? { owner, deletable: this.allowedKeys('keys:delete') } : { owner };
+  }
+
+  /** A tenant that has all keys by mistake must not get the leases of the others as well. */
+  #isOperator(action: Action): boolean {
+    if (!this.#allowsAllKeys(action)) return false;
+    const hasTenant = this.#policy.tenantOf?.(this.#requester) !== undefined;
+    return !hasTenant || this.#policy.allows(this.#requester, { action: 'cluster:admin' });
+  }
+
+  #allowsAllKeys(action: Action): boolean {
+    return this.#policy.allows(this.#requester, { action, keys: ALL_KEYS });
+  }
+
+  /** Turns the store's refusal to revoke a lease, which has gained a key since it was looked up, into a denial. */
+  #rethrow(thrown: unknown): never {
+    if (!isHyperSyncError(thrown) || thrown.details['reason'] !== 'lease-forbidden') throw thrown;
+    this.#reporting.refused(thrown.message);
+    throw new HyperSyncError(this.#reporting.code, thrown.message, { hint: POLICY_HINT });
   }
 
   #requireReserved(action: Action): void {
@@ -96,12 +139,17 @@ export class AccessGuard {
     });
   }
 
-  async #requireLeases(leases: readonly LeaseAccess[], store: GuardedStore<unknown>): Promise<void> {
+  async #requireLeases(
+    leases: readonly LeaseAccess[],
+    store: GuardedStore<unknown>,
+    actor: LeaseActor | undefined,
+  ): Promise<void> {
     for (const { action, lease } of leases) {
       try {
-        this.#requireListed(action, await store.query({ type: 'lease', lease, keys: true }));
+        this.#requireListed(action, await store.query({ type: 'lease', lease, keys: true }, actor));
       } catch (thrown) {
-        // The request may be the retry of a revocation, or name the lease in a branch that does not run.
+        // The request may be the retry of a revocation, or name the lease in a branch that does not run. If the lease
+        // has another owner, the store refuses the request.
         if (!isHyperSyncError(thrown) || thrown.code !== codes.leaseNotFound) throw thrown;
       }
     }

@@ -1,5 +1,5 @@
 /** @file Derives the permissions that a request needs. The one that takes the highest role comes first. */
-import type { KeyRange, KeyRequest, StoreRequest } from '@hypersync/kv-model';
+import type { KeyRange, KeyRequest, StoreRequest, TxnRequest } from '@hypersync/kv-model';
 import { isKeyAction, type Action } from './actions.ts';
 import type { Permission } from './decision-point.ts';
 
@@ -93,10 +93,19 @@ function accessToKeys(root: KeyRequest): StoreAccess {
     const keys = request.type === 'put' ? { key: request.key } : request;
     if (request.type === 'put') permissions.push({ action: 'keys:write', keys });
     if (request.type === 'delete') permissions.push({ action: 'keys:delete', keys });
-    if (request.type === 'range' || request.previous === true) permissions.push({ action: 'keys:read', keys });
-    // A foreign key on a lease would keep its holder from renewing or revoking it.
+    if (revealsKeys(request)) permissions.push({ action: 'keys:read', keys });
     const lease = request.type === 'put' && typeof request.lease === 'number' ? request.lease : 0;
-    if (lease !== 0 && !leases.some((one) => one.lease === lease)) leases.push({ action: 'keys:write', lease });
+    if (lease === 0) continue;
+    // The end of the lease will delete the key.
+    permissions.push({ action: 'keys:delete', keys });
+    // A foreign key on a lease would keep its holder from renewing or revoking it.
+    if (!leases.some((one) => one.lease === lease)) leases.push({ action: 'keys:write', lease });
   }
   return { permissions, leases };
+}
+
+/** A put that keeps the value or the lease fails if the key does not exist, and so works as a comparison. */
+function revealsKeys(request: Exclude<KeyRequest, TxnRequest>): boolean {
+  if (request.type === 'range' || request.previous === true) return true;
+  return request.type === 'put' && (request.value === undefined || request.lease === 'keep');
 }

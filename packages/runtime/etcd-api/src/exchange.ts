@@ -97,12 +97,12 @@ export class Exchange implements Reader {
   execute<Request extends StoreRequest>(request: Request, options?: StoreOptions): Promise<StoreResponse<Request>> {
     const { backend, client, guard, account } = this.#deps;
     return guard.execute(request, {
-      run: () => {
+      run: (actor) => {
         if (!isStoreQuery(request) && !account.proposals.take())
           throw this.#overLimit('exceeded its proposals per second');
-        return backend.execute(client.name, request, options);
+        return backend.execute(client.name, request, actor === undefined ? options : { ...options, actor });
       },
-      query: (query) => backend.execute(client.name, query),
+      query: (query, actor) => backend.execute(client.name, query, { actor }),
     });
   }
 

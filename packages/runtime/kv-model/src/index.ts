@@ -1,5 +1,5 @@
 /** @file The data model of the key-value store: its requests and responses, their checks, and saved entries. */
 export * from './model.ts';
 export { checkKeyWatch, checkStoreRequest } from './check-request.ts';
-export { decodeSavedEntries, encodeSavedEntry, type SavedEntry } from './saved-entry.ts';
+export { decodeSavedEntries, encodeSavedEntry, encodeSavedLease, type SavedEntry } from './saved-entry.ts';
 export { aroundReserved, isReserved, RESERVED_KEYS, RESERVED_PREFIX } from './reserved-keys.ts';

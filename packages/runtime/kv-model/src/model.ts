@@ -89,6 +89,17 @@ export interface GrantRequest {
 }
 
 /**
+ * The client on whose behalf a node makes a request about leases, under an access policy. A grant gives the lease this
+ * owner. To any other request, a lease with another owner does not exist. It has no effect below feature version 3.
+ */
+export interface LeaseActor {
+  /** Such as `tenant:acme` or `client:backup`. */
+  readonly owner: string;
+  /** For a revocation, the keys that the client may delete. It is refused if the lease has any other. */
+  readonly deletable?: readonly KeyRange[] | undefined;
+}
+
+/**
  * Starts a restore, or resumes the one with the same `id` and mode. Nothing is visible before `restore-commit`. The ID
  * is also a lease: revoking it, or letting it expire, abandons the restore.
  */

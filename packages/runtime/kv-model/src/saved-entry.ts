@@ -5,6 +5,11 @@ import type { KeyEntry } from './model.ts';
 export interface SavedEntry extends KeyEntry {
   /** The TTL of the entry's lease. */
   readonly ttlSeconds: number;
+  /**
+   * If present, the entry is no key. It declares its lease with this owner, or without one if the text is empty, and
+   * comes before the keys of that lease. It needs feature version 3.
+   */
+  readonly owner?: string | undefined;
 }
 
 const LENGTH_BYTES = 4;
@@ -17,9 +22,25 @@ export function encodeSavedEntry(entry: SavedEntry): Uint8Array {
   writer.bytes(key);
   writer.bytes(value);
   for (const number of [createRevision, modRevision, version, lease, ttlSeconds]) writer.uint(number);
+  if (entry.owner !== undefined) writer.text(entry.owner);
   const bytes = writer.written();
   new DataView(bytes.buffer, bytes.byteOffset).setUint32(0, bytes.length - LENGTH_BYTES);
   return bytes;
+}
+
+/** Encodes an entry that declares a lease. */
+export function encodeSavedLease(lease: number, ttlSeconds: number, owner = ''): Uint8Array {
+  const none = new Uint8Array();
+  return encodeSavedEntry({
+    key: none,
+    value: none,
+    createRevision: 0,
+    modRevision: 0,
+    version: 0,
+    lease,
+    ttlSeconds,
+    owner,
+  });
 }
 
 /**
@@ -45,6 +66,7 @@ export function decodeSavedEntries(bytes: Uint8Array, maxBytes: number): { entri
       version: reader.uint(),
       lease: reader.uint(),
       ttlSeconds: reader.uint(),
+      ...(!reader.atEnd && { owner: reader.text() }),
     });
     reader.end();
     at = end;

@@ -68,7 +68,7 @@ export function execute<Request extends StoreRequest>(
   request: Request,
 ): Promise<StoreResponse<Request>> {
   return call.guard.execute(request, {
-    run: () => executeFor({ by: call.caller.name, audit }, node(), request, optionsOf(call)),
-    query: (query) => node().store.execute(query),
+    run: (actor) => executeFor({ by: call.caller.name, audit }, node(), request, { ...optionsOf(call), actor }),
+    query: (query, actor) => node().store.execute(query, { actor }),
   });
 }

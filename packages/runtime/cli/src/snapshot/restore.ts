@@ -5,7 +5,13 @@ import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import type { NodeReport, SnapshotEntry } from '@hypersync/host';
 import { encodeWrite } from '@hypersync/network';
-import { encodeSavedEntry, isReserved, RESERVED_PREFIX, type RestoreBeginRequest } from '@hypersync/kv-model';
+import {
+  encodeSavedEntry,
+  encodeSavedLease,
+  isReserved,
+  RESERVED_PREFIX,
+  type RestoreBeginRequest,
+} from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
 import { entriesIn, keysText, verifyFile, type SnapshotSummary } from './file.ts';
 import { Upload } from './upload.ts';
@@ -66,15 +72,17 @@ export async function restoreSnapshot(
 ): Promise<{ readonly atomic: boolean }> {
   const { head, sha256, survey } = source;
   checkKeyLength(source, LIMITS.storeKeyBytes);
-  const id = 1 + Number.parseInt(sha256.slice(0, 12), 16);
+  const leases = await leasesToDeclare(context, client, source, exact);
+  // An upload that declares leases has other offsets, so it must not continue one that does not.
+  const id = (leases.length === 0 ? 1 : 2) + Number.parseInt(sha256.slice(0, 12), 16);
   const start = await begin(context, client, { type: 'restore-begin', id, exact, revision: head.revision ?? 0 });
   if (start.kind === 'key-by-key') await writeEachKey(context, client, source, start.reason);
   else {
     const { offset } = start;
     if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
-    const length = await new Upload(client, id, offset).send(encoded(entriesIn(context, source.file, source)));
+    const length = await new Upload(client, id, offset).send(encoded(leases, entriesIn(context, source.file, source)));
     await client.execute({ type: 'restore-commit', id, length });
-    if (exact) await grantEmptyLeases(client, source);
+    if (exact && leases.length === 0) await grantEmptyLeases(client, source);
   }
   if (survey.withSiblings > 0)
     context.report.note(`Keys with several values: ${survey.withSiblings}. The last value of each was restored.`);
@@ -113,7 +121,34 @@ async function begin(
   }
 }
 
-async function* encoded(entries: AsyncIterable<SnapshotEntry>): AsyncGenerator<Uint8Array> {
+/**
+ * Returns the entries that declare the leases of a file with their owners: all of them for an exact restore, and
+ * otherwise those with keys. Returns none if the cluster is below feature version 3, whose leases have no owner.
+ */
+async function leasesToDeclare(
+  { report }: Context,
+  client: Client,
+  { head, survey }: Restorable,
+  exact: boolean,
+): Promise<readonly Uint8Array[]> {
+  const leases = Object.entries(head.leases ?? {}).filter(([id]) => exact || survey.usedLeases.has(Number(id)));
+  if (leases.length === 0) return [];
+  const owners = new Map<number, string>();
+  for (const [owner, ids] of Object.entries(head.leaseOwners ?? {})) for (const id of ids) owners.set(id, owner);
+  const { featureVersion = 1 } = (await client.status().catch((thrown: unknown) => {
+    if (owners.size > 0 || errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
+    return {};
+  })) as Pick<NodeReport, 'featureVersion'>;
+  if (featureVersion >= 3) return leases.map(([id, ttl]) => encodeSavedLease(Number(id), ttl, owners.get(Number(id))));
+  if (owners.size > 0) report.note('The leases are restored without their owners, which need feature version 3.');
+  return [];
+}
+
+async function* encoded(
+  leases: readonly Uint8Array[],
+  entries: AsyncIterable<SnapshotEntry>,
+): AsyncGenerator<Uint8Array> {
+  yield* leases;
   for await (const { keyBytes: key, values, createRevision, modRevision, version, lease, ttlSeconds } of entries) {
     const value = values.at(-1);
     if (value !== undefined)
@@ -121,7 +156,7 @@ async function* encoded(entries: AsyncIterable<SnapshotEntry>): AsyncGenerator<U
   }
 }
 
-/** The restore itself creates only the leases that have keys. */
+/** A restore that declares no leases creates only those that have keys. */
 function grantEmptyLeases(client: Client, { head, survey }: Restorable): Promise<void> {
   const empty = Object.entries(head.leases ?? {}).filter(([id]) => !survey.usedLeases.has(Number(id)));
   return concurrently(empty, ([id, ttlSeconds]) =>

@@ -1,5 +1,7 @@
 import { systemClock, type Clock } from '@hypersync/base';
-import type { DecisionPoint, Denial, Permission, Requester } from '@hypersync/access';
+import type { Action, DecisionPoint, Denial, Permission, Requester } from '@hypersync/access';
+import type { KeyRange } from '@hypersync/kv-model';
+import { allowedRanges } from './allowed-ranges.ts';
 import { DenialLog, type DenialSink } from './denial-log.ts';
 import { describeVerdict, type Policy, type Verdicts } from './policy.ts';
 import type { Rule } from './rules.ts';
@@ -15,6 +17,7 @@ export class AccessController implements DecisionPoint {
   readonly #denials: DenialLog | null;
   readonly #listeners = new Set<() => void>();
   readonly #cache = new Map<string, Verdicts>();
+  readonly #allowedKeys = new WeakMap<Verdicts, Partial<Record<Action, readonly KeyRange[]>>>();
   /** Requests arrive in batches from one connection, which then need no lookup. */
   #last: { readonly requester: Requester; readonly verdicts: Verdicts } | null = null;
   #policy: Policy;
@@ -57,6 +60,19 @@ export class AccessController implements DecisionPoint {
 
   tenantOf({ name }: Requester): string | undefined {
     return this.#policy.ruleSet.principals.get(name)?.tenant;
+  }
+
+  allowedKeys(requester: Requester, action: Action): readonly KeyRange[] {
+    const verdicts = this.#verdictsFor(requester);
+    let known = this.#allowedKeys.get(verdicts);
+    if (known === undefined) this.#allowedKeys.set(verdicts, (known = {}));
+    const allows = (key: Uint8Array): boolean => verdicts.of({ action, keys: { key } }).allowed;
+    return (known[action] ??= allowedRanges(this.#policy.ruleSet, this.tenantOf(requester), allows));
+  }
+
+  leaseOwnerOf(requester: Requester): string {
+    const tenant = this.tenantOf(requester);
+    return tenant === undefined ? `client:${requester.name}` : `tenant:${tenant}`;
   }
 
   onChange(listener: () => void): () => void {

@@ -6,6 +6,7 @@ import {
   type DeleteRequest,
   type KeyWatchBatch,
   type KeyWatchRequest,
+  type LeaseActor,
   type LeaseInfo,
   type RangeRequest,
   type StoreCommand,
@@ -17,7 +18,7 @@ import {
 import { featureVersionOf } from '../epoch/features.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import { complete, type Work } from '../state/work.ts';
-import type { Lease } from '../store/leases.ts';
+import { isVisibleTo, type Lease } from '../store/leases.ts';
 import { countKeys, readLeasedKeys, readRange } from '../store/queries.ts';
 import { Refusal } from '../store/refusal.ts';
 import { readResponse, resultLost } from '../store/responses.ts';
@@ -34,6 +35,8 @@ import type { StoreHousekeeping } from './store-housekeeping.ts';
 export interface StoreOptions extends ProposeOptions {
   /** The consistency level of a query. The default is the mechanism's strongest. */
   readonly level?: ReadLevel;
+  /** Confines the request to the leases of one owner. A listener sets it under an access policy. */
+  readonly actor?: LeaseActor | undefined;
 }
 
 /** The size and history of the built-in store on one node. */
@@ -142,7 +145,7 @@ export class NodeStore {
     const store = this.#store();
     if (isStoreQuery(request)) {
       await this.#node.read('', options);
-      return this.#query(request);
+      return this.#query(request, options.actor);
     }
     if ((request.type === 'delete' || request.type === 'txn') && skipsReserved(request))
       return this.#proposeAroundReserved(store, request, options);
@@ -150,7 +153,9 @@ export class NodeStore {
   }
 
   async #propose(store: Store, command: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
-    const { answer } = await this.#node.propose(new CommandOp(command), options);
+    const { actor } = options;
+    const op = new CommandOp(actor === undefined || this.#featureVersion < 3 ? command : { ...command, actor });
+    const { answer } = await this.#node.propose(op, options);
     const { state } = store;
     return this.#queries.run(readResponse(state.keyspace, command, answer), () => {
       if (!store.isUsable || store.state !== state) throw resultLost();
@@ -159,7 +164,7 @@ export class NodeStore {
 
   /** From feature version 3 on, the store itself skips the reserved keys. */
   async #proposeAroundReserved(store: Store, request: KeyCommand, options: StoreOptions): Promise<StoreResponse> {
-    const isSplit = featureVersionOf(this.#node.member.genesis.epoch) < 3;
+    const isSplit = this.#featureVersion < 3;
     const count: CountKeys = (range, limit) =>
       store.isUsable ? complete(countKeys(store.state.keyspace, range, limit)) : 0;
     const command = isSplit ? (splitRanges(request, count) as KeyCommand) : request;
@@ -168,13 +173,13 @@ export class NodeStore {
   }
 
   /** Commands are applied while a long query runs. It reads one revision, and starts again if the store loses that. */
-  async #query(request: StoreQuery, retries = QUERY_RETRIES): Promise<StoreResponse> {
+  async #query(request: StoreQuery, actor: LeaseActor | undefined, retries = QUERY_RETRIES): Promise<StoreResponse> {
     if (request.type === 'lease' && request.keys === true) while (this.#store().isBusy) await this.#store().untilIdle();
     const { state } = this.#store();
     const { keyspace } = state;
     const named = request.type === 'range' ? request.revision : undefined;
     const revision = named || keyspace.state.revision;
-    const work = request.type === 'range' ? readRange(keyspace, request) : this.#describeLeases(state, request);
+    const work = request.type === 'range' ? readRange(keyspace, request) : this.#describeLeases(state, request, actor);
     // A page is bounded, so it can be read at once if the history is too short for anything else.
     if (retries === 0 && !(request.type === 'range' && request.count === true)) return complete<StoreResponse>(work);
     let isOvertaken = false;
@@ -185,11 +190,15 @@ export class NodeStore {
       });
     } catch (thrown) {
       if (!isOvertaken || retries === 0) throw thrown;
-      return this.#query(request, retries - 1);
+      return this.#query(request, actor, retries - 1);
     }
   }
 
-  *#describeLeases({ keyspace, leases }: StoreState, request: Exclude<StoreQuery, RangeRequest>): Work<StoreResponse> {
+  *#describeLeases(
+    { keyspace, leases }: StoreState,
+    request: Exclude<StoreQuery, RangeRequest>,
+    actor: LeaseActor | undefined,
+  ): Work<StoreResponse> {
     const { revision } = keyspace.state;
     const describe = (lease: Lease): LeaseInfo => ({
       lease: lease.id,
@@ -197,7 +206,7 @@ export class NodeStore {
       remainingSeconds: Math.max(0, Math.ceil(this.#housekeeping.remainingMs(lease) / 1000)),
     });
     if (request.type === 'lease') {
-      const lease = describe(leases.require(request.lease));
+      const lease = describe(leases.require(request.lease, actor));
       const attached = request.keys === true ? yield* readLeasedKeys(keyspace, lease.lease) : { keys: [], more: false };
       return { type: 'lease', ...lease, ...attached, revision };
     }
@@ -206,10 +215,14 @@ export class NodeStore {
     // Commands change the table during the pauses.
     const current = [...leases.values()];
     for (const lease of current) {
-      described.push(describe(lease));
+      if (isVisibleTo(lease, actor)) described.push(describe(lease));
       if (meter.isFullAfter()) yield;
     }
     return { type: 'leases', leases: described, revision };
+  }
+
+  get #featureVersion(): number {
+    return featureVersionOf(this.#node.member.genesis.epoch);
   }
 
   #store(): Store {

@@ -7,6 +7,7 @@ import { DEFAULT_SECURITY, securityDigest, unpackSecurity, type SecuritySettings
 import type { Node } from '../node/node.ts';
 import { endOfTurn } from '../primitives/time.ts';
 import { SnapshotWriter, type SnapshotHead } from '../state/saved-state.ts';
+import { idsByOwner } from '../store/leases.ts';
 import { localPage, localState } from './local-store.ts';
 
 const onHoldFailed = bestEffortErrorHandler('Updating the lease of a backup');
@@ -43,6 +44,7 @@ export async function startBackup(
   const { keyspace, leases } = localState(node);
   const { revision } = keyspace.state;
   const saved = [...leases.values()].filter(({ holds, keys }) => holds === 0 || keys > 0);
+  const owners = idsByOwner(saved);
   const head: SnapshotHead = {
     mechanism: node.descriptor.id,
     position: { class: 'total-order', epoch: node.epoch.number, index: node.member.state.applied },
@@ -51,6 +53,7 @@ export async function startBackup(
     ...(hold !== undefined && { hold }),
     leases: Object.fromEntries(saved.map(({ id, ttlSeconds }) => [id, ttlSeconds])),
     security: securityToSave(node),
+    ...(owners.size > 0 && { leaseOwners: Object.fromEntries(owners) }),
   };
   return { head, text: textOf(node, head, { revision, hold, skip: 0 }) };
 }

@@ -46,8 +46,15 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
       return call.answer;
     },
     watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved),
-    execute: (request, options, { name: by }) =>
-      watchdog.guard(executeFor({ by, audit }, node, request, bound(options, by, request) as StoreOptions)),
+    execute: (request, options, { name: by }, actor) =>
+      watchdog.guard(
+        executeFor(
+          { by, audit },
+          node,
+          request,
+          bound(actor === undefined ? options : { ...options, actor }, by, request) as StoreOptions,
+        ),
+      ),
     watchKeys: (request) => whileInQuorum(node.store.watch(request), watchdog),
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),

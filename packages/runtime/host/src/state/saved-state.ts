@@ -25,10 +25,12 @@ export interface SnapshotHead {
   readonly leases?: Readonly<Record<string, number>>;
   /** The security settings that were in force, unless they were the defaults. It is up to the reader to check them. */
   readonly security?: unknown;
+  /** The IDs of the leases that have an owner, by owner. */
+  readonly leaseOwners?: Readonly<Record<string, readonly number[]>>;
 }
 
 /** An entry of a snapshot file. */
-export interface SnapshotEntry extends KeyedValues, Omit<SavedEntry, 'key' | 'value'> {
+export interface SnapshotEntry extends KeyedValues, Omit<SavedEntry, 'key' | 'value' | 'owner'> {
   /** The exact key. It differs from `key` if it is not UTF-8. */
   readonly keyBytes: Uint8Array;
 }
@@ -157,9 +159,12 @@ export class SnapshotReader {
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
-function isHeader({ kind, schemaVersion, revision = 0, hold = 0, leases = {} }: Fields): boolean {
+function isHeader({ kind, schemaVersion, revision = 0, hold = 0, leases = {}, leaseOwners = {} }: Fields): boolean {
   const isLease = ([id, ttlSeconds]: [string, unknown]): boolean => isCount(Number(id)) && isCount(ttlSeconds);
-  const hasLeases = typeof leases === 'object' && leases !== null && Object.entries(leases).every(isLease);
+  const isIdList = (ids: unknown): boolean => Array.isArray(ids) && ids.every(isCount);
+  const hasOwners =
+    typeof leaseOwners === 'object' && leaseOwners !== null && Object.values(leaseOwners).every(isIdList);
+  const hasLeases = hasOwners && typeof leases === 'object' && leases !== null && Object.entries(leases).every(isLease);
   return kind === 'snapshot' && schemaVersion === 1 && isCount(revision) && isCount(hold) && hasLeases;
 }
 

@@ -1,4 +1,7 @@
-/** @file The encoding of store commands in the log: `MARK`, the index of the type in `TYPES`, and the fields. */
+/**
+ * @file The encoding of store commands in the log: `MARK`, the index of the type in `TYPES`, the fields, and from
+ * feature version 3 on the actor, if there is one.
+ */
 import { AbiReader, AbiWriter } from '@hypersync/interface';
 import {
   checkStoreRequest,
@@ -7,6 +10,7 @@ import {
   type Comparison,
   type KeyRange,
   type KeyRequest,
+  type LeaseActor,
   type RangeRequest,
   type StoreCommand,
 } from '@hypersync/kv-model';
@@ -25,7 +29,7 @@ export type InternalCommand =
   /** The proposer's measurement of the leases' ages. It needs feature version 3. */
   | { readonly type: 'lease-ages'; readonly report: AgeReport };
 
-export type Command = StoreCommand | InternalCommand;
+export type Command = (StoreCommand | InternalCommand) & { readonly actor?: LeaseActor | undefined };
 
 /** It is invalid UTF-8, differs from the marks of `encodeWrite`, and is unlikely to be proposed by accident. */
 const MARK = Uint8Array.of(0xfa, 0x68, 0x73, 0x6b, 0x76, 0x02);
@@ -53,6 +57,11 @@ export function isInternal(command: Command): command is InternalCommand {
   return type === 'expire' || type === 'maintain' || type === 'uptime' || type === 'lease-ages';
 }
 
+/** Returns the lowest feature version whose log may have a command. */
+export function featureVersionFor({ type, actor }: Command): number {
+  return type === 'lease-ages' || actor !== undefined ? 3 : 2;
+}
+
 export function isCommand(bytes: Uint8Array): boolean {
   return bytes[0] === MARK[0] && MARK.every((byte, i) => bytes[i] === byte);
 }
@@ -68,6 +77,7 @@ export function encodeCommand(command: Command): Uint8Array {
   scratch.reset();
   scratch.raw(MARK);
   write(scratch, command);
+  if (command.actor !== undefined) writeActor(scratch, command.actor);
   return pooledCopy(scratch.written());
 }
 
@@ -76,10 +86,11 @@ export function decodeCommand(bytes: Uint8Array): Command | null {
   try {
     const reader = new AbiReader(bytes.subarray(MARK.length), false);
     const command = read(reader, 0);
+    const actor = reader.atEnd ? undefined : readActor(reader);
     reader.end();
     if (command.type === 'range') return null;
     if (!isInternal(command)) checkStoreRequest(command);
-    return command;
+    return actor === undefined ? command : { ...command, actor };
   } catch {
     return null;
   }
@@ -170,6 +181,16 @@ function read(reader: AbiReader, depth: number): Command | RangeRequest {
     case 'maintain':
       return { type };
   }
+}
+
+function writeActor(writer: AbiWriter, { owner, deletable }: LeaseActor): void {
+  writer.text(owner);
+  writer.flag(deletable !== undefined);
+  if (deletable !== undefined) writer.list(deletable, (range) => writeRange(writer, range));
+}
+
+function readActor(reader: AbiReader): LeaseActor {
+  return { owner: reader.text(), deletable: reader.flag() ? reader.list(() => readRange(reader)) : undefined };
 }
 
 function writeComparison(writer: AbiWriter, comparison: Comparison): void {

@@ -1,10 +1,16 @@
 import { LIMITS } from '@hypersync/base';
 import type { AbiReader, AbiWriter, NodeId } from '@hypersync/interface';
+import type { LeaseActor } from '@hypersync/kv-model';
 import { AgeReports, condenseAges, reportedAge, type AgeReport, type LeaseVoters } from './lease-ages.ts';
 import { Refusal } from './refusal.ts';
 
+/** The owner of the leases of backups and restores. No client has it, so only operators reach them. */
+export const CLUSTER_OWNER = 'cluster';
+
 export interface Lease {
   readonly id: number;
+  /** The `owner` of the actor that granted it. It is empty if there was none, as always at feature version 2. */
+  owner: string;
   readonly ttlSeconds: number;
   /** The revision that compaction must not pass while the lease lives; 0 if there is none. */
   readonly holds: number;
@@ -21,6 +27,23 @@ export interface Lease {
   ageMs: number;
   /** When it was last granted or renewed, on this node's lease clock. It is not part of the replicated state. */
   renewedAt: number;
+}
+
+/** Whether a lease exists for an actor. Without an actor, every lease does. */
+export function isVisibleTo({ owner }: Lease, actor: LeaseActor | undefined): boolean {
+  return actor === undefined || owner === '' || owner === actor.owner;
+}
+
+/** Returns the IDs of the leases that have an owner, by owner. */
+export function idsByOwner(leases: Iterable<Lease>): Map<string, number[]> {
+  const owned = new Map<string, number[]>();
+  for (const { id, owner } of leases) {
+    if (owner === '') continue;
+    const ids = owned.get(owner);
+    if (ids === undefined) owned.set(owner, [id]);
+    else ids.push(id);
+  }
+  return owned;
 }
 
 /** The leases of the store, in the order in which they were granted. */
@@ -66,21 +89,21 @@ export class LeaseTable {
     return this.#leases.get(id);
   }
 
-  require(id: number): Lease {
+  require(id: number, actor?: LeaseActor): Lease {
     const lease = this.#leases.get(id);
-    if (lease === undefined) throw new Refusal('lease-missing', id);
+    if (lease === undefined || !isVisibleTo(lease, actor)) throw new Refusal('lease-missing', id);
     return lease;
   }
 
-  grant(id: number, ttlSeconds: number, holds = 0): Lease {
+  grant(id: number, ttlSeconds: number, holds = 0, owner = ''): Lease {
     if (this.#leases.has(id)) throw new Refusal('lease-exists', id);
     if (this.size >= LIMITS.leases) throw new Refusal('too-many-leases');
-    return this.add({ id, ttlSeconds, holds, keys: 0 });
+    return this.add({ id, owner, ttlSeconds, holds, keys: 0 });
   }
 
   /** Adds a lease without any check. Its TTL starts now. */
-  add({ id, ttlSeconds, holds, keys }: Pick<Lease, 'id' | 'ttlSeconds' | 'holds' | 'keys'>): Lease {
-    return this.#insert({ id, ttlSeconds, holds, renewals: ++this.#renewals, keys, votes: [] });
+  add({ id, owner, ttlSeconds, holds, keys }: Pick<Lease, 'id' | 'owner' | 'ttlSeconds' | 'holds' | 'keys'>): Lease {
+    return this.#insert({ id, owner, ttlSeconds, holds, renewals: ++this.#renewals, keys, votes: [] });
   }
 
   renew(lease: Lease): void {
@@ -167,6 +190,7 @@ export class LeaseTable {
     reader.list(() =>
       table.#insert({
         id: reader.uint(),
+        owner: '',
         ttlSeconds: reader.uint(),
         holds: reader.uint(),
         renewals: reader.uint(),
@@ -193,9 +217,28 @@ export class LeaseTable {
     for (const lease of this.#leases.values()) this.#raiseAge(lease, reader.uint(), now);
   }
 
+  /** Whether `writeOwners` has anything to write, which it never has at feature version 2. */
+  get hasOwners(): boolean {
+    return this.#leases.values().some(({ owner }) => owner !== '');
+  }
+
+  writeOwners(writer: AbiWriter): void {
+    writer.list([...idsByOwner(this.values())], ([owner, ids]) => {
+      writer.text(owner);
+      writer.list(ids, (id) => writer.uint(id));
+    });
+  }
+
+  readOwners(reader: AbiReader): void {
+    reader.list(() => {
+      const owner = reader.text();
+      for (const id of reader.list(() => reader.uint())) this.require(id).owner = owner;
+    });
+  }
+
   #insert(fields: Omit<Lease, 'ageMs' | 'renewedAt'>): Lease {
-    const { id, ttlSeconds, holds, renewals, keys, votes } = fields;
-    const lease = { id, ttlSeconds, holds, renewals, keys, votes, ageMs: 0, renewedAt: this.#startOf(fields) };
+    const { id, owner, ttlSeconds, holds, renewals, keys, votes } = fields;
+    const lease = { id, owner, ttlSeconds, holds, renewals, keys, votes, ageMs: 0, renewedAt: this.#startOf(fields) };
     this.#leases.set(lease.id, lease);
     if (lease.holds !== 0) this.#holding.add(lease);
     this.#earliestEnd = Math.min(this.#earliestEnd, endOf(lease));

@@ -20,6 +20,7 @@ const REASONS = {
   future: (current) => [codes.futureRevision, `The revision is later than the current one, which is ${current}.`],
   'lease-missing': (lease) => [codes.leaseNotFound, `Lease ${lease} does not exist.`],
   'lease-exists': (lease) => [codes.leaseExists, `Lease ${lease} already exists.`],
+  'lease-forbidden': (lease) => [codes.clientForbidden, `Lease ${lease} has a key that the client may not delete.`],
   'lease-full': (lease) => [codes.limitExceeded, `Lease ${lease} would have more than ${LIMITS.deleteKeys} keys.`],
   'too-many-leases': () => [codes.limitExceeded, `The store would have more than ${LIMITS.leases} leases.`],
   'restore-missing': () => [codes.restoreFailed, 'The restore was abandoned, or another one has replaced it.'],

@@ -21,7 +21,8 @@ export class Restore {
   readonly #isUnversioned: boolean;
   /** The highest revision in the backup. */
   #revision: number;
-  #leases: LeaseTable;
+  /** The leases of the backup. */
+  leases: LeaseTable;
   /** The start of an entry whose end has not arrived. */
   #partial: Uint8Array = new Uint8Array();
   /** The number of bytes received. */
@@ -32,20 +33,23 @@ export class Restore {
     this.exact = exact;
     this.#isUnversioned = revision === 0;
     this.#revision = revision;
-    this.#leases = new LeaseTable(() => 0);
+    this.leases = new LeaseTable(() => 0);
   }
 
   begin({ state }: Keyspace): void {
     state.staged = { space: { id: state.nextSpace++, revision: 0, keys: 0, bytes: 0 }, overlap: { keys: 0, bytes: 0 } };
   }
 
-  *add(keyspace: Keyspace, bytes: Uint8Array, quotaBytes: number): Work {
+  *add(keyspace: Keyspace, bytes: Uint8Array, quotaBytes: number, featureVersion: number): Work {
     let decoded: ReturnType<typeof decodeSavedEntries>;
     try {
       decoded = decodeSavedEntries(concatBytes([this.#partial, bytes]), ENTRY_BYTES);
     } catch {
       throw new Refusal('restore-invalid', this.offset);
     }
+    // Release 0.2.0 fails to decode such an entry, and so stages none of the chunk.
+    if (featureVersion < 3 && decoded.entries.some(({ owner }) => owner !== undefined))
+      throw new Refusal('restore-invalid', this.offset);
     for (const entry of decoded.entries) {
       this.#stage(keyspace, entry);
       yield;
@@ -73,7 +77,7 @@ export class Restore {
     state.staged = null;
     if (this.exact) for (const lease of leases.values()) leases.remove(lease);
     else if (leases.require(this.id).keys === 0) leases.remove(leases.require(this.id));
-    for (const lease of this.#leases.values()) {
+    for (const lease of this.leases.values()) {
       const existing = leases.find(lease.id);
       if (existing === undefined) leases.add(lease);
       else existing.keys += lease.keys;
@@ -88,7 +92,7 @@ export class Restore {
     writer.uint(this.#revision);
     writer.uint(this.offset);
     writer.bytes(this.#partial);
-    this.#leases.write(writer);
+    this.leases.write(writer);
   }
 
   static read(reader: AbiReader): Restore {
@@ -96,17 +100,18 @@ export class Restore {
     restore.#revision = reader.uint();
     restore.offset = reader.uint();
     restore.#partial = reader.bytes();
-    restore.#leases = LeaseTable.read(reader, () => 0);
+    restore.leases = LeaseTable.read(reader, () => 0);
     return restore;
   }
 
   #stage(keyspace: Keyspace, entry: SavedEntry): void {
     if (!isValid(entry)) throw new Refusal('restore-invalid', this.offset);
     const { space, overlap } = keyspace.state.staged!;
-    const { value, lease, ttlSeconds } = entry;
+    const { value, lease, ttlSeconds, owner } = entry;
+    if (owner !== undefined) return void this.leases.grant(lease, ttlSeconds, 0, owner);
     const key = keyOf(entry.key);
     if (lease !== 0) {
-      const attached = this.#leases.find(lease) ?? this.#leases.grant(lease, ttlSeconds);
+      const attached = this.leases.find(lease) ?? this.leases.grant(lease, ttlSeconds);
       if (++attached.keys > LIMITS.deleteKeys) throw new Refusal('lease-full', lease);
     }
     const { createRevision, modRevision, version } =
@@ -125,12 +130,12 @@ export class Restore {
   }
 }
 
-function isValid({ key, createRevision, modRevision, version, lease, ttlSeconds }: SavedEntry): boolean {
+function isValid({ key, createRevision, modRevision, version, lease, ttlSeconds, owner }: SavedEntry): boolean {
   const hasRevisions = createRevision >= 1 && createRevision <= modRevision && version >= 1;
   return (
     key.length <= LIMITS.storeKeyBytes &&
     Math.max(modRevision, version) <= LIMITS.savedRevision &&
     (modRevision === 0 || hasRevisions) &&
-    (lease === 0 || (ttlSeconds >= 1 && ttlSeconds <= LIMITS.leaseSeconds))
+    (lease === 0 ? owner === undefined : ttlSeconds >= 1 && ttlSeconds <= LIMITS.leaseSeconds)
   );
 }

@@ -1,7 +1,7 @@
 import { LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, type KeyedValues, type NodeId } from '@hypersync/interface';
 import type { KeyWrite } from '@hypersync/network';
-import type { PutRequest, RestoreBeginRequest, StoreResult } from '@hypersync/kv-model';
+import { rangeContains, type KeyRange, type RestoreBeginRequest, type StoreResult } from '@hypersync/kv-model';
 import type { BlobRef, BlobStore } from '../checkpoint/blob-store.ts';
 import { CHANGED, UNCHANGED } from '../state/key-value.ts';
 import { complete, type Work } from '../state/work.ts';
@@ -10,7 +10,7 @@ import type { Command, InternalCommand } from './command.ts';
 import { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { count, emptyKeyspace, quotaSize, type KeyspaceState, type Space } from './keyspace.ts';
 import type { LeaseVoters } from './lease-ages.ts';
-import { LeaseTable, type Lease } from './leases.ts';
+import { CLUSTER_OWNER, LeaseTable, type Lease } from './leases.ts';
 import { visitLeased } from './queries.ts';
 import { reclaim } from './reclaimer.ts';
 import { bytesOfKey, keyOf, keyOfText, type Key, type Locator } from './record.ts';
@@ -127,9 +127,12 @@ export class StoreState {
   }
 
   /** Like `execute` for a put, which is the most common command and never pauses. */
-  put(request: PutRequest, rules: EpochRules): StoreResult<Locator> {
+  put(request: Extract<Command, { type: 'put' }>, rules: EpochRules): StoreResult<Locator> {
     try {
-      return new Transaction(this.keyspace, this.leases, rules.featureVersion).runPut(request, rules.quotaBytes);
+      return new Transaction(this.keyspace, this.leases, rules.featureVersion, request.actor).runPut(
+        request,
+        rules.quotaBytes,
+      );
     } finally {
       this.#compact(rules);
     }
@@ -179,7 +182,8 @@ export class StoreState {
     this.keyspace.log.write(writer);
     // Each of the remaining parts is written only if it or a later one has content.
     const { relocations } = this.keyspace;
-    const hasReclaiming = this.#reclaimBefore !== 0 || relocations.size > 0;
+    const hasOwners = this.leases.hasOwners || this.#restore?.leases.hasOwners === true;
+    const hasReclaiming = hasOwners || this.#reclaimBefore !== 0 || relocations.size > 0;
     const hasAges = hasReclaiming || this.leases.hasAges;
     if (hasAges || this.uptimeReports.size > 0) this.uptimeReports.write(writer);
     if (hasAges) this.leases.writeAges(writer);
@@ -187,6 +191,7 @@ export class StoreState {
       writer.uint(this.#reclaimBefore);
       relocations.write(writer);
     }
+    if (hasOwners) for (const table of this.#leaseTables) table.writeOwners(writer);
     return writer.written();
   }
 
@@ -203,8 +208,13 @@ export class StoreState {
       store.#reclaimBefore = reader.uint();
       store.keyspace.relocations.read(reader);
     }
+    if (!reader.atEnd) for (const table of store.#leaseTables) table.readOwners(reader);
     reader.end();
     return store;
+  }
+
+  get #leaseTables(): readonly LeaseTable[] {
+    return this.#restore === null ? [this.leases] : [this.leases, this.#restore.leases];
   }
 
   *#execute(command: Command, proposer: NodeId, rules: EpochRules): Work<StoreResult<Locator> | null> {
@@ -213,19 +223,26 @@ export class StoreState {
       case 'put':
       case 'delete':
       case 'txn':
-        return yield* new Transaction(keyspace, leases, rules.featureVersion).run(command, rules.quotaBytes);
+        return yield* new Transaction(keyspace, leases, rules.featureVersion, command.actor).run(
+          command,
+          rules.quotaBytes,
+        );
       case 'grant': {
         const { lease, ttlSeconds, holdsHistory } = command;
-        leases.grant(lease, ttlSeconds, holdsHistory === true ? keyspace.state.revision : 0);
+        const owner = command.actor?.owner ?? (holdsHistory === true ? clusterOwner(rules) : '');
+        leases.grant(lease, ttlSeconds, holdsHistory === true ? keyspace.state.revision : 0, owner);
         return { type: 'grant', lease, ttlSeconds };
       }
       case 'keep-alive': {
-        const lease = leases.require(command.lease);
+        const lease = leases.require(command.lease, command.actor);
         leases.renew(lease);
         return { type: 'keep-alive', lease: lease.id, ttlSeconds: lease.ttlSeconds };
       }
-      case 'revoke':
-        return { type: 'revoke', deleted: yield* this.#endLease(leases.require(command.lease)) };
+      case 'revoke': {
+        const lease = leases.require(command.lease, command.actor);
+        if (command.actor?.deletable !== undefined) yield* this.#requireKeysWithin(lease, command.actor.deletable);
+        return { type: 'revoke', deleted: yield* this.#endLease(lease) };
+      }
       case 'compact':
         keyspace.checkRevision(command.revision);
         this.#compactTo = Math.max(this.#compactTo, command.revision);
@@ -289,6 +306,16 @@ export class StoreState {
     for (const lease of ended) this.#removeLease(lease);
   }
 
+  *#requireKeysWithin({ id }: Lease, ranges: readonly KeyRange[]): Work {
+    let isWithin = true;
+    yield* visitLeased(this.keyspace, id, (key) => {
+      const bytes = bytesOfKey(key);
+      isWithin = ranges.some((range) => rangeContains(range, bytes));
+      return isWithin;
+    });
+    if (!isWithin) throw new Refusal('lease-forbidden', id);
+  }
+
   /** Deletes a lease and its keys. Returns their number. */
   *#endLease(lease: Lease): Work<number> {
     const deleted = yield* this.#deleteKeysOf(lease);
@@ -321,7 +348,7 @@ export class StoreState {
     if (this.isMerging) throw new Refusal('restore-merging');
     if (request.id !== current?.id && this.leases.find(request.id)) throw new Refusal('lease-exists', request.id);
     if (current !== null) yield* this.#endLease(this.leases.require(current.id));
-    this.leases.grant(request.id, RESTORE_SECONDS);
+    this.leases.grant(request.id, RESTORE_SECONDS, 0, clusterOwner(rules));
     // Only the records of past revisions are reclaimed, so without writes those of abandoned restores would pile up.
     const { state } = this.keyspace;
     if (this.#startOfLast(this.#historyBytes(rules)) === state.revision) state.revision++;
@@ -330,7 +357,7 @@ export class StoreState {
     return this.#restore;
   }
 
-  *#continueRestore(command: RestoreStep, { quotaBytes }: EpochRules): Work<StoreResult<Locator>> {
+  *#continueRestore(command: RestoreStep, { quotaBytes, featureVersion }: EpochRules): Work<StoreResult<Locator>> {
     const { keyspace, leases } = this;
     const restore = this.#restore;
     if (restore?.id !== command.id) throw new Refusal('restore-missing');
@@ -338,7 +365,7 @@ export class StoreState {
     leases.renew(lease);
     try {
       if (command.type === 'restore-chunk') {
-        if (command.offset === restore.offset) yield* restore.add(keyspace, command.bytes, quotaBytes);
+        if (command.offset === restore.offset) yield* restore.add(keyspace, command.bytes, quotaBytes, featureVersion);
         return { type: 'restore-chunk', offset: restore.offset };
       }
       const keys = restore.commit(keyspace, leases, command.length, quotaBytes);
@@ -351,6 +378,8 @@ export class StoreState {
     }
   }
 }
+
+const clusterOwner = ({ featureVersion }: EpochRules): string => (featureVersion >= 3 ? CLUSTER_OWNER : '');
 
 function writeKeyspace(writer: AbiWriter, state: KeyspaceState): void {
   const { revision, compactRevision, nextSpace, active, former, mergeCursor, staged } = state;

@@ -1,5 +1,13 @@
 import { LIMITS } from '@hypersync/base';
-import type { Comparison, DeleteRequest, KeyRequest, KeyResult, PutRequest, RangeRequest } from '@hypersync/kv-model';
+import type {
+  Comparison,
+  DeleteRequest,
+  KeyRequest,
+  KeyResult,
+  LeaseActor,
+  PutRequest,
+  RangeRequest,
+} from '@hypersync/kv-model';
 import type { Work } from '../state/work.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { quotaSize } from './keyspace.ts';
@@ -27,6 +35,7 @@ const LATEST = Number.POSITIVE_INFINITY;
 export class Transaction {
   readonly #keyspace: IsolatedKeyspace;
   readonly #leases: LeaseTable;
+  readonly #actor: LeaseActor | undefined;
   readonly #budget = new ResponseBudget();
   readonly #revision: number;
   readonly #scope: ReadScope;
@@ -40,7 +49,8 @@ export class Transaction {
   #growth = 0;
   #compared = 0;
 
-  constructor(keyspace: IsolatedKeyspace, leases: LeaseTable, featureVersion: number) {
+  constructor(keyspace: IsolatedKeyspace, leases: LeaseTable, featureVersion: number, actor?: LeaseActor) {
+    this.#actor = actor;
     this.#keyspace = keyspace;
     this.#leases = leases;
     this.#revision = keyspace.state.revision + 1;
@@ -101,7 +111,9 @@ export class Transaction {
     const old = this.#keyspace.get(key);
     if (old === undefined && (value === undefined || lease === 'keep')) throw new Refusal('key-missing');
     if (value !== undefined) this.#growth += old === undefined ? quotaSize(key, value.length) : value.length - old.size;
-    if (lease === 0 || lease === 'keep' || lease === old?.lease) return request;
+    if (lease === 0 || lease === 'keep') return request;
+    if (this.#actor !== undefined) this.#leases.require(lease, this.#actor);
+    if (lease === old?.lease) return request;
     const attached = (this.#attached.get(lease) ?? 0) + 1;
     this.#attached.set(lease, attached);
     if (this.#leases.require(lease).keys + attached > LIMITS.deleteKeys) throw new Refusal('lease-full', lease);

@@ -9,7 +9,7 @@ import type {
   ReadRequest,
   ValuesAnswer,
 } from '../rpc/messages.ts';
-import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
+import type { KeyWatchBatch, KeyWatchRequest, LeaseActor, StoreRequest, StoreResponse } from '@hypersync/kv-model';
 import type { ClientIdentity } from '@hypersync/access';
 
 /**
@@ -31,7 +31,12 @@ export interface ClientHandler {
     seesReserved?: () => boolean,
   ): AsyncIterable<ClientWatchEvent>;
   /** Validates and carries out a request to the built-in store. If absent, such requests fail with HS-2019. */
-  execute?(request: StoreRequest, options: ExecuteOptions, client: ClientIdentity): Promise<StoreResponse>;
+  execute?(
+    request: StoreRequest,
+    options: ExecuteOptions,
+    client: ClientIdentity,
+    actor?: LeaseActor,
+  ): Promise<StoreResponse>;
   /** Streams the changes to a range of keys. It ends like `watch`, and may be absent like `execute`. */
   watchKeys?(request: KeyWatchRequest, client: ClientIdentity): AsyncIterable<KeyWatchBatch>;
   status(client: ClientIdentity): Promise<JsonValue>;

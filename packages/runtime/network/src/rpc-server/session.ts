@@ -221,11 +221,11 @@ export class ClientSession implements Reader {
     const { handler, client, guard } = this.#deps;
     const request = decodeStoreRequest(message);
     return guard.execute(request, {
-      run: () => {
+      run: (actor) => {
         if (!isStoreQuery(request)) this.#admitProposal();
-        return handler.execute?.(request, decodeExecuteOptions(message), client) ?? noStore();
+        return handler.execute?.(request, decodeExecuteOptions(message), client, actor) ?? noStore();
       },
-      query: (query) => handler.execute?.(query, {}, client) ?? noStore(),
+      query: (query, actor) => handler.execute?.(query, {}, client, actor) ?? noStore(),
     });
   }
 
