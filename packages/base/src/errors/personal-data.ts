@@ -33,8 +33,9 @@ export const PERSONAL_DATA_ERRORS = {
   },
   'HS-2664': {
     title: 'Personal value is damaged',
-    cause: 'A key below hypersync/personal/ was written directly, so its value is no valid ciphertext.',
-    hint: 'Remove the key that the message names with hypersync delete, and deny direct writes to that prefix in the access policy.',
+    cause:
+      'A key below hypersync/personal/ was written by an embedded node or restored from an altered backup, so its value is no valid ciphertext.',
+    hint: 'Store the value again or delete it with hypersync personal-data, or restore an intact backup.',
     exit: 65,
     http: 500,
   },

@@ -25,7 +25,8 @@ export const STATE_ERRORS = {
   },
   'HS-2403': {
     title: 'Lease not found',
-    cause: 'The lease has expired, was revoked or never existed. Its keys have been deleted.',
+    cause:
+      'The lease has expired, was revoked or never existed. Its keys have been deleted. Under an access policy, the lease may also belong to another tenant or client.',
     hint: 'Grant a new lease and write the keys again. Stop any work that a lock on the old lease protected.',
     exit: 66,
     http: 404,

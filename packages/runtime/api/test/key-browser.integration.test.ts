@@ -1,8 +1,10 @@
 import { toUtf8 } from '@hypersync/base';
+import { AccessController, Policy } from '@hypersync/compliance/access';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { accessibilityProblems, launchChromium } from '../../web/test/chromium.ts';
-import { startRunning, type Running } from './running.ts';
+import { openApi } from '../src/index.ts';
+import { catalog, startRunning, type Running } from './running.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
 
@@ -62,6 +64,23 @@ describe('keys in a browser', () => {
     expect(await accessibilityProblems(page)).toEqual([]);
     await page.locator('button.key').last().click();
     await expect.poll(() => page.textContent('.value')).toMatch(/^ff 00 3c +\.\.<$/);
+  });
+
+  it('opens at a prefix that its user may read, and offers the others', async () => {
+    const rules = [{ name: 'own', effect: 'allow', actions: ['keys:read'], prefixes: ['many/', 'odd/'] }];
+    const text = JSON.stringify({ version: 1, principals: { local: { roles: [] } }, rules });
+    const policy = new AccessController(await Policy.parse(text, 'policy.yaml'), { audit: null });
+    const { host, nodes } = running;
+    const api = await openApi({ host, catalog, node: nodes[0]!, listen: '127.0.0.1:0', tokens: null, policy });
+    const confined = await browser.newPage();
+    onTestFinished(() => confined.close().then(() => api.close()));
+    await confined.goto(`${api.address}/#/keys`);
+    await confined.waitForSelector('output:has-text("1 to 50 of 60")');
+    expect(await confined.inputValue('input[name=prefix]')).toBe('many/');
+    expect(await accessibilityProblems(confined)).toEqual([]);
+    await confined.click('#readable button:has-text("odd/")');
+    await confined.waitForSelector('output:has-text("1 to 2 of 2")');
+    expect(await confined.inputValue('input[name=prefix]')).toBe('odd/');
   });
 
   it('lets an EventSource follow a prefix across a broken connection', async () => {

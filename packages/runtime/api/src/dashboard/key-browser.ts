@@ -16,6 +16,8 @@ export interface OpenKey {
 
 export interface BrowserState {
   readonly prefix: string;
+  /** Prefixes that the user may read. The empty one means all keys. */
+  readonly readable: readonly string[];
   /** The cursor of each page after the first, up to the one that is shown. */
   readonly cursors: readonly string[];
   readonly page: Page | null;
@@ -29,8 +31,10 @@ export interface BrowserState {
 export class KeyBrowser {
   readonly #feed: Feed;
   readonly #changed: () => void;
-  #state: BrowserState = { prefix: '', cursors: [], page: null, total: 0, open: null, error: null };
+  #state: BrowserState = { prefix: '', readable: [], cursors: [], page: null, total: 0, open: null, error: null };
   #isStale = true;
+  /** Whether the prefix is one that has been listed for this user. */
+  #hasPrefix = false;
   /** The number of the latest request. Responses to earlier ones are dropped. */
   #latest = 0;
 
@@ -41,7 +45,8 @@ export class KeyBrowser {
 
   /** Returns what to show, and starts to load the first page if that is due. */
   view(): BrowserState {
-    if (this.#isStale) this.filter(this.#state.prefix);
+    if (this.#isStale && this.#hasPrefix) this.filter(this.#state.prefix);
+    else if (this.#isStale) this.#openReadable();
     return this.#state;
   }
 
@@ -50,12 +55,15 @@ export class KeyBrowser {
     this.#isStale = true;
   }
 
+  /** Makes the next `view` start at a prefix that a user who has just signed in may read. */
+  reset(): void {
+    this.#hasPrefix = false;
+    this.invalidate();
+  }
+
   filter(prefix: string): void {
     this.#isStale = false;
-    void this.#load(async () => {
-      const page = await this.#list({ prefix, count: 'true' });
-      return { prefix, cursors: [], page, total: page.count ?? 0, open: null };
-    });
+    void this.#load(() => this.#firstPage(prefix));
   }
 
   /** Shows the page of the last cursor. */
@@ -74,6 +82,21 @@ export class KeyBrowser {
       const lease = entry?.lease ? await this.#feed.get<Lease>(`/v1/leases/${entry.lease}`).catch(() => null) : null;
       return { open: { key, entry, lease } };
     });
+  }
+
+  #openReadable(): void {
+    this.#isStale = false;
+    void this.#load(async () => {
+      const { prefixes: readable } = await this.#feed.get<{ prefixes: readonly string[] }>('/v1/prefixes', TIMEOUT_MS);
+      if (readable[0] !== undefined) return { readable, ...(await this.#firstPage(readable[0])) };
+      return { readable, page: null, open: null, error: 'No keys were found that you may list. Enter a prefix.' };
+    });
+  }
+
+  async #firstPage(prefix: string): Promise<Partial<BrowserState>> {
+    const page = await this.#list({ prefix, count: 'true' });
+    this.#hasPrefix = true;
+    return { prefix, cursors: [], page, total: page.count ?? 0, open: null };
   }
 
   #list(query: Readonly<Record<string, string>>): Promise<Page> {

@@ -23,10 +23,21 @@ export function keys(browser: KeyBrowser): Child {
       h('output', {}, page === null ? '' : extent(state, page)),
     ),
     // The wrappers are always there, so that the list keeps its elements and the keyboard focus.
+    h('div', {}, shortcuts(browser, state)),
     h('div', { role: 'alert' }, error === null ? null : h('p', { class: 'bad' }, error)),
     h('div', {}, open === null ? null : details(open)),
     page === null ? (error === null ? quiet('The keys are loading.') : null) : list(browser, state, page),
   ];
+}
+
+/** Offers the prefixes of a user who may not read all keys. */
+function shortcuts(browser: KeyBrowser, { readable }: BrowserState): Child {
+  if (readable.length === 0 || readable[0] === '') return null;
+  const button = (prefix: string): Child => [
+    ' ',
+    h('button', { onclick: () => browser.filter(prefix) }, h('code', {}, keyText(prefix))),
+  ];
+  return h('p', { id: 'readable' }, 'You may list:', readable.map(button));
 }
 
 function extent(state: BrowserState, { entries, revision }: Page): string {

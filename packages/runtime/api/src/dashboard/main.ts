@@ -83,7 +83,7 @@ function navigation(present: string): HTMLElement {
 function signIn(): HTMLElement {
   const submit = (event: Event): void => {
     event.preventDefault();
-    browser.invalidate();
+    browser.reset();
     feed.signIn(new FormData(event.target as HTMLFormElement).get('token') as string);
   };
   return h(

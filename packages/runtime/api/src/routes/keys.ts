@@ -3,6 +3,7 @@ import { permissionsFor } from '@hypersync/access';
 import type { Handler } from '../call.ts';
 import { KeyEvents, parseEventId } from '../store/key-events.ts';
 import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '../store/parameters.ts';
+import { readablePrefixes } from '../store/readable-prefixes.ts';
 import { putOf, transactionOf, type PutBody, type TransactionBody } from '../store/requests.ts';
 import { deleteAsJson, entryAsJson, putAsJson, transactionAsJson } from '../store/responses.ts';
 import type { StreamedEvent } from '../streams.ts';
@@ -39,6 +40,12 @@ function continuation({ key: first, end }: KeyRange, cursor: string): { key: Uin
   if (end !== undefined && key.compare(first) > 0) return { key, revision: Number(revision) };
   throw invalidRequest('The request URL: $.cursor belongs to another selection of keys.');
 }
+
+export const listReadablePrefixes: Handler = async (call, context) => {
+  const firstKeyOf = async (range: KeyRange): Promise<Uint8Array | undefined> =>
+    (await execute(call, context, { type: 'range', ...range, limit: 1, keysOnly: true })).entries[0]?.key;
+  return { prefixes: await readablePrefixes(call.guard.allowedKeys('keys:read'), firstKeyOf) };
+};
 
 export const putValue: Handler = async (call, context) => {
   const request = putOf(keyIn(call, 'key')!, call.body as PutBody, '$');

@@ -124,6 +124,17 @@ describe('a lease under a policy', () => {
   });
 });
 
+it('GET /v1/prefixes names prefixes that the caller may list, also beside a deny rule', async () => {
+  await cluster.run('shop', put('acme/a', 0));
+  await cluster.run('shop', put('acme/invoices/0', 0));
+  const expected = { root: [''], rival: ['other/', 'shared/'], till: ['acme/a', 'acme/inv', 'shared/'] };
+  for (const [name, prefixes] of Object.entries(expected)) {
+    const { rest } = cluster.as(name);
+    expect((await rest('GET /v1/prefixes')).body).toEqual({ prefixes });
+    for (const prefix of prefixes) expect((await rest(`GET /v1/values?prefix=${prefix}`)).status).toBe(200);
+  }
+});
+
 it.for([
   { featureVersion: 3, flags: ['--exact'], shop: [11, 12, 13], rival: [13] },
   { featureVersion: 3, flags: [], shop: [11], rival: [] },

@@ -6,7 +6,8 @@
  * 2. The state is on disk, in checkpoints. The built-in store has revisions, transactions, leases and key watches.
  *    A log entry can hold several writes.
  * 3. The deduplication table keeps an operation when it drops its result. Leases keep their remaining time across
- *    restarts, and disk space returns without further writes. The epoch record can hold an upgrade policy and
+ *    restarts, and disk space returns without further writes. Leases can have an owner, and the ranges of
+ *    commands skip the reserved keys. The epoch record can hold an upgrade policy and
  *    the security settings.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
@@ -102,7 +103,9 @@ export function withSecurity(next: Epoch, current: Epoch, change: SecuritySettin
     throw new HyperSyncError(
       codes.unsupportedOperation,
       `A cluster needs feature version 3 to decide its security settings, and this one is at ${version}.`,
-      { hint: "Upgrade every member, and then run hypersync feature-version raise. Until then, edit each node's files." },
+      {
+        hint: "Upgrade every member, and then run hypersync feature-version raise. Until then, edit each node's files.",
+      },
     );
   if (!isSecuritySettings(change)) throw invalid('A security setting is missing, too long or invalid.');
   return { ...next, security: packSecurity(change) };

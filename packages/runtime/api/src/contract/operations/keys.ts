@@ -46,6 +46,20 @@ export const KEYS = {
     answers: { 200: { description: 'A page of entries, in the byte order of their keys.', schema: 'Page' } },
     errors: READ_ERRORS,
   },
+  listReadablePrefixes: {
+    method: 'GET',
+    path: '/v1/prefixes',
+    tag: 'data',
+    summary: 'List prefixes that the caller may read',
+    description:
+      'There is one for each of the first 32 ranges of keys that the access policy allows. For a range that is not a prefix, it is the shortest readable prefix of the first key, if there is one. A caller that may read all keys gets the empty prefix.',
+    role: 'read',
+    action: 'keys:read',
+    checksKeys: true,
+    parameters: QUERY,
+    answers: { 200: { description: 'The prefixes.', schema: 'Prefixes' } },
+    errors: READ_ERRORS,
+  },
   putValue: {
     method: 'PUT',
     path: '/v1/values/{key}',

@@ -27,7 +27,9 @@ export const LEASES = {
     role: 'read',
     action: 'leases:read',
     parameters: QUERY,
-    answers: { 200: { description: 'All leases.', schema: 'Leases' } },
+    answers: {
+      200: { description: 'All leases, except those that an access policy gives to another owner.', schema: 'Leases' },
+    },
     errors: CALL_ERRORS,
   },
   getLease: {

@@ -74,6 +74,7 @@ export const STORE_SCHEMAS: Properties = {
     },
     ['count'],
   ),
+  Prefixes: object('Prefixes that the caller may list.', { prefixes: list(text('A prefix.'), 'In byte order.') }),
   Put: sparse('A write to the key in the path.', PUT),
   Written: sparse('Result of a write.', { ...WRITTEN, ...REVISION }, ['revision']),
   Deleted: object('Result of a delete.', { ...DELETED, ...REVISION }, ['deleted']),
