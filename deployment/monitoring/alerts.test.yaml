@@ -337,3 +337,18 @@ tests:
             exp_annotations:
               summary: "n3 reports that the latest upgrade ended in the state stopped"
               description: "Run hypersync upgrade status for the reason and the release of each member. After the state stopped, their releases may differ."
+
+  - name: HyperSyncDataKeysMissing
+    interval: 15s
+    input_series:
+      - { series: 'hypersync_personal_values_missing_key{job="hypersync",instance="n1"}', values: "3x4" }
+      - { series: 'hypersync_personal_values_missing_key{job="hypersync",instance="near"}', values: "0x4" }
+    alert_rule_test:
+      - { eval_time: 45s, alertname: HyperSyncDataKeysMissing, exp_alerts: [] }
+      - eval_time: 1m
+        alertname: HyperSyncDataKeysMissing
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "n1 lacks the data keys of 3 personal values"
+              description: "Enable personal data on every member, and run hypersync personal-data keys restore with the newest key backup."

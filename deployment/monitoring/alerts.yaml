@@ -146,6 +146,14 @@ groups:
           description: "The upgrade was stopped, but a member cannot go back. Run hypersync upgrade status to see what it waits for, and start the member or updater that is down."
 
       # It ends after a day, or when the next upgrade starts.
+      - alert: HyperSyncDataKeysMissing
+        expr: hypersync_personal_values_missing_key > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} lacks the data keys of {{ $value }} personal values"
+          description: "Enable personal data on every member, and run hypersync personal-data keys restore with the newest key backup."
+
       - alert: HyperSyncUpgradeFailed
         expr: hypersync_upgrade_state{state=~"cancelled|rolled-back|stopped"} == 1 and ignoring (state) time() - hypersync_upgrade_ended_timestamp_seconds < 86400
         for: 1m

@@ -146,6 +146,8 @@ export const LIMITS = {
   retentionSeconds: 100 * 365 * 24 * 60 * 60,
   /** Data keys of a cluster, including destroyed ones. There is one for each subject and purpose. */
   dataKeys: 2_000_000,
+  /** The backups of the data keys that a cluster has on record. */
+  keyBackups: 100,
   /** A node's buffer of recent decisions and events, for watches that reconnect or lag. */
   journalBytes: 4 * MIB,
   /** The size at which an audit log file is rotated. `auditLineBytes` limits one entry. */

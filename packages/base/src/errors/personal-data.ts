@@ -46,6 +46,29 @@ export const PERSONAL_DATA_ERRORS = {
     exit: 66,
     http: 404,
   },
+  'HS-2666': {
+    title: 'Data keys are missing',
+    cause:
+      'The store holds personal values whose keys the cluster does not have, as after a restore into a new cluster. Only its key says whose data a value is, so the request may concern any of them.',
+    hint: 'Run hypersync personal-data keys restore with the newest key backup, and repeat the request. If the keys are lost for good, run hypersync personal-data keys discard-missing --yes.',
+    exit: 65,
+    http: 409,
+  },
+  'HS-2667': {
+    title: 'Data keys would lose their majority',
+    cause:
+      'Too few of the members that stay hold the data keys, or too many members change at once. Nothing was changed.',
+    hint: 'Enable personal data on every member, wait until hypersync personal-data status shows that each has all keys, and change one member at a time.',
+    exit: 75,
+    http: 409,
+  },
+  'HS-2668': {
+    title: 'Key backup is unusable',
+    cause: 'The passphrase is wrong, or the file is damaged, has expired, or is not a backup of data keys.',
+    hint: 'Check the path and the passphrase, or use another copy. To make a new backup, name a file that does not exist.',
+    exit: 65,
+    http: 400,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -56,4 +79,7 @@ export const PERSONAL_DATA_CODES = {
   keyFileUnusable: 'HS-2663',
   personalValueDamaged: 'HS-2664',
   personalValueNotFound: 'HS-2665',
+  dataKeysMissing: 'HS-2666',
+  dataKeysAtRisk: 'HS-2667',
+  keyBackupUnusable: 'HS-2668',
 } as const satisfies Record<string, keyof typeof PERSONAL_DATA_ERRORS>;

@@ -19,6 +19,8 @@ export const ACTIONS = {
   'personal-data:read': 'read',
   'personal-data:write': 'write',
   'personal-data:erase': 'admin',
+  'data-keys:backup': 'admin',
+  'data-keys:restore': 'admin',
 } as const satisfies Record<string, Role>;
 
 export type Action = keyof typeof ACTIONS;

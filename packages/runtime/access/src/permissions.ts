@@ -10,6 +10,8 @@ const IMPLIED: Partial<Record<Action, readonly Action[]>> = {
   'keys:watch': ['keys:read'],
   'backup:read': ['keys:read'],
   'backup:restore': ['keys:write', 'keys:delete'],
+  'data-keys:backup': ['personal-data:read'],
+  'data-keys:restore': ['personal-data:write', 'personal-data:erase'],
 };
 
 /** Returns the permissions for an action and for those that it implies. */

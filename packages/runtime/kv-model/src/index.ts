@@ -2,4 +2,4 @@
 export * from './model.ts';
 export { checkKeyWatch, checkStoreRequest } from './check-request.ts';
 export { decodeSavedEntries, encodeSavedEntry, encodeSavedLease, type SavedEntry } from './saved-entry.ts';
-export { aroundReserved, isReserved, RESERVED_KEYS, RESERVED_PREFIX } from './reserved-keys.ts';
+export { aroundReserved, isReserved, PERSONAL_VALUES, RESERVED_KEYS, RESERVED_PREFIX } from './reserved-keys.ts';

@@ -12,6 +12,9 @@ const END = prefixRange(START).end!;
 
 export const RESERVED_KEYS = { key: START, end: END } as const satisfies KeyRange;
 
+/** The reserved keys that hold personal values. They continue with a key ID in hex. */
+export const PERSONAL_VALUES: KeyRange = { key: START, end: new TextEncoder().encode(`${RESERVED_PREFIX}g`) };
+
 /** Whether a key, or the whole of a range, is reserved. */
 export function isReserved(keys: KeyRange | string): boolean {
   if (typeof keys === 'string') return keys.startsWith(RESERVED_PREFIX);

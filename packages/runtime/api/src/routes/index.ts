@@ -3,6 +3,7 @@ import type { OperationId } from '../contract/operations/index.ts';
 import * as catalogue from './catalogue.ts';
 import * as cluster from './cluster.ts';
 import * as data from './data.ts';
+import * as dataKeys from './data-keys.ts';
 import * as governance from './governance.ts';
 import * as keys from './keys.ts';
 import * as leases from './leases.ts';
@@ -19,6 +20,7 @@ export const HANDLERS: Readonly<Record<OperationId, Handler>> = {
   ...catalogue,
   ...cluster,
   ...data,
+  ...dataKeys,
   ...governance,
   ...keys,
   ...leases,

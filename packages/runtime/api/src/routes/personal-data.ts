@@ -1,17 +1,11 @@
 import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import type { PersonalValue, Retention, SubjectSelector, ValueAddress } from '@hypersync/compliance/personal-data';
 import { fromJson, toJson } from '../bytes-as-json.ts';
-import type { ApiContext, Handler, PersonalDataSource } from '../call.ts';
+import type { Handler } from '../call.ts';
+import { personalDataOf } from '../personal-data-source.ts';
 import { invalidRequest } from '../store/parameters.ts';
 
 type Query = SubjectSelector & { readonly after?: string };
-
-function sourceOf({ node, personalData }: ApiContext): PersonalDataSource {
-  const { id } = node();
-  const source = personalData();
-  if (source !== null) return source;
-  throw new HyperSyncError(codes.personalDataDisabled, `Personal data is not enabled on node "${id}".`);
-}
 
 const timeOf = (ms: number | null): string | null => (ms === null ? null : new Date(ms).toISOString());
 
@@ -23,35 +17,35 @@ function describe({ purpose, name, value, writtenAt, expiresAt }: PersonalValue)
 
 const withValue = (found: PersonalValue): object => ({ ...describe(found), value: toJson(found.value) });
 
-export const getDataKeys: Handler = async (_call, context) => sourceOf(context).status;
+export const getDataKeys: Handler = async (_call, context) => (await personalDataOf(context)).report();
 
 export const putPersonalValue: Handler = async ({ body }, context) => {
   const { value, ...request } = body as ValueAddress & { value: JsonValue; retainSeconds?: number };
   if (value === null) throw invalidRequest('The request body: $.value must not be null.');
-  return retentionOf(await sourceOf(context).data.put({ ...request, value: fromJson(value, '$.value') }));
+  return retentionOf(await (await personalDataOf(context)).data.put({ ...request, value: fromJson(value, '$.value') }));
 };
 
 export const getPersonalValue: Handler = async ({ body }, context) => {
-  const found = await sourceOf(context).data.get(body as ValueAddress);
+  const found = await (await personalDataOf(context)).data.get(body as ValueAddress);
   if (found !== undefined) return withValue(found);
   throw new HyperSyncError(codes.personalValueNotFound, 'The subject has no value with this purpose and name.');
 };
 
 export const deletePersonalValue: Handler = async ({ body }, context) => ({
-  deleted: await sourceOf(context).data.delete(body as ValueAddress),
+  deleted: await (await personalDataOf(context)).data.delete(body as ValueAddress),
 });
 
 export const listPersonalValues: Handler = async ({ body }, context) => {
-  const { values, next } = await sourceOf(context).data.list(body as Query);
-  return { values: values.map(describe), next };
+  const { values, ...rest } = await (await personalDataOf(context)).data.list(body as Query);
+  return { values: values.map(describe), ...rest };
 };
 
 // No audit entry names a subject, because the audit log cannot be erased.
 
 export const exportPersonalValues: Handler = async ({ body, caller }, context) => {
-  const { values, next } = await sourceOf(context).data.list(body as Query);
+  const { values, ...rest } = await (await personalDataOf(context)).data.list(body as Query);
   await context.audit?.record({ by: caller.name, event: 'personal-data.exported', facts: { values: values.length } });
-  return { values: values.map(withValue), next };
+  return { values: values.map(withValue), ...rest };
 };
 
 export const setRetention: Handler = async ({ body, caller }, context) => {
@@ -60,14 +54,17 @@ export const setRetention: Handler = async ({ body, caller }, context) => {
     const facts = { keyIds, retainSeconds: request.retainSeconds };
     await context.audit?.record({ by: caller.name, event: 'personal-data.retention-set', facts });
   };
-  return { purposes: (await sourceOf(context).data.setRetention(request, record)).map(retentionOf) };
+  return { purposes: (await (await personalDataOf(context)).data.setRetention(request, record)).map(retentionOf) };
 };
 
 export const eraseSubject: Handler = async ({ body, caller: { name: by } }, context) => {
   const { audit } = context;
-  const { keyIds, unconfirmed } = await sourceOf(context).data.erase(body as SubjectSelector, async (ids) => {
+  const { data, backups } = await personalDataOf(context);
+  const erasure = await data.erase(body as SubjectSelector, async (ids) => {
     await audit?.record({ by, event: 'personal-data.erasure-asked', facts: { keyIds: ids } });
   });
+  const { keyIds, unconfirmed } = erasure;
   audit?.note({ by, event: 'personal-data.erased', facts: { keyIds, unconfirmed } });
-  return { keyIds, unconfirmed };
+  const outdated = await backups.outdated();
+  return { ...erasure, ...(outdated.length > 0 && { backups: outdated }) };
 };

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type * as Commands from '../commands/personal-data/index.ts';
-import type { AddGroup } from './add.ts';
+import type { KeysFlags } from '../commands/personal-data/keys.ts';
+import type { Add, AddGroup } from './add.ts';
 import { viaApi } from './cluster.ts';
 
 const PURPOSE = ['--purpose <purpose>', 'only the data that is held for this purpose'] as const;
@@ -36,4 +37,28 @@ export function addPersonalData(addGroup: AddGroup): void {
     .option(...PURPOSE)
     .option('--yes', 'confirm the erasure, which cannot be undone');
   add('status', "show the state of a node's data keys", 'status', 'status');
+  addKeys(addCommand);
+}
+
+const KEYS_EXAMPLES = `
+Examples:
+  hypersync personal-data keys backup keys.backup --passphrase-file passphrase
+  hypersync personal-data keys restore keys.backup --passphrase-file passphrase
+  hypersync personal-data keys forget 5f0c9a1be2d47a63
+  hypersync personal-data keys discard-missing --yes
+`;
+
+function addKeys(add: Add): void {
+  viaApi(
+    add<KeysFlags>(
+      'keys <action> [target]',
+      'protect the data keys: backup FILE, restore FILE, forget ID, discard-missing',
+      async (context, flags, args) => (await import('../commands/personal-data/keys.ts')).keys(context, flags, args),
+    )
+      .option('--passphrase-file <file>', 'file with the passphrase (default: $HYPERSYNC_KEY_BACKUP_PASSPHRASE)')
+      .option('--passphrase-stdin', 'read the passphrase from standard input')
+      .option('--valid-for <period>', 'for backup: how long a restore accepts the file (default: 30d)')
+      .option('--accept-expired', 'for restore: accept an expired file, which may bring back erased subjects')
+      .option('--yes', 'for discard-missing: confirm the erasure, which cannot be undone'),
+  ).addHelpText('after', KEYS_EXAMPLES);
 }

@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { recoverNode } from '@hypersync/host';
 import { bootstrapMembersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
@@ -11,6 +11,9 @@ import { quotedList } from '../report.ts';
 export interface RecoverFlags extends ConfigurationFlags {
   readonly forceNewCluster?: boolean;
 }
+
+const KEYS_ADVICE =
+  'This member keeps its data keys of personal data, but may have missed the latest keys and erasures. Once all members run, check hypersync personal-data status, restore the newest key backup, and repeat recent erasures.';
 
 /**
  * Recovers from the permanent loss of a majority by making this member's local state the initial state of a later
@@ -50,6 +53,7 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
       [
         `Epoch ${epoch.number} of ${epoch.mechanism} starts from the state of node "${self}". Its members are ${quotedList(ids)}.`,
         `The old data is in ${kept}.`,
+        ...(existsSync(configuration.dataKeyDir ?? `${dataDir}/personal-data`) ? [KEYS_ADVICE] : []),
         `Now start this node, and start the others with empty data directories: hypersync serve --config node.yaml --join true${namesMechanism ? '' : ` --protocol-type ${epoch.mechanism}`}`,
       ].join('\n'),
     );

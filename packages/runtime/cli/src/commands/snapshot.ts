@@ -4,6 +4,7 @@ import { keysText, verifyFile, type SnapshotSummary } from '../snapshot/file.ts'
 import { prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
 import { restoreSecurity, type SecurityFlags } from '../snapshot/restore-security.ts';
 import { saveSnapshot } from '../snapshot/save.ts';
+import { reportRestoredValues } from './personal-data/missing-values.ts';
 
 export interface SnapshotFlags extends SecurityFlags {
   readonly exact?: boolean;
@@ -22,7 +23,8 @@ export async function snapshot(context: Context, flags: SnapshotFlags, args: rea
   const perform = new Map(Object.entries({ save, verify, restore })).get(action);
   if (perform === undefined) throw usageError('The action of snapshot must be save, verify or restore.');
   if (flags.exact === true && perform !== restore) throw usageError('--exact applies only to snapshot restore.');
-  if (flags.security !== undefined && perform !== restore) throw usageError('--security applies only to snapshot restore.');
+  if (flags.security !== undefined && perform !== restore)
+    throw usageError('--security applies only to snapshot restore.');
   const { head, entries, outcome, fields } = await perform(context, flags, file);
   const { mechanism, position, at, revision } = head;
   context.report.result(
@@ -45,5 +47,6 @@ async function restore(context: Context, flags: SnapshotFlags, file: string): Pr
   const source = await prepareRestore(context, file);
   const security = await restoreSecurity(context, flags, source);
   const { atomic } = await withClient(context, flags, (client) => restoreSnapshot(context, client, source, exact));
-  return { ...source, outcome: 'was restored', fields: { exact, atomic, security } };
+  const personal = await reportRestoredValues(context, flags, source.survey.personalValues);
+  return { ...source, outcome: 'was restored', fields: { exact, atomic, security, ...personal } };
 }

@@ -18,6 +18,7 @@ import { withInstallation } from '../installation.ts';
 import type { Remote } from '../remote/remote.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../report.ts';
 import { usageText } from '../state-text.ts';
+import { askMissingValues, missingValuesText } from './personal-data/missing-values.ts';
 import { isInProgress, releasesText } from './upgrade/format.ts';
 import { memberRelease, upgradeLines, type MemberRelease, type ReportedUpgrades } from './upgrade/summary.ts';
 
@@ -70,6 +71,8 @@ interface Running {
   readonly damage: readonly Finding[];
   /** The number of findings that it has repaired since it started. */
   readonly repairs: number;
+  /** The number of personal values whose data key is missing; null if the node cannot tell. */
+  readonly missingPersonalValues: number | null;
   /** The upgrade in progress, or else the last one. */
   readonly upgrade: UpgradeProgress | null;
   /** Null for a node of an earlier release. */
@@ -212,6 +215,7 @@ async function runningOf(remote: Remote): Promise<Running> {
     state: cluster.state ?? null,
     damage: cluster.integrity?.damage ?? [],
     repairs: Object.values(cluster.integrity?.repaired ?? {}).reduce((sum, count) => sum + count, 0),
+    missingPersonalValues: reason === null ? await askMissingValues(remote) : null,
     upgrade: cluster.upgrades?.upgrade ?? null,
     security: cluster.security ?? null,
   };
@@ -300,6 +304,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     ...stateLines(running, style),
     ...damageLines(running, style),
     ...(running.security === null ? [] : findingLines(running.security).map(style.yellow)),
+    ...(running.missingPersonalValues ? [style.red(missingValuesText(running.missingPersonalValues))] : []),
     ...migrationLines(running),
     ...releaseLines(running, style),
     ...quarantineLines(running, style),

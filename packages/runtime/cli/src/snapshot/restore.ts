@@ -9,6 +9,8 @@ import {
   encodeSavedEntry,
   encodeSavedLease,
   isReserved,
+  PERSONAL_VALUES,
+  rangeContains,
   RESERVED_PREFIX,
   type RestoreBeginRequest,
 } from '@hypersync/kv-model';
@@ -29,6 +31,7 @@ class Survey {
   binaryKeys = 0;
   withSiblings = 0;
   reservedKeys = 0;
+  personalValues = 0;
   readonly usedLeases = new Set<number>();
 
   add({ key, keyBytes, values, lease }: SnapshotEntry): void {
@@ -41,6 +44,7 @@ class Survey {
     if (!isUtf8(keyBytes)) this.binaryKeys++;
     if (isReserved(key)) this.reservedKeys++;
     if (values.length > 1) this.withSiblings++;
+    if (rangeContains(PERSONAL_VALUES, keyBytes)) this.personalValues++;
     if (lease !== 0) this.usedLeases.add(lease);
   }
 }

@@ -6,6 +6,8 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 
 const PURPOSE_PATTERN = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 
+export const isPurpose = (text: string): boolean => PURPOSE_PATTERN.test(text);
+
 export interface Input {
   readonly subject: string;
   readonly purpose?: string | undefined;
@@ -18,7 +20,7 @@ export interface Input {
 export function checkInput({ subject, purpose, name, value, retainSeconds }: Input): void {
   checkText('subject', subject);
   if (name !== undefined) checkText('name', name);
-  if (purpose !== undefined && !PURPOSE_PATTERN.test(purpose))
+  if (purpose !== undefined && !isPurpose(purpose))
     throw invalid('The purpose must have 1 to 40 lowercase letters, digits, dots, hyphens and underscores.');
   if (value !== undefined && value.length > LIMITS.personalValueBytes)
     throw invalid(`The value has ${value.length} bytes, but the limit is ${LIMITS.personalValueBytes}.`);

@@ -25,6 +25,11 @@ export interface Plaintext {
 
 export const prefixOf = (keyId: string): string => `${STORE_PREFIX}${keyId}/`;
 
+/** Returns the key ID in a key of the store below {@link STORE_PREFIX}, or undefined if it has none. */
+export function keyIdIn(storeKey: string): string | undefined {
+  return /^([0-9a-f]{32})\//.exec(storeKey.slice(STORE_PREFIX.length))?.[1];
+}
+
 export function storeKeyOf(key: DataKey, name: string): string {
   return prefixOf(key.id) + createHmac('sha256', derive(key, 'name')).update(name).digest('hex').slice(0, 32);
 }

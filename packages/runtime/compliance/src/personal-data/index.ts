@@ -1,4 +1,7 @@
 /** @file Personal data that can be erased from every copy by destroying its key. */
+export { BackupReader, encryptBackup, type BackupHead } from './backup-file.ts';
+export type { BackupRecord, BackupStatus, RestoreCounts } from './key-backups.ts';
+export { decodeEntries, ENTRY_BYTES } from './key-entry.ts';
 export type { Members } from './key-replica.ts';
 export type {
   Erasure,
@@ -9,5 +12,5 @@ export type {
   ValueAddress,
   ValuePage,
 } from './personal-data.ts';
-export type { RecordStore, StoredRecord } from './record-store.ts';
-export { PersonalDataService, type KeyStatus, type PersonalDataOptions } from './service.ts';
+export type { ChangeFeed, RecordStore, StoredRecord } from './record-store.ts';
+export { PersonalDataService, type KeyReport, type KeyStatus, type PersonalDataOptions } from './service.ts';

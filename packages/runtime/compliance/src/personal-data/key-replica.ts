@@ -8,12 +8,14 @@
  * - `BUCKET` and a bucket number. The receiver answers with the entries in it.
  */
 import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
-import { decodeEntries, encodeEntries, type DataKey, type KeyEntry } from './key-entry.ts';
+import { decodeEntries, encodeEntries, supersedes, type DataKey, type KeyEntry } from './key-entry.ts';
 import { BUCKETS, type KeyTable } from './key-table.ts';
 
 const [EXCHANGE, DIGESTS, BUCKET] = [1, 2, 3];
 const SUBJECT_END = 17;
 const TIME_BYTES = 6;
+/** The hash of no subject, for an exchange that only carries entries or tests whether a member counts. */
+const NO_SUBJECT = '0'.repeat(32);
 
 /** The cluster's members and authenticated calls to them. */
 export interface Members {
@@ -67,14 +69,66 @@ export class KeyReplica {
       const keys = this.#table.keysOf(subjectHash);
       for (const { id } of keys) ids.add(id);
       const sent = [...ids].map((id) => this.#table.get(id)!);
-      const request = Buffer.concat([Uint8Array.of(EXCHANGE), Buffer.from(subjectHash, 'hex'), encodeEntries(sent)]);
-      const { replies, unconfirmed } = await this.#askMembers(request, waitFor);
+      const members = this.#members.ids().join();
+      const exchange = (member: string): Promise<Reply> => this.#exchange(member, subjectHash, sent);
+      const { replies, unconfirmed } = await this.#askMembers(exchange, waitFor);
       const received = replies.flatMap(({ entries }) => entries);
       await this.#table.merge(received);
       for (const { id } of received) ids.add(id);
       const known = [...ids].map((id) => this.#table.get(id)!);
-      if (encodeEntries(known).equals(encodeEntries(sent)))
-        return { keys, now: Math.min(...replies.map(({ now }) => now)), unconfirmed };
+      if (encodeEntries(known).equals(encodeEntries(sent)) && members === this.#members.ids().join())
+        return { keys, now: earliestClock(replies), unconfirmed };
+    }
+  }
+
+  /**
+   * Stores entries of any subjects on every member that answers, and returns the others.
+   *
+   * @throws HS-2662 without a majority.
+   */
+  async spread(entries: readonly KeyEntry[]): Promise<readonly string[]> {
+    return (await this.settle(NO_SUBJECT, entries, 'all')).unconfirmed;
+  }
+
+  /**
+   * Copies what this member lacks from a majority, so that it knows every change that has completed. Returns the
+   * earliest clock among them.
+   *
+   * @throws HS-2662 without a majority.
+   */
+  async catchUp(): Promise<number> {
+    const pull = async (member: string): Promise<Reply> => {
+      const reply = await this.#exchange(member, NO_SUBJECT, []);
+      if (member !== this.#members.self) await this.copyFrom(member);
+      return reply;
+    };
+    return earliestClock((await this.#askMembers(pull, 'majority')).replies);
+  }
+
+  /** Rejects with the reason unless the member counts toward a majority. */
+  async probe(member: string): Promise<void> {
+    await this.#exchange(member, NO_SUBJECT, []);
+  }
+
+  /** Whether another member has any key or tombstone. */
+  async hasEntries(member: string): Promise<boolean> {
+    return (await this.#members.call(member, Uint8Array.of(DIGESTS))).some((byte) => byte !== 0);
+  }
+
+  /** Copies what this member lacks from another one. */
+  async copyFrom(member: string): Promise<void> {
+    for await (const { entries } of this.#differingBuckets(member)) await this.#table.merge(entries);
+  }
+
+  /** Sends another member what it lacks. */
+  async copyTo(member: string): Promise<void> {
+    for await (const { bucket, entries } of this.#differingBuckets(member)) {
+      const theirs = new Map(entries.map((entry) => [entry.id, entry]));
+      const lacking = this.#table.entriesIn(bucket).filter((entry) => {
+        const known = theirs.get(entry.id);
+        return known === undefined || supersedes(entry, known);
+      });
+      if (lacking.length > 0) await this.#exchange(member, NO_SUBJECT, lacking);
     }
   }
 
@@ -108,7 +162,7 @@ export class KeyReplica {
     const others = this.#members.ids().filter((member) => member !== self);
     this.#requireRecoverable();
     const failed: string[] = [];
-    for (const member of others) await this.#copyFrom(member).catch(() => failed.push(member));
+    for (const member of others) await this.copyFrom(member).catch(() => failed.push(member));
     const needed = Math.min(others.length, Math.ceil((others.length + 1) / 2));
     if (!this.#table.isComplete && others.length - failed.length >= needed) await this.#table.markComplete();
     return failed;
@@ -118,29 +172,35 @@ export class KeyReplica {
   #requireRecoverable(): void {
     const { hasLostEntries, path, tallyPath } = this.#table;
     if (!hasLostEntries || this.#members.ids().length > 1) return;
-    const steps = `Stop the node and put an up-to-date copy back. To go on without the lost keys, delete ${tallyPath} instead, and repeat recent erasures.`;
+    const steps = `Stop the node and put an up-to-date copy back. Otherwise delete ${tallyPath}, run hypersync personal-data keys restore if you have a key backup, and repeat recent erasures.`;
     throw new HyperSyncError(codes.keyFileUnusable, `${path} has lost entries, and no other member has them. ${steps}`);
   }
 
-  async #copyFrom(member: string): Promise<void> {
+  /** Yields the entries of another member in each bucket whose digest differs. */
+  async *#differingBuckets(member: string): AsyncGenerator<{ bucket: number; entries: readonly KeyEntry[] }> {
     const theirs = Buffer.from(await this.#members.call(member, Uint8Array.of(DIGESTS)));
     for (const [bucket, digest] of this.#table.digests.entries()) {
       if (theirs.readBigUInt64BE(8 * bucket) === digest) continue;
       const entries = await this.#members.call(member, Uint8Array.of(BUCKET, bucket));
-      await this.#table.merge(decodeEntries(Buffer.from(entries)));
+      yield { bucket, entries: decodeEntries(Buffer.from(entries)) };
     }
   }
 
-  async #askMembers(request: Uint8Array, waitFor: 'majority' | 'all') {
+  async #exchange(member: string, subjectHash: string, entries: readonly KeyEntry[]): Promise<Reply> {
+    const request = Buffer.concat([Uint8Array.of(EXCHANGE), Buffer.from(subjectHash, 'hex'), encodeEntries(entries)]);
+    const answer = member === this.#members.self ? this.answer(request) : this.#members.call(member, request);
+    return decodeReply(member, Buffer.from(await answer));
+  }
+
+  async #askMembers(request: (member: string) => Promise<Reply>, waitFor: 'majority' | 'all') {
     const members = this.#members.ids();
-    const majority = Math.floor(members.length / 2) + 1;
+    const majority = majorityOf(members.length);
     const replies: Reply[] = [];
     const problems: string[] = [];
     const enough = Promise.withResolvers<void>();
     const ask = async (member: string): Promise<void> => {
       try {
-        const answer = member === this.#members.self ? this.answer(request) : this.#members.call(member, request);
-        replies.push(decodeReply(member, Buffer.from(await answer)));
+        replies.push(await request(member));
         if (waitFor === 'majority' && replies.length >= majority) enough.resolve();
       } catch (thrown) {
         problems.push(`Node "${member}": ${errorFrom(thrown).message}`);
@@ -155,6 +215,10 @@ export class KeyReplica {
     return { replies: [...replies], unconfirmed };
   }
 }
+
+export const majorityOf = (members: number): number => Math.floor(members / 2) + 1;
+
+const earliestClock = (replies: readonly Reply[]): number => Math.min(...replies.map(({ now }) => now));
 
 function decodeReply(member: string, bytes: Buffer): Reply {
   return { member, now: bytes.readUIntBE(0, TIME_BYTES), entries: decodeEntries(bytes.subarray(TIME_BYTES)) };

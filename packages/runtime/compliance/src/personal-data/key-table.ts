@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { cannotWrite } from '@hypersync/base';
+import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
 import { checksumOf, decodeEntry, encodeEntry, ENTRY_BYTES, isIntact, supersedes } from './key-entry.ts';
 import type { DataKey, KeyEntry } from './key-entry.ts';
 import { KeyFile } from './key-file.ts';
@@ -27,6 +27,7 @@ export class KeyTable {
   #updatedAt = 0n;
   #isComplete: boolean;
   #hasLostEntries: boolean;
+  #isClosed = false;
   #nextScrubbed = 0;
   #lastWrite: Promise<unknown> = Promise.resolve();
 
@@ -84,6 +85,15 @@ export class KeyTable {
     return [...this.#digests];
   }
 
+  /** The number of keys and tombstones. It never decreases. */
+  get size(): number {
+    return this.#slotById.size;
+  }
+
+  has(id: string): boolean {
+    return this.#slotById.has(id);
+  }
+
   get(id: string): KeyEntry | undefined {
     const slot = this.#slotById.get(id);
     return slot === undefined ? undefined : this.#entryAt(slot);
@@ -138,6 +148,14 @@ export class KeyTable {
     });
   }
 
+  /** Makes the table count only once it has been filled from the other members again. */
+  async markIncomplete(): Promise<void> {
+    await this.#enqueueWrite(async () => {
+      this.#isComplete = false;
+      await this.#file.setComplete(false);
+    });
+  }
+
   /** Compares the next part of the file with memory. If it differs, rewrites the file and returns true. */
   scrub(): Promise<boolean> {
     return this.#enqueueWrite(async () => {
@@ -153,7 +171,10 @@ export class KeyTable {
   }
 
   async close(): Promise<void> {
-    await this.#enqueueWrite(() => this.#file.close());
+    await this.#lastWrite;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    await this.#file.close();
     this.#slots.fill(0);
   }
 
@@ -174,7 +195,7 @@ export class KeyTable {
   }
 
   #enqueueWrite<T>(write: () => Promise<T>): Promise<T> {
-    const done = this.#lastWrite.then(write);
+    const done = this.#lastWrite.then(() => (this.#isClosed ? Promise.reject(closedError(this.path)) : write()));
     this.#lastWrite = done.catch(() => {});
     return done;
   }
@@ -229,6 +250,11 @@ export class KeyTable {
   }
 
   #entryAt(slot: number): KeyEntry {
+    // A request that is still in flight must not take the wiped memory for a key.
+    if (this.#isClosed) throw closedError(this.path);
     return decodeEntry(this.#bytesAt(slot));
   }
 }
+
+const closedError = (path: string): HyperSyncError =>
+  new HyperSyncError(codes.dataKeysUnavailable, `The key file ${path} has been closed.`);

@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
 import { checkInput } from './check-input.ts';
 import { decrypt, encrypt, prefixOf, storeKeyOf } from './envelope.ts';
 import { hashSubject, type DataKey, type KeyEntry } from './key-entry.ts';
 import type { KeyReplica, SubjectKeys } from './key-replica.ts';
 import type { KeyTable } from './key-table.ts';
+import type { MissingKeys } from './missing-keys.ts';
 import type { RecordStore, StoredRecord } from './record-store.ts';
 
 /** Selects the data of a subject: for one purpose, or for all. */
@@ -29,7 +30,13 @@ export interface PersonalValue {
   readonly expiresAt: number | null;
 }
 
-export interface ValuePage {
+/** Says that a result may lack values, because their key is missing. */
+export interface PossiblyIncomplete {
+  /** The number of such values in the cluster, any of which may be the subject's. It is absent if there are none. */
+  readonly missingValues?: number;
+}
+
+export interface ValuePage extends PossiblyIncomplete {
   readonly values: readonly PersonalValue[];
   /** Pass it as `after` to get the next page. Null on the last page. */
   readonly next: string | null;
@@ -40,7 +47,7 @@ export interface Retention {
   readonly expiresAt: number | null;
 }
 
-export interface Erasure {
+export interface Erasure extends PossiblyIncomplete {
   /** The IDs of the keys that this request destroyed. The audit log has the same IDs. */
   readonly keyIds: readonly string[];
   /** The members that have not confirmed. They destroy their copies when they can reach another member. */
@@ -54,6 +61,7 @@ export interface PersonalDataDeps {
   readonly table: KeyTable;
   readonly replica: KeyReplica;
   readonly store: RecordStore;
+  readonly missing: MissingKeys;
   readonly clock: Clock;
   /** Records that keys are about to be destroyed because their retention has ended. */
   readonly expiring: (keyIds: readonly string[]) => void;
@@ -62,6 +70,7 @@ export interface PersonalDataDeps {
 /**
  * Stores values that are encrypted with one key for each data subject and purpose. Destroying that key makes every copy
  * of them unreadable. Each method throws HS-2661 for invalid input, and HS-2662 without a majority of the members.
+ * While the cluster has values whose key is missing, a method that finds nothing throws HS-2666.
  */
 export class PersonalData {
   readonly #deps: PersonalDataDeps;
@@ -92,12 +101,9 @@ export class PersonalData {
   /** Returns a value, or undefined if there is none. */
   async get(address: ValueAddress): Promise<PersonalValue | undefined> {
     checkInput(address);
-    let latest: readonly [DataKey, StoredRecord] | undefined;
-    for (const key of await this.#keysOf(address)) {
-      const record = await this.#deps.store.get(storeKeyOf(key, address.name));
-      if (record !== undefined && record.revision > (latest?.[1].revision ?? 0)) latest = [key, record];
-    }
-    return latest && valueOf(...latest);
+    const found = await this.#latest(await this.#keysOf(address), address.name);
+    if (found === undefined) await this.#checkMissing(false);
+    return found;
   }
 
   /** Deletes a value, and returns whether it existed. Its old copies stay readable until the subject is erased. */
@@ -106,6 +112,7 @@ export class PersonalData {
     let deleted = 0;
     for (const key of await this.#keysOf(address))
       deleted += await this.#deps.store.deletePrefix(storeKeyOf(key, address.name));
+    if (deleted === 0) await this.#checkMissing(false);
     return deleted > 0;
   }
 
@@ -113,18 +120,9 @@ export class PersonalData {
   async list(request: SubjectSelector & { readonly after?: string | undefined }): Promise<ValuePage> {
     checkInput(request);
     const { after = '' } = request;
-    const values: PersonalValue[] = [];
-    let bytes = 0;
-    for (const key of await this.#keysOf(request)) {
-      const { records, more } = await this.#deps.store.list(prefixOf(key.id), { after });
-      for (const record of records) {
-        values.push(valueOf(key, record));
-        bytes += record.value.length;
-        const isFull = bytes >= LIMITS.rangeBytes || values.length >= LIMITS.rangeKeys;
-        if (isFull || (more && record === records.at(-1))) return { values, next: record.key };
-      }
-    }
-    return { values, next: null };
+    const page = await this.#pageOf(await this.#keysOf(request), after);
+    const hasFound = page.values.length > 0 || page.next !== null || after !== '';
+    return { ...page, ...(await this.#checkMissing(hasFound)) };
   }
 
   /** Sets when the selected data is erased, from now. Null keeps it. It returns the purposes that it changed. */
@@ -136,6 +134,7 @@ export class PersonalData {
     const changes = (await this.#keysOf(request)).map((key) => this.#retained(key, request.retainSeconds));
     await before?.(changes.map(({ id }) => id));
     const keys = await this.#keysOf(request, changes);
+    if (keys.length === 0) await this.#checkMissing(false);
     const retentions = new Map(keys.map(({ purpose, expiresAt }) => [purpose, { purpose, expiresAt }]));
     return [...retentions.values()].sort((a, b) => (a.purpose < b.purpose ? -1 : 1));
   }
@@ -148,7 +147,13 @@ export class PersonalData {
     const keyIds = forPurpose(found.keys, selector).map(({ id }) => id);
     await before?.(keyIds);
     const { unconfirmed } = keyIds.length === 0 ? found : await this.#destroy(subjectHash, keyIds, 'all');
-    return { keyIds, unconfirmed };
+    // An erasure needs no store, so it also works without a quorum or a total order. It then has only the last count.
+    const { missing } = this.#deps;
+    const missingValues = await missing.count().catch((thrown: unknown) => {
+      if (keyIds.length === 0 && errorFrom(thrown).code !== codes.unsupportedOperation) throw thrown;
+      return missing.values ?? 0;
+    });
+    return { keyIds, unconfirmed, ...reportMissing(missingValues, keyIds.length > 0) };
   }
 
   /** @internal Settles a subject's keys, destroys those whose retention has ended, and returns the others. */
@@ -167,6 +172,38 @@ export class PersonalData {
 
   async #keysOf(selector: SubjectSelector, changes?: readonly KeyEntry[]): Promise<readonly DataKey[]> {
     return forPurpose(await this.syncAndExpireKeys(hashSubject(selector.subject), changes), selector);
+  }
+
+  async #checkMissing(hasFound: boolean): Promise<PossiblyIncomplete> {
+    return reportMissing(await this.#deps.missing.count(), hasFound);
+  }
+
+  async #pageOf(keys: readonly DataKey[], after: string): Promise<ValuePage> {
+    const values: PersonalValue[] = [];
+    let bytes = 0;
+    for (const key of keys) {
+      const siblings = keys.filter((other) => other !== key && other.purpose === key.purpose);
+      const { records, more } = await this.#deps.store.list(prefixOf(key.id), { after });
+      for (const record of records) {
+        const value = valueOf(key, record);
+        const newer = await this.#latest(siblings, value.name, record.revision);
+        if (newer === undefined) values.push(value);
+        bytes += record.value.length;
+        const isFull = bytes >= LIMITS.rangeBytes || values.length >= LIMITS.rangeKeys;
+        if (isFull || (more && record === records.at(-1))) return { values, next: record.key };
+      }
+    }
+    return { values, next: null };
+  }
+
+  /** Returns the last write of a name under any of the keys. A purpose has several after a race or a restore. */
+  async #latest(keys: readonly DataKey[], name: string, afterRevision = 0): Promise<PersonalValue | undefined> {
+    let latest: readonly [DataKey, StoredRecord] | undefined;
+    for (const key of keys) {
+      const record = await this.#deps.store.get(storeKeyOf(key, name));
+      if (record !== undefined && record.revision > (latest?.[1].revision ?? afterRevision)) latest = [key, record];
+    }
+    return latest && valueOf(...latest);
   }
 
   async #destroy(subjectHash: string, ids: readonly string[], waitFor: 'majority' | 'all'): Promise<SubjectKeys> {
@@ -210,6 +247,18 @@ export class PersonalData {
     const expiresAt = seconds === null ? null : now + 1000 * seconds;
     return { ...key, expiresAt, updatedAt: Math.max(now, key.updatedAt + 1) };
   }
+}
+
+/** @throws HS-2666 if a request has found nothing, although its subject may have values whose key is missing. */
+function reportMissing(missingValues: number, hasFound: boolean): PossiblyIncomplete {
+  if (missingValues === 0) return {};
+  if (hasFound) return { missingValues };
+  const values = missingValues === 1 ? '1 personal value' : `${missingValues} personal values`;
+  throw new HyperSyncError(
+    codes.dataKeysMissing,
+    `The cluster cannot tell whether it holds this data, because it has ${values} whose data key is missing.`,
+    { details: { missingValues } },
+  );
 }
 
 function forPurpose(keys: readonly DataKey[], { purpose }: SubjectSelector): readonly DataKey[] {

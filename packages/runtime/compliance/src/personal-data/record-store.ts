@@ -10,15 +10,47 @@ export interface RecordPage {
   readonly more: boolean;
 }
 
-/** The operations of the replicated store that personal data needs. All of them are linearizable. */
+export interface ListOptions {
+  readonly after: string;
+  readonly keysOnly?: boolean;
+  /** Reads this member's copy, which may lag, without asking the cluster. */
+  readonly local?: boolean;
+}
+
+/** Collects the keys of the records that are written or deleted below a prefix, by whatever means. */
+export interface ChangeFeed {
+  /** Resolves once `take` covers everything that was decided before this call. */
+  catchUp(): Promise<void>;
+  /** Returns the keys since the last call. Null means that they are unknown, as at first and after a restore. */
+  take(): readonly string[] | null;
+  close(): void;
+}
+
+/** The operations of the replicated store that personal data needs. They are linearizable by default. */
 export interface RecordStore {
   /** Throws the reason if the cluster cannot store records. */
   checkAvailable(): void;
   get(key: string): Promise<StoredRecord | undefined>;
   /** Returns the first records with this prefix whose keys are greater than `after`. */
-  list(prefix: string, options: { readonly after: string; readonly keysOnly?: boolean }): Promise<RecordPage>;
+  list(prefix: string, options: ListOptions): Promise<RecordPage>;
   /** Writes a record and deletes the `replaced` ones, atomically. */
   put(key: string, value: Uint8Array, replaced: readonly string[]): Promise<void>;
   /** Deletes all records with this prefix, and returns their number. */
   deletePrefix(prefix: string): Promise<number>;
+  /** Without it, finding the values whose key is missing lists all records each time. */
+  follow?(prefix: string): ChangeFeed;
+}
+
+/** Yields all records with a prefix. */
+export async function* recordsIn(
+  store: RecordStore,
+  prefix: string,
+  options: Omit<ListOptions, 'after'>,
+): AsyncGenerator<StoredRecord> {
+  for (let after = ''; ;) {
+    const { records, more } = await store.list(prefix, { ...options, after });
+    yield* records;
+    if (!more) return;
+    after = records.at(-1)!.key;
+  }
 }

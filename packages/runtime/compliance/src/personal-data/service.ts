@@ -1,8 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorFrom, systemClock, type Clock, type HyperSyncError } from '@hypersync/base';
 import { prefixOf, STORE_PREFIX } from './envelope.ts';
+import { KeyBackups, type BackupStatus } from './key-backups.ts';
 import { KeyReplica, type Members } from './key-replica.ts';
 import { KeyTable } from './key-table.ts';
+import { prepareMemberChange, type MemberChange } from './member-change.ts';
+import { MissingKeys } from './missing-keys.ts';
 import { PersonalData } from './personal-data.ts';
 import type { RecordStore } from './record-store.ts';
 
@@ -11,6 +14,8 @@ const INTERVAL_MS = 2000;
 const INCOMPLETE_INTERVAL_MS = 200;
 /** The most subjects whose retention ends in one round, so that a backlog does not delay synchronization. */
 const EXPIRIES_PER_ROUND = 500;
+/** How long a report waits for the cluster. */
+const REPORT_MS = 3000;
 
 export interface PersonalDataOptions {
   /** The directory of this member's key file. */
@@ -36,25 +41,41 @@ export interface KeyStatus {
   readonly unsynchronized: readonly string[] | null;
 }
 
+/** The state of the data keys, with what only the cluster can tell. Those fields are null if it did not in time. */
+export interface KeyReport extends KeyStatus {
+  /** The number of values in the store whose key is missing. */
+  readonly missingValues: number | null;
+  readonly backups: readonly BackupStatus[] | null;
+}
+
 /** Runs personal data on one member: it answers the other members, enforces retention and deletes dead ciphertext. */
 export class PersonalDataService {
   readonly data: PersonalData;
+  readonly backups: KeyBackups;
   readonly #options: PersonalDataOptions;
   readonly #clock: Clock;
   readonly #table: KeyTable;
   readonly #replica: KeyReplica;
+  readonly #missing: MissingKeys;
+  readonly #cleanUp = new DisposableStack();
   readonly #closed = new AbortController();
   #running: Promise<void> | undefined;
+  #counting: Promise<void> | undefined;
   #unsynchronized: readonly string[] | null = null;
   #sweptUpTo = '';
+  #outdatedBackups: number | null = null;
 
   private constructor(table: KeyTable, options: PersonalDataOptions) {
     const { members, store, onExpiry: expiring, clock = systemClock } = options;
     this.#options = options;
     this.#clock = clock;
     this.#table = table;
-    this.#replica = new KeyReplica(table, members, clock);
-    this.data = new PersonalData({ table, replica: this.#replica, store, clock, expiring });
+    const replica = new KeyReplica(table, members, clock);
+    const missing = new MissingKeys(table, replica, store);
+    this.#replica = replica;
+    this.#missing = missing;
+    this.data = new PersonalData({ table, replica, store, missing, clock, expiring });
+    this.backups = new KeyBackups({ table, replica, store, missing });
   }
 
   /** @throws HS-2663 if the key file is unusable. */
@@ -65,6 +86,42 @@ export class PersonalDataService {
   get status(): KeyStatus {
     const { counts, isComplete: complete } = this.#table;
     return { liveKeys: counts.live, destroyedKeys: counts.destroyed, complete, unsynchronized: this.#unsynchronized };
+  }
+
+  /** The figures for metrics, as of the last maintenance. Each is null until it is known. */
+  get gauges(): { readonly missingValues: number | null; readonly outdatedBackups: number | null } {
+    return { missingValues: this.#missing.values, outdatedBackups: this.#outdatedBackups };
+  }
+
+  get isClosed(): boolean {
+    return this.#closed.signal.aborted;
+  }
+
+  /** Returns the status, and asks the cluster for the rest. It also answers without a quorum. */
+  async report(): Promise<KeyReport> {
+    const timeout = sleep(REPORT_MS, null, { ref: false });
+    const orNull = <T>(asked: Promise<T>): Promise<T | null> => Promise.race([asked.catch(() => null), timeout]);
+    const [missingValues, backups] = await Promise.all([orNull(this.#missing.count()), orNull(this.backups.list())]);
+    return { ...this.status, missingValues, backups };
+  }
+
+  /**
+   * Call it on each member that stays, before the members change.
+   *
+   * @throws HS-2667 if the change would leave the data keys without a majority.
+   */
+  prepareMemberChange(change: MemberChange): Promise<void> {
+    return prepareMemberChange({ table: this.#table, replica: this.#replica, members: this.#options.members }, change);
+  }
+
+  /** Call it on a node that is about to be added. Its key file may be left from an earlier membership. */
+  prepareToJoin(): Promise<void> {
+    return this.#table.markIncomplete();
+  }
+
+  /** Registers a function that `close` calls first. */
+  onClose(cleanUp: () => void): void {
+    this.#cleanUp.defer(cleanUp);
   }
 
   /** Handles a request that another member sent with `Members.call`. */
@@ -84,10 +141,13 @@ export class PersonalDataService {
     for (const subjectHash of this.#table.expiredSubjects(this.#clock.now()).values().take(EXPIRIES_PER_ROUND))
       await this.data.syncAndExpireKeys(subjectHash);
     await this.#sweep();
+    await this.#updateGauges();
   }
 
   async close(): Promise<void> {
+    this.#cleanUp.dispose();
     this.#closed.abort();
+    this.#missing.close();
     await this.#running;
     await this.#table.close();
   }
@@ -102,7 +162,22 @@ export class PersonalDataService {
     }
   }
 
-  /** Deletes records whose key is destroyed, such as those of a restored backup. The first reachable member does it. */
+  async #updateGauges(): Promise<void> {
+    this.#outdatedBackups = (await this.backups.outdated({ local: true })).length;
+    // A count can wait long for a quorum, which must not hold up the copying of keys.
+    this.#counting ??= this.#countMissing();
+  }
+
+  async #countMissing(): Promise<void> {
+    // After a failure the gauge is absent, and the next round counts again.
+    await this.#missing.update().catch(() => {});
+    this.#counting = undefined;
+  }
+
+  /**
+   * Deletes records whose key is destroyed, such as those of a restored backup. The first reachable member does it.
+   * Records whose key is only missing stay, because a backup may bring it back.
+   */
   async #sweep(): Promise<void> {
     const { store, members } = this.#options;
     const first = members.ids().find((id) => this.#unsynchronized?.includes(id) === false);

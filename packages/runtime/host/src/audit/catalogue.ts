@@ -106,6 +106,19 @@ export const AUDIT_EVENTS = {
   'personal-data.expired': ['personal-data', 'Data keys were destroyed at the end of their retention.', 'keyIds'],
   'personal-data.exported': ['personal-data', 'The values of a data subject were exported.', 'values'],
   'personal-data.retention-set': ['personal-data', 'The retention of data was changed.', 'keyIds, retainSeconds'],
+  'personal-data.keys-read': ['personal-data', 'A page of the data keys was read for a backup.', 'from, entries'],
+  'personal-data.keys-restored': [
+    'personal-data',
+    'A page of a key backup is being restored. The IDs are those of the live keys that it destroys.',
+    'backup, expiresAt, restored, present, erased, expired, keyIds',
+  ],
+  'personal-data.keys-discarded': ['personal-data', 'Missing data keys were given up for good.', 'keyIds'],
+  'personal-data.backup-registered': [
+    'personal-data',
+    'A key backup was put on record, because it was written or restored.',
+    'id, location, takenAt, expiresAt, destroyedKeys',
+  ],
+  'personal-data.backup-forgotten': ['personal-data', 'A key backup was taken off the record.', 'id'],
 } as const satisfies Record<string, EventEntry>;
 
 export type AuditEventId = keyof typeof AUDIT_EVENTS;

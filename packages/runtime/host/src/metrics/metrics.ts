@@ -7,6 +7,7 @@ import { single, type Family, type Sample } from './family.ts';
 import { governanceMetrics } from './governance-metrics.ts';
 import { installationMetrics } from './installation-metrics.ts';
 import { integrityMetrics } from './integrity-metrics.ts';
+import { personalDataMetrics } from './personal-data-metrics.ts';
 import type * as Prometheus from '@prometheus-io/client';
 import { runningQuarantines } from './running-quarantines.ts';
 import { securityMetrics } from './security-metrics.ts';
@@ -57,9 +58,9 @@ export class Metrics {
       (await runningQuarantines(host, node)).length > 0,
     );
     const cluster = clusterMetrics(node, await reportOf(node));
-    const integrity = await integrityMetrics(node);
+    const data = [...(await integrityMetrics(node)), ...(await personalDataMetrics(node))];
     const services = [...upgradeMetrics(node), ...securityMetrics(node), ...this.#governance(node)];
-    return [...installation, quarantined, ...cluster, ...integrity, ...services];
+    return [...installation, quarantined, ...cluster, ...data, ...services];
   }
 
   /** Governance metrics exist only under the Byzantine fault model. */

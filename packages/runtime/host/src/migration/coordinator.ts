@@ -4,8 +4,15 @@ import { encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
-import { requiredAuthorizers } from './compatibility.ts';
-import { buildPlan, requestEpoch, type Mechanisms, type MigrationPlan, type MigrationTarget } from './plan.ts';
+import { requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
+import {
+  buildPlan,
+  requestEpoch,
+  withAssessment,
+  type Mechanisms,
+  type MigrationPlan,
+  type MigrationTarget,
+} from './plan.ts';
 import { PreflightExchange, type PreflightDeps } from './preflight-exchange.ts';
 import { isFulfilled, isOnlyRenewed, RecentEpochs, requireNoSlashUndone, type EpochStart } from './renewals.ts';
 
@@ -35,6 +42,8 @@ export interface MigrationOptions {
 }
 
 export interface MigrationDeps extends PreflightDeps, Mechanisms {
+  /** Judges a plan for the optional services. Unlike a preflight check, it counts even if this node departs. */
+  readonly assess: (plan: MigrationPlan) => Promise<MigrationAssessment>;
   readonly member: () => EpochMember;
   /** Why this node no longer participates; otherwise null. */
   readonly ended: () => HyperSyncError | null;
@@ -206,7 +215,8 @@ export class Migration {
 
   async #plan(member: EpochMember, to: Epoch, until: number): Promise<MigrationPlan> {
     const results = await this.#exchange.askAll(to, member.genesis.epoch, until);
-    return buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results);
+    const plan = buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results);
+    return plan.problem === null ? withAssessment(plan, await this.#deps.assess(plan)) : plan;
   }
 
   /**

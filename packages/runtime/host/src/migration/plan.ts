@@ -139,3 +139,9 @@ function findObstacle(
     quorumOf(next, to).isMetBy(available(to));
   return enough ? null : `${reasons}. The remaining members do not form a quorum`;
 }
+
+/** Adds a further refusal or further losses to a plan. */
+export function withAssessment(plan: MigrationPlan, further: MigrationAssessment): MigrationPlan {
+  if (further.kind === 'refused') return { ...plan, problem: further.reason };
+  return further.kind === 'consent' ? { ...plan, move: withLosses(plan.move, further.losses) } : plan;
+}

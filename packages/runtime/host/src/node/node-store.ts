@@ -135,6 +135,11 @@ export class NodeStore {
     return watch;
   }
 
+  /** @internal Reads a range from this node's copy, which may lag, without asking the cluster. */
+  async readLocal(request: RangeRequest): Promise<StoreResponse<RangeRequest>> {
+    return (await this.#query(request).catch(asError)) as StoreResponse<RangeRequest>;
+  }
+
   /** @internal Makes the watches check whether they can go on. Call when the epoch changes or the node ends. */
   recheckWatches(): void {
     for (const watch of this.#watches) watch.wake();

@@ -45,6 +45,7 @@ import type { Upgrades } from '../upgrade/api.ts';
 import { Governor } from './governor.ts';
 import { instrument } from './instrument.ts';
 import { NodeStore } from './node-store.ts';
+import { NodePersonalData } from './personal-data.ts';
 import { StoreHousekeeping } from './store-housekeeping.ts';
 
 /**
@@ -71,6 +72,8 @@ export class Node {
   });
   /** @internal The preflight checks of optional services. */
   readonly epochChecks = new EpochChecks();
+  /** @internal The node's link to personal data. */
+  readonly personalData: NodePersonalData = new NodePersonalData(this);
   /** Comparison with the other members, scrubbing and repair. */
   readonly integrity: Integrity;
   /** Upgrades of the cluster. It is null unless `hypersync serve` runs the node, which an updater can then restart. */
@@ -136,6 +139,7 @@ export class Node {
       descriptorOf: (mechanism) => deps.plugin(mechanism).descriptor,
       defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),
       presence: (member) => presenceOf(this.peers.find(({ id }) => id === member)),
+      assess: ({ to, lost }) => this.personalData.assess(to, deps.plugin(to.mechanism).descriptor, lost),
       invite: (members) => this.#epochs.invite(members),
       preflight: async (epoch, coordinator) => {
         this.upgrades?.requireIdle();

@@ -9,10 +9,13 @@ const ERRORS = [
   codes.dataKeysUnavailable,
   codes.keyFileUnusable,
   codes.personalValueDamaged,
+  codes.dataKeysMissing,
 ] as const;
 
 const SUBJECT = { subject: 'customer-4711' } as const;
 const ADDRESS = { ...SUBJECT, purpose: 'billing', name: 'address' } as const;
+const BACKUP = { id: '5f0c9a1be2d47a63' } as const;
+const EXPIRY = { expiresAt: '2030-01-31T02:00:00.000Z' } as const;
 
 const post = (action: string) =>
   ({ method: 'POST', path: `/v1/personal-data/${action}`, tag: 'personal-data' }) as const;
@@ -92,6 +95,62 @@ export const PERSONAL_DATA = {
     action: 'personal-data:erase',
     body: { schema: 'SubjectSelector', example: SUBJECT },
     answers: { 200: { description: 'A majority of the members has destroyed the keys.', schema: 'Erasure' } },
+    errors: [...ERRORS, codes.storageFailed],
+  },
+  readDataKeys: {
+    ...post('keys/read'),
+    summary: 'Read a page of the data keys for a backup',
+    description: 'The keys are in the clear. `hypersync personal-data keys backup` encrypts them.',
+    role: 'admin',
+    action: 'data-keys:backup',
+    body: { schema: 'DataKeyQuery', example: { from: 0 } },
+    answers: { 200: { description: 'One page.', schema: 'DataKeyPage' } },
+    errors: [...ERRORS, codes.storageFailed],
+  },
+  restoreDataKeys: {
+    ...post('keys/restore'),
+    summary: 'Restore a page of a backup of the data keys',
+    description: 'A key that is destroyed, or whose retention has ended, does not come back. It is safe to repeat.',
+    role: 'admin',
+    action: 'data-keys:restore',
+    body: { schema: 'DataKeyRestore', example: { backup: BACKUP.id, ...EXPIRY, entries: '' } },
+    answers: { 200: { description: 'A majority of the members has the keys.', schema: 'RestoredKeys' } },
+    errors: [...ERRORS, codes.storageFailed],
+  },
+  discardMissingKeys: {
+    ...post('keys/discard-missing'),
+    summary: 'Erase the personal values whose key is missing',
+    description: 'It records the missing keys as destroyed, which cannot be undone.',
+    role: 'admin',
+    action: 'data-keys:restore',
+    answers: { 200: { description: 'The keys are recorded as destroyed.', schema: 'DiscardedValues' } },
+    errors: [...ERRORS, codes.storageFailed],
+  },
+  registerKeyBackup: {
+    ...post('keys/register'),
+    summary: 'Put a backup of the data keys on record',
+    role: 'admin',
+    action: 'data-keys:backup',
+    body: {
+      schema: 'KeyBackupRecord',
+      example: {
+        ...BACKUP,
+        location: 'ops:/srv/keys',
+        takenAt: '2030-01-01T02:00:00.000Z',
+        ...EXPIRY,
+        destroyedKeys: 0,
+      },
+    },
+    answers: { 200: { description: 'The backups on record.', schema: 'KeyBackups' } },
+    errors: [...ERRORS, codes.storageFailed, codes.stateFull],
+  },
+  forgetKeyBackup: {
+    ...post('keys/forget'),
+    summary: 'Take a deleted backup of the data keys off the record',
+    role: 'admin',
+    action: 'data-keys:backup',
+    body: { schema: 'KeyBackupId', example: BACKUP },
+    answers: { 200: { description: 'Whether it was on record.', schema: 'PersonalDeletion' } },
     errors: [...ERRORS, codes.storageFailed],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

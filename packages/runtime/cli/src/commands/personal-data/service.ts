@@ -1,10 +1,12 @@
 /** @file Connects the personal data of the compliance package to a running node. */
 import { codes, HyperSyncError, toUtf8, LIMITS } from '@hypersync/base';
 import { PersonalDataService, type RecordStore, type StoredRecord } from '@hypersync/compliance/personal-data';
-import type { AuditLog, Log, Node } from '@hypersync/host';
+import type { AuditLog, Epoch, Log, Node } from '@hypersync/host';
 import { keyAfter, prefixRange, type KeyEntry } from '@hypersync/kv-model';
+import { WatchFeed } from './change-feed.ts';
 
-const TOPIC = 'personal data';
+/** How long a member that is asked about an epoch waits to enter the one before it. */
+const CATCH_UP_MS = 1000;
 
 export interface PersonalDataDeps {
   /** The directory of this node's key file. */
@@ -14,7 +16,8 @@ export interface PersonalDataDeps {
 }
 
 /**
- * Starts to keep data keys on a node. Every member must do so. Close the service before the node stops.
+ * Starts to keep data keys on a node. Every member must do so. Close the service before the node stops. That detaches
+ * it from the node, so that it can be opened again.
  *
  * @throws HS-2663 if the key file is unusable.
  */
@@ -29,7 +32,7 @@ export async function openPersonalData(node: Node, deps: PersonalDataDeps): Prom
         if (node.ended !== null) throw node.ended;
         return node.epoch.members.map(({ id }) => id);
       },
-      call: (member, request) => node.peerCalls.call(member, TOPIC, request),
+      call: (member, request) => node.personalData.call(member, request),
     },
     onExpiry: (keyIds) => audit?.note({ by: 'node', event: 'personal-data.expired', facts: { keyIds } }),
     onRepair: (file) =>
@@ -37,9 +40,21 @@ export async function openPersonalData(node: Node, deps: PersonalDataDeps): Prom
     onError: ({ code, message }) =>
       log?.warn({ event: 'personal-data.delayed', code }, `The maintenance of personal data is delayed. ${message}`),
   });
-  node.peerCalls.serve(TOPIC, (request) => service.answer(request));
+  service.onClose(node.personalData.attach(service));
+  service.onClose(node.epochChecks.add((next) => checkEpoch(node, service, next)));
   service.start();
   return service;
+}
+
+/** @throws HS-2667 if this node stays a member, and the data keys would have no majority in the next epoch. */
+async function checkEpoch(node: Node, service: PersonalDataService, { number, members }: Epoch): Promise<void> {
+  const next = members.map(({ id }) => id);
+  if (!next.includes(node.id)) return;
+  if (!node.isMember) return service.prepareToJoin();
+  // A member that lags does not know the current members, and leaves the judgement to the others.
+  if (!(await node.until(() => node.epoch.number >= number - 1, CATCH_UP_MS))) return;
+  const unreachable = node.peers.filter(({ connected, suspected }) => !connected || suspected).map(({ id }) => id);
+  await service.prepareMemberChange({ next, unreachable });
 }
 
 function recordStoreOf(node: Node): RecordStore {
@@ -56,14 +71,16 @@ function recordStoreOf(node: Node): RecordStore {
       checkAvailable();
       return (await store.execute({ type: 'range', key: toUtf8(key) })).entries.map(recordOf)[0];
     },
-    list: async (prefix, { after, keysOnly }) => {
+    list: async (prefix, { after, keysOnly, local }) => {
       checkAvailable();
       const { key: first, end } = prefixRange(toUtf8(prefix));
       const key = after < prefix ? first : keyAfter(toUtf8(after));
       if (Buffer.compare(key, end!) >= 0) return { records: [], more: false };
-      const { entries, more } = await store.execute({ type: 'range', key, end, keysOnly });
+      const request = { type: 'range', key, end, keysOnly } as const;
+      const { entries, more } = await (local === true ? store.readLocal(request) : store.execute(request));
       return { records: entries.map(recordOf), more };
     },
+    follow: (prefix) => new WatchFeed(node, prefix),
     put: async (key, value, replaced) => {
       const deletes = replaced.map((other) => ({ type: 'delete', key: toUtf8(other) }) as const);
       const success = [{ type: 'put', key: toUtf8(key), value } as const, ...deletes];

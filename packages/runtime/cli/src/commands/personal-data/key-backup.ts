@@ -1,0 +1,214 @@
+/** @file Writes and restores backups of the data keys. The passphrase never leaves this process. */
+import { randomBytes } from 'node:crypto';
+import { open, readdir, realpath, rename, rm, type FileHandle } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { flush } from '@hypersync/base/durable-write';
+import { BackupReader, decodeEntries, encryptBackup } from '@hypersync/compliance/personal-data';
+import type { BackupHead, BackupRecord, BackupStatus, RestoreCounts } from '@hypersync/compliance/personal-data';
+import { absolute, type Context } from '../../context.ts';
+import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
+import { progressOf } from '../../snapshot/file.ts';
+import { askMissingValues, missingValuesText } from './missing-values.ts';
+import { checkStrength, readPassphrase, type PassphraseFlags } from './passphrase.ts';
+import { backupLines, counted, post, print, secondsIn } from './shared.ts';
+
+export interface BackupFlags extends NodeFlags, PassphraseFlags {
+  readonly validFor?: string;
+  readonly acceptExpired?: boolean;
+}
+
+const DEFAULT_VALIDITY = '30d';
+/** A restore sends buckets together until they have this size. */
+const PAGE_BYTES = 256 * 1024;
+const WIPE_BYTES = 1024 * 1024;
+
+/** Counts the entries of a backup. */
+class Contents {
+  liveKeys = 0;
+  destroyedKeys = 0;
+
+  /** Returns the IDs of the entries. */
+  add(bucket: Buffer): ReadonlySet<string> {
+    const entries = decodeEntries(bucket);
+    for (const { state } of entries) this[state === 'live' ? 'liveKeys' : 'destroyedKeys']++;
+    return new Set(entries.map(({ id }) => id));
+  }
+}
+
+/** Writes all keys to a file. An earlier backup at that path is replaced, which is how erasures reach it. */
+export async function backUpKeys(context: Context, flags: BackupFlags, name: string): Promise<number> {
+  const validMs = 1000 * secondsIn(flags.validFor ?? DEFAULT_VALIDITY, '--valid-for');
+  const passphrase = await readPassphrase(context, flags);
+  checkStrength(passphrase);
+  const named = absolute(context.environment, name);
+  const file = await realpath(named).catch(() => named);
+  await using oldFile = await openIfExists(file);
+  const old = oldFile && (await BackupReader.open(oldFile, file, passphrase));
+  const now = context.environment.clock.now();
+  const id = old?.head.id ?? randomBytes(8).toString('hex');
+  const head = { id, takenAt: new Date(now).toISOString(), expiresAt: new Date(now + validMs).toISOString() };
+  const contents = new Contents();
+  const buckets = checkedBuckets(context, flags, contents, old, file);
+  const register = () => registerBackup(context, flags, recordOf(head, file, contents));
+  // Whenever this is interrupted, the record describes a file that is at least as old as the real one.
+  await replaceFile(file, encryptBackup(head, passphrase, buckets), old === null ? register : null);
+  if (oldFile !== null) await wipe(oldFile);
+  const backups = await register();
+  const { liveKeys, destroyedKeys } = contents;
+  const lines = [
+    `${file} was ${old === null ? 'saved' : 'renewed'}: ${counted(liveKeys, 'data key')}, and the IDs of ${destroyedKeys} destroyed ones.`,
+    ...backupLines(backups),
+  ];
+  const missingValues = await warnOfMissingValues(context, flags);
+  const backup = { ...head, file, liveKeys, destroyedKeys };
+  return print(context, { backup, backups, missingValues }, lines.join('\n'));
+}
+
+/** Verifies the whole file, and then adds its keys and erasures to the cluster. */
+export async function restoreKeys(context: Context, flags: BackupFlags, name: string): Promise<number> {
+  const passphrase = await readPassphrase(context, flags);
+  const file = absolute(context.environment, name);
+  await using handle = await open(file, 'r').catch((cause: unknown) => Promise.reject(unreadable(file, cause)));
+  if (!(await handle.stat()).isFile()) throw notAFile(file);
+  const reader = await BackupReader.open(handle, file, passphrase);
+  const contents = new Contents();
+  for await (const bucket of reader.buckets()) contents.add(bucket);
+  const { head } = reader;
+  if (Date.parse(head.expiresAt) <= context.environment.clock.now() && flags.acceptExpired !== true)
+    throw new HyperSyncError(codes.keyBackupUnusable, `${file} expired at ${head.expiresAt}. Nothing was changed.`, {
+      hint: `Use a newer backup. If there is none, pass --accept-expired, and repeat every erasure since ${head.takenAt}.`,
+    });
+  const keys = await sendKeys(context, flags, reader);
+  const backups = await registerBackup(context, flags, recordOf(head, file, contents));
+  const lines = [
+    `${file} was restored: ${counted(keys.restored, 'data key')} added, ${keys.present} already present, ${keys.erased} erased since and ${keys.expired} past their retention.`,
+    `The backup knows the erasures until ${head.takenAt}. Repeat any later ones that another cluster carried out.`,
+    ...backupLines(backups),
+  ];
+  const missingValues = await warnOfMissingValues(context, flags);
+  const backup = { ...head, file, liveKeys: contents.liveKeys, destroyedKeys: contents.destroyedKeys };
+  return print(context, { backup, restoredKeys: keys, backups, missingValues }, lines.join('\n'));
+}
+
+/**
+ * Yields the cluster's buckets.
+ *
+ * @throws HS-2668 if the old backup has a key or an erasure that the cluster does not know, as a new cluster does not.
+ */
+async function* checkedBuckets(
+  context: Context,
+  flags: NodeFlags,
+  contents: Contents,
+  old: BackupReader | null,
+  file: string,
+): AsyncGenerator<Buffer> {
+  const oldBuckets = old?.buckets();
+  const progress = progressOf(context, 'Saved');
+  for (let from: number | null = 0; from !== null;) {
+    const page: { buckets: string[]; next: number | null } = await post(context, flags, 'keys/read', { from });
+    for (const text of page.buckets) {
+      const bucket = Buffer.from(text, 'base64');
+      const ids = contents.add(bucket);
+      const oldBucket = await oldBuckets?.next();
+      if (oldBucket?.done === false && decodeEntries(oldBucket.value).some(({ id }) => !ids.has(id)))
+        throw new HyperSyncError(
+          codes.keyBackupUnusable,
+          `${file} holds data keys that this cluster does not have, so it was not replaced.`,
+          { hint: 'Restore it first with hypersync personal-data keys restore, or name another file.' },
+        );
+      yield bucket;
+    }
+    progress(contents.liveKeys);
+    from = page.next;
+  }
+}
+
+async function sendKeys(context: Context, flags: NodeFlags, reader: BackupReader): Promise<RestoreCounts> {
+  const total = { restored: 0, present: 0, erased: 0, expired: 0 };
+  const progress = progressOf(context, 'Restored');
+  const { id: backup, expiresAt } = reader.head;
+  const send = async (page: Buffer): Promise<void> => {
+    const request = { backup, expiresAt, entries: page.toString('base64') };
+    const counts = await post<RestoreCounts>(context, flags, 'keys/restore', request);
+    for (const name of Object.keys(total) as (keyof RestoreCounts)[]) total[name] += counts[name];
+    progress(total.restored);
+  };
+  let pending = Buffer.alloc(0);
+  for await (const bucket of reader.buckets()) {
+    pending = Buffer.concat([pending, bucket]);
+    for (; pending.length > PAGE_BYTES; pending = pending.subarray(PAGE_BYTES))
+      await send(pending.subarray(0, PAGE_BYTES));
+  }
+  await send(pending);
+  return total;
+}
+
+function recordOf(head: BackupHead, file: string, { destroyedKeys }: Contents): BackupRecord {
+  return { ...head, location: `${hostname()}:${file}`.slice(0, 1024), destroyedKeys };
+}
+
+async function registerBackup(context: Context, flags: NodeFlags, record: BackupRecord): Promise<BackupStatus[]> {
+  return (await post<{ backups: BackupStatus[] }>(context, flags, 'keys/register', record)).backups;
+}
+
+async function warnOfMissingValues(context: Context, flags: NodeFlags): Promise<number | null> {
+  const count = await askMissingValues(remoteOf(context, flags));
+  if (count !== null && count > 0) context.report.note(missingValuesText(count));
+  return count;
+}
+
+/** Opens a file for writing too, so that it can be wiped. */
+async function openIfExists(file: string): Promise<FileHandle | null> {
+  let handle: FileHandle;
+  try {
+    handle = await open(file, 'r+');
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw cannotWrite(file, cause);
+  }
+  if ((await handle.stat()).isFile()) return handle;
+  await handle.close();
+  throw notAFile(file);
+}
+
+/** Replaces a file atomically and durably. It removes what an interrupted run has left, because that holds keys. */
+async function replaceFile(
+  file: string,
+  chunks: AsyncIterable<Buffer>,
+  beforeRename: (() => Promise<unknown>) | null,
+): Promise<void> {
+  const directory = dirname(file);
+  const prefix = `.${basename(file)}.partial-`;
+  const temporary = join(directory, prefix + randomBytes(4).toString('hex'));
+  try {
+    for (const name of await readdir(directory)) if (name.startsWith(prefix)) await rm(join(directory, name));
+    await using handle = await open(temporary, 'wx', 0o600);
+    for await (const chunk of chunks) await handle.appendFile(chunk);
+    await handle.sync();
+    await beforeRename?.();
+    await rename(temporary, file);
+    await flush(directory);
+  } catch (thrown) {
+    await rm(temporary, { force: true }).catch(() => {});
+    throw isHyperSyncError(thrown) ? thrown : cannotWrite(file, thrown);
+  }
+}
+
+/** Overwrites a file that has been replaced, unless a hard link keeps it as a copy of its own. */
+async function wipe(handle: FileHandle): Promise<void> {
+  const { size, nlink } = await handle.stat();
+  if (nlink > 0) return;
+  const zeros = Buffer.alloc(WIPE_BYTES);
+  for (let at = 0; at < size; at += WIPE_BYTES) await handle.write(zeros, 0, Math.min(WIPE_BYTES, size - at), at);
+  await handle.sync();
+}
+
+const notAFile = (file: string): HyperSyncError =>
+  new HyperSyncError(codes.keyBackupUnusable, `${file} is not a regular file. Nothing was changed.`);
+
+const unreadable = (file: string, cause: unknown): HyperSyncError =>
+  new HyperSyncError(codes.fileUnreadable, `${file} cannot be read: ${(cause as NodeJS.ErrnoException).code}.`, {
+    cause,
+  });

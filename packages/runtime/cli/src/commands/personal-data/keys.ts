@@ -1,0 +1,41 @@
+/** @file The `personal-data keys` commands. */
+import { usageError, type Context } from '../../context.ts';
+import { backUpKeys, restoreKeys, type BackupFlags } from './key-backup.ts';
+import { counted, post, print } from './shared.ts';
+
+export interface KeysFlags extends BackupFlags {
+  readonly yes?: boolean;
+}
+
+const ACTION_OF_FLAG = [
+  ['validFor', '--valid-for', 'backup'],
+  ['acceptExpired', '--accept-expired', 'restore'],
+] as const;
+
+/** Runs `backup FILE`, `restore FILE`, `forget ID` or `discard-missing`. */
+export async function keys(context: Context, flags: KeysFlags, [action, target]: readonly string[]): Promise<number> {
+  for (const [name, flag, only] of ACTION_OF_FLAG)
+    if (flags[name] !== undefined && action !== only) throw usageError(`${flag} applies only to keys ${only}.`);
+  if (action === 'discard-missing' && target === undefined) return discardMissing(context, flags);
+  if (action === 'backup' && target !== undefined) return backUpKeys(context, flags, target);
+  if (action === 'restore' && target !== undefined) return restoreKeys(context, flags, target);
+  if (action === 'forget' && target !== undefined) return forget(context, flags, target);
+  throw usageError('The action of keys must be backup FILE, restore FILE, forget ID or discard-missing.');
+}
+
+async function forget(context: Context, flags: KeysFlags, id: string): Promise<number> {
+  if (!/^[0-9a-f]{16}$/.test(id))
+    throw usageError('The ID of a key backup has 16 hex digits.', 'Run hypersync personal-data status to list them.');
+  const { deleted } = await post<{ deleted: boolean }>(context, flags, 'keys/forget', { id });
+  return print(context, { deleted }, `Key backup ${id} is ${deleted ? 'no longer' : 'not'} on record.`);
+}
+
+async function discardMissing(context: Context, flags: KeysFlags): Promise<number> {
+  if (flags.yes !== true)
+    throw usageError(
+      'This erases every personal value whose data key is missing. No key backup brings them back to this cluster.',
+      'Restore the newest key backup first. Add --yes to erase what remains unreadable.',
+    );
+  const result = await post<{ discardedValues: number }>(context, flags, 'keys/discard-missing');
+  return print(context, result, `Erased ${counted(result.discardedValues, 'personal value')} without a data key.`);
+}

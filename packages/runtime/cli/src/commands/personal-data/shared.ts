@@ -1,0 +1,42 @@
+/** @file What the `personal-data` commands have in common. */
+import { LIMITS } from '@hypersync/base';
+import type { BackupStatus } from '@hypersync/compliance/personal-data';
+import { integerFlag, usageError, type Context } from '../../context.ts';
+import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
+import { plain } from '../../report.ts';
+
+const SECONDS = { s: 1, m: 60, h: 3600, d: 86_400 } as const;
+
+export function post<T>(context: Context, flags: NodeFlags, action: string, body?: object): Promise<T> {
+  return remoteOf(context, flags).request<T>('POST', `/v1/personal-data/${action}`, body);
+}
+
+export function print({ report }: Context, facts: object, text: string | Buffer): number {
+  report.result({ schemaVersion: 1, kind: 'personal-data', ...facts }, text);
+  return 0;
+}
+
+/** Parses a period such as `90d`. `what` names it in an error. */
+export function secondsIn(period: string, what = 'A retention period'): number {
+  const [, count, unit] = /^(\d+)([smhd])$/.exec(period) ?? [];
+  if (count === undefined) throw usageError(`${what} is a number with s, m, h or d, such as 90d.`);
+  const seconds = String(Number(count) * SECONDS[unit as keyof typeof SECONDS]);
+  return integerFlag(seconds, `${what} in seconds`, { most: LIMITS.retentionSeconds });
+}
+
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Describes the backups, and says what to do about those that an erasure has not reached. */
+export function backupLines(backups: readonly BackupStatus[]): readonly string[] {
+  const lines = backups.map(({ id, location, takenAt, expiresAt, pendingErasures }) => {
+    const state =
+      pendingErasures === 0
+        ? 'It holds no destroyed key.'
+        : `It may hold ${counted(pendingErasures, 'destroyed key')}.`;
+    return plain(`Key backup ${id} at ${location} is from ${takenAt} and expires at ${expiresAt}. ${state}`);
+  });
+  if (backups.every(({ pendingErasures }) => pendingErasures === 0)) return lines;
+  const advice =
+    'An erasure reaches a backup when you run hypersync personal-data keys backup on that file again, or delete it and run hypersync personal-data keys forget ID.';
+  return [...lines, advice];
+}

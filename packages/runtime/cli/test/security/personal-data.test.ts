@@ -1,0 +1,110 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fixedClock } from '@hypersync/base';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { startRunning } from '../../../api/test/running.ts';
+import { openPersonalData } from '../../src/commands/personal-data/service.ts';
+import type { Environment } from '../../src/environment.ts';
+import { serveNode } from '../../src/node/serve-node.ts';
+import { programWith } from '../program.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'hypersync personal '));
+afterAll(() => rmSync(folder, { recursive: true }));
+writeFileSync(join(folder, 'passphrase'), 'correct horse battery staple\n');
+
+/** Starts a cluster whose members run personal data once `enable` is called for them. */
+async function cluster(options: Parameters<typeof startRunning>[0]) {
+  const running = await startRunning(options);
+  const opened = new AsyncDisposableStack();
+  opened.use(running);
+  onTestFinished(() => opened.disposeAsync());
+  const { host, nodes, apis } = running;
+  const clients = await serveNode(nodes[0]!, { host, credentials: null, clientAddress: '127.0.0.1:0' });
+  opened.defer(() => clients.close());
+  const enable = async (i: number) => {
+    const service = await openPersonalData(nodes[i]!, { directory: mkdtempSync(join(folder, 'keys-')) });
+    opened.defer(() => service.close());
+    apis[i]!.attachPersonalData?.(service);
+    await service.maintain();
+    return service;
+  };
+  const run = (line: string, changes: Partial<Environment> = {}) => {
+    const target = line.startsWith('snapshot restore') ? ['--clients', clients.clientAddress!] : [];
+    return programWith({ cwd: folder, ...changes }, null, ...line.split(' '), '--api', apis[0]!.address, ...target);
+  };
+  const json = async (line: string) => {
+    const { code, out, err } = await run(`${line} --output json`);
+    expect(code, err).toBe(0);
+    checkOutput(JSON.parse(out));
+    return JSON.parse(out);
+  };
+  const metrics = async () => (await fetch(`${apis[0]!.address}/metrics`)).text();
+  return { nodes, enable, run, json, metrics };
+}
+
+it('brings personal data back in a new cluster, without the subjects whose erasure reached the backup', async () => {
+  const [old, fresh] = await Promise.all([cluster({ nodes: 1 }), cluster({ nodes: 1 })]);
+  const backup = 'personal-data keys backup keys.backup --passphrase-file passphrase';
+  const restore = 'personal-data keys restore keys.backup --passphrase-file passphrase';
+  await old.enable(0);
+  for (const subject of ['alice', 'bob']) await old.json(`personal-data put ${subject} billing address Quay-12`);
+  await old.json('snapshot save values.backup');
+  const { id } = (await old.json(backup)).backup;
+  expect(statSync(join(folder, 'keys.backup')).mode & 0o777).toBe(0o600);
+  expect(readFileSync(join(folder, 'keys.backup')).includes('billing')).toBe(false);
+  expect(await old.json('personal-data erase bob --yes')).toMatchObject({ backups: [{ id, pendingErasures: 1 }] });
+  await expect.poll(old.metrics, { timeout: 20_000 }).toContain('hypersync_personal_key_backups_outdated 1');
+  expect(await old.json(backup)).toMatchObject({ backup: { liveKeys: 1 }, backups: [{ id, pendingErasures: 0 }] });
+
+  expect((await fresh.run('snapshot restore values.backup')).err).toContain('cannot read 2 personal values');
+  expect((await fresh.run('personal-data export alice')).err).toMatch(/HS-2660.*without their data keys: 2/s);
+  expect(await fresh.metrics()).toContain('hypersync_personal_values_missing_key 2');
+  await fresh.enable(0);
+  expect((await fresh.run('status')).out).toContain('cannot read 2 personal values');
+  expect((await fresh.run('personal-data export alice')).err).toContain('HS-2666');
+  expect((await fresh.run(backup)).err).toContain('holds data keys that this cluster does not have');
+  expect(readdirSync(folder).filter((name) => name.includes('keys.backup'))).toEqual(['keys.backup']);
+
+  const later = { clock: fixedClock(Date.parse('2030-01-31T00:00:00Z')) };
+  expect((await fresh.run(restore, later)).err).toMatch(/HS-2668.*expired/s);
+  const wrong = { env: { HYPERSYNC_KEY_BACKUP_PASSPHRASE: 'another passphrase' } };
+  expect((await fresh.run('personal-data keys restore keys.backup', wrong)).err).toContain('another passphrase, or');
+  writeFileSync(join(folder, 'cut.backup'), readFileSync(join(folder, 'keys.backup')).subarray(0, -20));
+  expect((await fresh.run(restore.replace('keys.backup', 'cut.backup'))).err).toContain('is incomplete');
+  expect((await fresh.run(backup.replace('keys.backup', 'values.backup'))).err).toContain('not a backup of data keys');
+  expect((await fresh.json('personal-data status')).keys).toMatchObject({ liveKeys: 0, missingValues: 2 });
+
+  expect(await fresh.json(restore)).toMatchObject({ restoredKeys: { restored: 1 }, missingValues: 0 });
+  expect((await fresh.json('personal-data export alice')).values).toMatchObject([{ value: 'Quay-12' }]);
+  expect((await fresh.json('personal-data export bob')).values).toEqual([]);
+  expect(await fresh.json(`personal-data keys forget ${id}`)).toMatchObject({ deleted: true });
+
+  await old.json('personal-data put carol billing address Pier-3');
+  await old.json('snapshot save later.backup');
+  expect(await fresh.json('snapshot restore later.backup --exact')).toMatchObject({ missingValues: 1 });
+  expect(await fresh.json('personal-data export alice')).toMatchObject({ values: [{}], missingValues: 1 });
+  expect(await fresh.json('personal-data keys discard-missing --yes')).toMatchObject({ discardedValues: 1 });
+  expect((await fresh.json('personal-data export carol')).values).toEqual([]);
+});
+
+it('refuses the changes that would lose the data keys, also if the members that stay do not run the service', async () => {
+  const { nodes, enable, run, json } = await cluster({ mechanisms: ['raft', 'gossip'] });
+  const services = [await enable(0), await enable(1), await enable(2)];
+  for (const service of services) await service.maintain();
+  await json('personal-data put alice billing address Quay-12');
+  expect((await run('migrate start --to gossip --allow-weaker')).err).toContain('The cluster holds personal data');
+
+  await services[1]!.close();
+  await services[2]!.close();
+  expect((await run('members remove n1')).err).toMatch(/data keys of personal data without a majority.*n2, n3/);
+  await enable(1);
+  await nodes[2]!.stop({ drainMs: 0 });
+  await expect.poll(() => nodes[0]!.peers.find(({ id }) => id === 'n3')?.suspected, { timeout: 20_000 }).toBe(true);
+  expect((await run('members remove n3')).err).toMatch(/HS-2055.*data keys of personal data/s);
+  await json('members remove n3 --allow-weaker');
+  await json('members remove n1');
+  const { data } = nodes[1]!.personalData.service as (typeof services)[number];
+  expect(await data.list({ subject: 'alice' })).toMatchObject({ values: [{ name: 'address' }] });
+});

@@ -1,0 +1,201 @@
+/** @file The cluster's part in backups of the data keys: it hands keys out, takes them in, and lists the backups. */
+import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
+import { isPurpose } from './check-input.ts';
+import { STORE_PREFIX } from './envelope.ts';
+import { decodeEntries, encodeEntries, ENTRY_BYTES, type KeyEntry } from './key-entry.ts';
+import type { KeyReplica } from './key-replica.ts';
+import { BUCKETS, type KeyTable } from './key-table.ts';
+import type { MissingKeys } from './missing-keys.ts';
+import { recordsIn, type RecordStore } from './record-store.ts';
+
+/** Each backup is on record below this prefix, as JSON, so that all members and the backups of the store know it. */
+const RECORD_PREFIX = `${STORE_PREFIX}key-backups/`;
+/** A page ends with the bucket that reaches this size. */
+const PAGE_BYTES = 1024 * 1024;
+const DISCARDS_PER_STEP = 1024;
+
+/** What the cluster knows about a backup file. Times are in RFC 3339. */
+export interface BackupRecord {
+  /** It stays the same when the file is renewed. */
+  readonly id: string;
+  /** The host and the path at which the file was last written or restored. */
+  readonly location: string;
+  readonly takenAt: string;
+  readonly expiresAt: string;
+  /** The number of destroyed keys that the file knows of. */
+  readonly destroyedKeys: number;
+}
+
+export interface BackupStatus extends BackupRecord {
+  /** The number of keys that were destroyed since the file was written. It may still hold them. */
+  readonly pendingErasures: number;
+}
+
+export interface KeyPage {
+  /** The entries of consecutive buckets. */
+  readonly buckets: readonly Buffer[];
+  /** The number of entries in them. */
+  readonly entries: number;
+  /** The bucket with which the next page starts; null on the last page. */
+  readonly next: number | null;
+}
+
+/** What a restore did with the live keys that it was given. */
+export interface RestoreCounts {
+  readonly restored: number;
+  /** The cluster had them already. */
+  readonly present: number;
+  /** The cluster knows them to be destroyed. */
+  readonly erased: number;
+  /** Their retention has ended, so they were recorded as destroyed. */
+  readonly expired: number;
+}
+
+/** Runs with the IDs of the keys that are about to be destroyed. If it throws, none of them is. */
+type BeforeDestruction = (keyIds: readonly string[]) => Promise<void>;
+
+interface Deps {
+  readonly table: KeyTable;
+  readonly replica: KeyReplica;
+  readonly store: RecordStore;
+  readonly missing: MissingKeys;
+}
+
+/** Each method that reads or changes keys throws HS-2662 without a majority of the members. */
+export class KeyBackups {
+  readonly #deps: Deps;
+
+  /** @internal */
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  /** Returns keys and tombstones in the clear, with every change that has completed. */
+  async read(firstBucket: number): Promise<KeyPage> {
+    const { table, replica } = this.#deps;
+    await replica.catchUp();
+    const buckets: Buffer[] = [];
+    let next = firstBucket;
+    let bytes = 0;
+    for (; next < BUCKETS && bytes < PAGE_BYTES; next++) {
+      const entries = encodeEntries(table.entriesIn(next));
+      buckets.push(entries);
+      bytes += entries.length;
+    }
+    return { buckets, entries: bytes / ENTRY_BYTES, next: next < BUCKETS ? next : null };
+  }
+
+  /**
+   * Adds the keys and tombstones of a backup. A key that is destroyed here, or whose retention has ended, does not come
+   * back. It is safe to repeat.
+   *
+   * @param before Gets the IDs of the live keys that the backup knows to be destroyed, and what will happen to its own.
+   * @throws HS-2661 if an entry is damaged, and HS-1008 if the cluster would have too many keys.
+   */
+  async restore(
+    bytes: Buffer,
+    before: (destroyedIds: readonly string[], counts: RestoreCounts) => Promise<void>,
+  ): Promise<RestoreCounts> {
+    const { table, replica } = this.#deps;
+    const given = parseEntries(bytes);
+    const now = await replica.catchUp();
+    const counts = { restored: 0, present: 0, erased: 0, expired: 0 };
+    const entries = given.map((entry): KeyEntry => {
+      if (entry.state === 'destroyed') return entry;
+      const outcome = outcomeOf(entry.expiresAt, table.get(entry.id), now);
+      counts[outcome]++;
+      return outcome === 'expired' ? { state: 'destroyed', id: entry.id } : entry;
+    });
+    if (table.size + entries.filter(({ id }) => !table.has(id)).length > LIMITS.dataKeys)
+      throw new HyperSyncError(codes.limitExceeded, `A cluster can hold at most ${LIMITS.dataKeys} data keys.`);
+    const destroyed = entries.filter(({ state, id }) => state === 'destroyed' && table.get(id)?.state === 'live');
+    await before(
+      destroyed.map(({ id }) => id),
+      counts,
+    );
+    await replica.spread(entries);
+    return counts;
+  }
+
+  /** Records the missing keys as destroyed, which gives up their values for good. Returns the number of values. */
+  async discardMissing(before: BeforeDestruction): Promise<number> {
+    const { replica, missing } = this.#deps;
+    await replica.catchUp();
+    const values = await missing.count();
+    const { ids } = missing;
+    for (let at = 0; at < ids.length; at += DISCARDS_PER_STEP) {
+      const step = ids.slice(at, at + DISCARDS_PER_STEP);
+      await before(step);
+      await replica.spread(step.map((id) => ({ state: 'destroyed', id })));
+    }
+    return values;
+  }
+
+  /** Returns the backups on record, oldest first. */
+  async list(options: { readonly local?: boolean } = {}): Promise<BackupStatus[]> {
+    const { store, table } = this.#deps;
+    const backups: BackupStatus[] = [];
+    for await (const { value } of recordsIn(store, RECORD_PREFIX, options)) {
+      const record = parseRecord(value);
+      if (record === null) continue;
+      backups.push({ ...record, pendingErasures: Math.max(0, table.counts.destroyed - record.destroyedKeys) });
+    }
+    return backups.sort((a, b) => Date.parse(a.takenAt) - Date.parse(b.takenAt));
+  }
+
+  /** Returns the backups that may hold a destroyed key. Without a quorum, it reads this member's copy of the store. */
+  async outdated(options: { readonly local?: boolean } = {}): Promise<BackupStatus[]> {
+    try {
+      return (await this.list(options)).filter(({ pendingErasures }) => pendingErasures > 0);
+    } catch (thrown) {
+      if (errorFrom(thrown).code === codes.unsupportedOperation) return [];
+      if (options.local === true) throw thrown;
+      return this.outdated({ local: true });
+    }
+  }
+
+  /**
+   * Puts a backup on record, or replaces its record.
+   *
+   * @throws HS-1008 if there are too many.
+   */
+  async register(record: BackupRecord): Promise<void> {
+    const others = (await this.list()).filter(({ id }) => id !== record.id);
+    if (others.length >= LIMITS.keyBackups)
+      throw new HyperSyncError(codes.limitExceeded, `At most ${LIMITS.keyBackups} key backups can be on record.`, {
+        hint: 'Renew an existing file, or delete old ones and run hypersync personal-data keys forget for each.',
+      });
+    await this.#deps.store.put(`${RECORD_PREFIX}${record.id}/`, Buffer.from(JSON.stringify(record)), []);
+  }
+
+  /** Takes a backup off the record, and returns whether it was there. */
+  async forget(id: string): Promise<boolean> {
+    return (await this.#deps.store.deletePrefix(`${RECORD_PREFIX}${id}/`)) > 0;
+  }
+}
+
+function outcomeOf(expiresAt: number | null, known: KeyEntry | undefined, now: number): keyof RestoreCounts {
+  if (known !== undefined) return known.state === 'live' ? 'present' : 'erased';
+  return expiresAt !== null && expiresAt <= now ? 'expired' : 'restored';
+}
+
+function parseEntries(bytes: Buffer): readonly KeyEntry[] {
+  try {
+    const entries = decodeEntries(bytes);
+    if (entries.every((entry) => entry.state === 'destroyed' || isPurpose(entry.purpose))) return entries;
+  } catch (thrown) {
+    if (!(thrown instanceof RangeError)) throw thrown;
+  }
+  throw new HyperSyncError(codes.invalidPersonalDataRequest, 'The request holds a damaged data key.');
+}
+
+/** Returns null for a value that was written directly. */
+function parseRecord(value: Uint8Array): BackupRecord | null {
+  try {
+    const { id, location, takenAt, expiresAt, destroyedKeys } = Object(JSON.parse(Buffer.from(value).toString()));
+    const isValid = [id, location, takenAt, expiresAt].every((field) => typeof field === 'string');
+    return isValid && Number.isInteger(destroyedKeys) ? { id, location, takenAt, expiresAt, destroyedKeys } : null;
+  } catch {
+    return null;
+  }
+}
