@@ -290,6 +290,36 @@ tests:
               summary: "n1 reports that an upgrade is stuck"
               description: "The upgrade was stopped, but a member cannot go back. Run hypersync upgrade status to see what it waits for, and start the member or updater that is down."
 
+  - name: HyperSyncSecuritySettingsDiffer
+    interval: 1m
+    input_series:
+      - { series: 'hypersync_security_members_differing{job="hypersync",instance="n1"}', values: "2x10" }
+      - { series: 'hypersync_security_members_differing{job="hypersync",instance="near"}', values: "1x9 0" }
+    alert_rule_test:
+      - { eval_time: 9m45s, alertname: HyperSyncSecuritySettingsDiffer, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: HyperSyncSecuritySettingsDiffer
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "The security settings of n1 differ from those of other members"
+              description: "A client gets different rights from different members. Run hypersync status for the settings, then correct the files or run hypersync access adopt."
+
+  - name: HyperSyncSecurityProblem
+    interval: 15s
+    input_series:
+      - { series: 'hypersync_security_problem{job="hypersync",instance="n1",kind="policy-refused"}', values: "1x4" }
+      - { series: 'hypersync_security_problem{job="hypersync",instance="near",kind="policy-refused"}', values: "1x3 0" }
+    alert_rule_test:
+      - { eval_time: 45s, alertname: HyperSyncSecurityProblem, exp_alerts: [] }
+      - eval_time: 1m
+        alertname: HyperSyncSecurityProblem
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hypersync, instance: n1, kind: policy-refused }
+            exp_annotations:
+              summary: "n1 has the security problem policy-refused"
+              description: "Run hypersync status on that host for the cause and the next step."
+
   - name: HyperSyncUpgradeBlocked
     interval: 1m
     input_series:

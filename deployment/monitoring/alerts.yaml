@@ -171,6 +171,25 @@ groups:
           summary: "{{ $labels.instance }} cannot start an unattended upgrade that is due"
           description: "Run hypersync upgrade auto for the reason, such as a host without an updater. Until it is fixed, the cluster gets no new release."
 
+  - name: hypersync-security
+    rules:
+      # Members differ for a while whenever changed files are rolled out.
+      - alert: HyperSyncSecuritySettingsDiffer
+        expr: hypersync_security_members_differing > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "The security settings of {{ $labels.instance }} differ from those of other members"
+          description: "A client gets different rights from different members. Run hypersync status for the settings, then correct the files or run hypersync access adopt."
+
+      - alert: HyperSyncSecurityProblem
+        expr: hypersync_security_problem == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has the security problem {{ $labels.kind }}"
+          description: "Run hypersync status on that host for the cause and the next step."
+
   - name: hypersync-expiry
     rules:
       - alert: HyperSyncCertificateExpires

@@ -20,6 +20,7 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   record: async () => (await import('./sandbox.ts')).recordRows(),
   cluster: async () => (await import('./cluster/cluster.ts')).clusterRows(),
   migration: async () => (await import('./cluster/migration.ts')).migrationRows(),
+  security: async () => (await import('./cluster/security.ts')).securityRows(),
   state: async () => (await import('./cluster/state.ts')).stateRows(),
   'small-state': async () => (await import('./cluster/small-state.ts')).smallStateRows(),
   raft: async () => (await import('./mechanisms/raft-core.ts')).raftCoreRows(),

@@ -1,6 +1,7 @@
 import type { KeyRange } from '@hypersync/kv-model';
 import { ROLES, type ClientIdentity, type Role } from './roles.ts';
 import { ACTIONS, type Action } from './actions.ts';
+import type { AccessOutcome, KeyAccess } from './key-accesses.ts';
 
 /** An authenticated client at a source address. */
 export interface Requester extends ClientIdentity {
@@ -22,6 +23,11 @@ export interface Denial {
   readonly needed?: Role;
 }
 
+/** Is told what allowed requests have done. It must not throw. */
+export interface AccessRecorder {
+  record(requester: Requester, accesses: readonly KeyAccess[], outcome: AccessOutcome): void;
+}
+
 /** Decides what clients may do. All listeners of a node share one. */
 export interface DecisionPoint {
   /** Returns null if every permission is granted. Otherwise the request is denied, and the denial is recorded. */
@@ -37,6 +43,8 @@ export interface DecisionPoint {
   allowedKeys?(requester: Requester, action: Action): readonly KeyRange[] | undefined;
   /** Returns the owner of the leases that a client grants. Without a policy, leases have none. */
   leaseOwnerOf?(requester: Requester): string | undefined;
+  /** Returns the recorder, if reads or writes are audited. */
+  recorder?(): AccessRecorder | undefined;
   /** Calls `listener` whenever earlier decisions may no longer hold. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
 }
@@ -54,6 +62,7 @@ export function delegateTo(current: () => DecisionPoint): DecisionPoint {
     tenantOf: (requester) => current().tenantOf?.(requester),
     allowedKeys: (requester, action) => current().allowedKeys?.(requester, action),
     leaseOwnerOf: (requester) => current().leaseOwnerOf?.(requester),
+    recorder: () => current().recorder?.(),
     onChange: (listener) => current().onChange(listener),
   };
 }

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import {
   isReserved,
   RESERVED_PREFIX,
@@ -9,16 +9,25 @@ import {
 } from '@hypersync/kv-model';
 import { isKeyAction, type Action } from './actions.ts';
 import type { DecisionPoint, Permission, Requester } from './decision-point.ts';
+import { accessesFor, accessesOf, type KeyAccess } from './key-accesses.ts';
 import { accessFor, ALL_KEYS, permissionsFor, type LeaseAccess } from './permissions.ts';
 
 type LeaseQuery = Extract<StoreRequest, { readonly type: 'lease' }>;
 
 /** How a guard reaches the store. */
 export interface GuardedStore<Response> {
-  /** Carries out the client's request, with the actor as its option. */
-  run(actor: LeaseActor | undefined): Promise<Response>;
+  /** Carries out the client's request, with both arguments as its options. */
+  run(actor: LeaseActor | undefined, readmit: () => void): Promise<Response>;
   /** Answers a query of the guard itself. It must be linearizable, so it takes none of the client's options. */
   query(request: LeaseQuery, actor: LeaseActor | undefined): Promise<StoreResponse>;
+}
+
+/** What a guard records about the answer to a proposal or a read of one key. */
+export interface KeyAnswer {
+  /** Present if a comparison failed, so that nothing was written. */
+  readonly current?: unknown;
+  readonly revision?: number;
+  readonly position: unknown;
 }
 
 /** How a listener reports denials. */
@@ -71,34 +80,79 @@ export class AccessGuard {
    * Returns a function to call when the stream ends.
    */
   monitor(permissions: readonly Permission[], revoked: (error: unknown) => void): () => void {
+    let isRevoked = false;
     const check = (): void => {
       try {
         this.require(permissions);
       } catch (error) {
+        isRevoked = true;
         unsubscribe();
         revoked(error);
       }
     };
     const unsubscribe = this.#policy.onChange(check);
     check();
+    const watched = accessesFor(permissions).filter(({ operation }) => operation === 'watch');
+    if (!isRevoked) this.#policy.recorder?.()?.record(this.#requester, watched, { revision: null });
     return unsubscribe;
   }
 
   /**
-   * Carries out a store request if it is allowed. Unless the keys of a lease must be looked up, the request is
+   * Carries out a proposal or a read of one key if it is allowed, and records it. The request is started, or the denial
+   * thrown, before this returns.
+   *
+   * @param run Gets a function that throws unless the request is still allowed, for the option `readmit`.
+   */
+  perform<Answer extends KeyAnswer>(
+    permissions: readonly Permission[],
+    run: (readmit: () => void) => Promise<Answer>,
+  ): Promise<Answer> {
+    this.require(permissions);
+    return this.#recorded(
+      run(() => this.require(permissions)),
+      (answer) => {
+        const accesses = accessesFor(permissions);
+        return answer?.current === undefined ? accesses : accesses.filter(({ operation }) => operation === 'read');
+      },
+    );
+  }
+
+  /**
+   * Carries out a store request if it is allowed, and records it. Unless the keys of a lease must be looked up, the request is
    * started, or the denial thrown, before this returns, so pipelined requests keep their order.
    */
   execute<Response extends StoreResponse>(request: StoreRequest, store: GuardedStore<Response>): Promise<Response> {
     const { permissions, leases } = accessFor(request);
     this.require(permissions);
     const actor = this.#actorFor(request, leases);
+    const readmit = (): void => this.require(permissions);
+    const recorded = (result: Promise<Response>): Promise<Response> =>
+      this.#recorded(result, (response) => accessesOf(request, response));
     if (request.type === 'lease' && request.keys === true)
-      return store.run(actor).then((response) => (this.#requireListed('keys:read', response), response));
+      return recorded(
+        store.run(actor, readmit).then((response) => (this.#requireListed('keys:read', response), response)),
+      );
     const unsettled = leases.filter(({ action }) => !this.#allowsAllKeys(action));
-    if (unsettled.length === 0) return store.run(actor);
+    if (unsettled.length === 0) return recorded(store.run(actor, readmit));
     return this.#requireLeases(unsettled, store, actor)
-      .then(() => store.run(actor))
+      .then(readmit)
+      .then(() => recorded(store.run(actor, readmit)))
       .catch((thrown: unknown) => this.#rethrow(thrown));
+  }
+
+  /** Tells the recorder how a request ends. It is looked up then, because the settings may have changed meanwhile. */
+  #recorded<Answer extends { readonly revision?: number }>(
+    result: Promise<Answer>,
+    accessesIn: (answer?: Answer) => readonly KeyAccess[],
+  ): Promise<Answer> {
+    if (this.#policy.recorder?.() === undefined) return result;
+    result.then(
+      (answer) =>
+        this.#policy.recorder?.()?.record(this.#requester, accessesIn(answer), { revision: answer.revision ?? null }),
+      (thrown: unknown) =>
+        this.#policy.recorder?.()?.record(this.#requester, accessesIn(), { code: errorFrom(thrown).code }),
+    );
+    return result;
   }
 
   /** Returns the actor for a request about leases. There is none without a policy, nor for an operator. */

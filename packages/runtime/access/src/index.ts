@@ -4,11 +4,13 @@ export {
   DEFAULT_POLICY,
   delegateTo,
   wrapDecisions,
+  type AccessRecorder,
   type DecisionPoint,
   type Denial,
   type Permission,
   type Requester,
 } from './decision-point.ts';
 export { AccessGuard } from './guard.ts';
+export type { AccessOutcome, KeyAccess, KeyOperation } from './key-accesses.ts';
 export { accessFor, ALL_KEYS, permissionsFor, permissionsForProposal, permissionsForValue } from './permissions.ts';
 export { ROLES, type ClientIdentity, type Role } from './roles.ts';

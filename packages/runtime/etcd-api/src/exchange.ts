@@ -97,10 +97,10 @@ export class Exchange implements Reader {
   execute<Request extends StoreRequest>(request: Request, options?: StoreOptions): Promise<StoreResponse<Request>> {
     const { backend, client, guard, account } = this.#deps;
     return guard.execute(request, {
-      run: (actor) => {
+      run: (actor, readmit) => {
         if (!isStoreQuery(request) && !account.proposals.take())
           throw this.#overLimit('exceeded its proposals per second');
-        return backend.execute(client.name, request, actor === undefined ? options : { ...options, actor });
+        return backend.execute(client.name, request, { ...options, actor, readmit });
       },
       query: (query, actor) => backend.execute(client.name, query, { actor }),
     });

@@ -31,16 +31,17 @@ const UNCHANGED = 0;
 
 export const propose: Handler = async ({ body, caller, guard, idempotencyKey, trace }, { node }) => {
   const { key, value, expected, timeoutMs } = body as ProposalBody;
-  guard.require(permissionsForProposal(key ?? undefined, value === null, expected !== undefined));
+  const named = permissionsForProposal(key ?? undefined, value === null, expected !== undefined);
+  guard.require(named);
   const proposal = proposalIn(body as ProposalBody);
   const written = proposal instanceof Uint8Array ? decodeWrite(proposal) : null;
-  if (written !== null) guard.require(permissionsForValue(written.key));
+  const permissions = written === null ? named : permissionsForValue(written.key);
   const options: ProposeOptions = {
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     ...(idempotencyKey === null ? {} : { session: sessionOf(caller, idempotencyKey, body) }),
     ...trace,
   };
-  const committed = await node().propose(proposal, options);
+  const committed = await guard.perform(permissions, (readmit) => node().propose(proposal, { ...options, readmit }));
   const { answer, position, certificate, node: answered, attempts, current } = committed;
   return {
     success: expected === undefined || answer?.[0] !== UNCHANGED,
@@ -71,12 +72,16 @@ export const read: Handler = async (call, context) => {
   const node = context.node();
   const { key, revision } = call.parameters as { key: string; revision?: number };
   const [bytes, options] = [keyIn(call, 'key')!, optionsOf(call)];
-  call.guard.require(permissionsFor('keys:read', { key: bytes }));
+  const permissions = permissionsFor('keys:read', { key: bytes });
   if (!node.store.isAvailable && revision === undefined) {
-    const { values, position } = await node.read(keyAsText(bytes), options);
+    const { values, position } = await call.guard.perform(permissions, (readmit) =>
+      node.read(keyAsText(bytes), { ...options, readmit }),
+    );
     return { key, values: values.map(toJson), position, node: node.id };
   }
-  const { entry, ...reading } = await readEntry(node, { key: bytes, revision }, options);
+  const { entry, ...reading } = await call.guard.perform(permissions, (readmit) =>
+    readEntry(node, { key: bytes, revision }, { ...options, readmit }),
+  );
   const values = entry === undefined ? [] : [toJson(entry.value)];
   return { key, values, ...reading, node: node.id, ...(entry && metadataOf(entry)) };
 };

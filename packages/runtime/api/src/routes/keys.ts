@@ -58,8 +58,9 @@ export const deleteValue: Handler = async (call, context) => {
   const [node, key] = [context.node(), keyIn(call, 'key')!];
   const { previous = false } = call.parameters as Parameters;
   if (node.store.isAvailable || previous) return deleteValues(call, context);
-  call.guard.require(permissionsFor('keys:delete', { key }));
-  await node.propose({ key: keyAsText(key), value: null }, optionsOf(call));
+  await call.guard.perform(permissionsFor('keys:delete', { key }), (readmit) =>
+    node.propose({ key: keyAsText(key), value: null }, { ...optionsOf(call), readmit }),
+  );
   return { more: false, previous: [], revision: 0 };
 };
 

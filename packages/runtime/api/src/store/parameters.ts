@@ -68,7 +68,8 @@ export function execute<Request extends StoreRequest>(
   request: Request,
 ): Promise<StoreResponse<Request>> {
   return call.guard.execute(request, {
-    run: (actor) => executeFor({ by: call.caller.name, audit }, node(), request, { ...optionsOf(call), actor }),
+    run: (actor, readmit) =>
+      executeFor({ by: call.caller.name, audit }, node(), request, { ...optionsOf(call), actor, readmit }),
     query: (query, actor) => node().store.execute(query, { actor }),
   });
 }

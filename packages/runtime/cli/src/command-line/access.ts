@@ -87,9 +87,10 @@ export function addAudit(add: Add): void {
     .option('--head <number:hash>', 'verify: an entry that you recorded earlier and that the log must contain')
     .option('--checkpoints <path>', 'verify: a signed checkpoint of the node, or a directory of them')
     .option('--public-key <file>', 'verify: PEM file with a key that signs checkpoints (repeatable)', collect)
-    .option('--archived', 'verify: accept that older files were moved away by hand')
+    .option('--archived', 'verify: accept that files were moved away by hand')
     .option('--event <id>', 'query, export: only this event, or a group such as access.* (repeatable)', collect)
     .option('--by <name>', 'query, export: only entries of this actor')
+    .option('--prefix <prefix>', 'query, export: only reads and writes of keys that start with this')
     .option('--since <time>', 'query, export: only entries at or after this date or time')
     .option('--until <time>', 'query, export: only entries before this date or time')
     .option('--after <number>', 'query, export: only entries with a higher number')
@@ -136,6 +137,7 @@ const AUDIT = `
 Examples:
   hypersync audit verify --config node.yaml --checkpoints /mnt/vault/n1 --public-key audit.pub
   hypersync audit query --config node.yaml --event 'access.*' --since 2030-01-31
+  hypersync audit query --config node.yaml --event keys.written --prefix tenants/acme/
   hypersync audit export --config node.yaml --out audit.jsonl
   hypersync audit hold --config node.yaml --name case-17 --reason 'Preservation order'
 `;

@@ -4,7 +4,6 @@ import {
   createNode,
   lockDataFolder,
   logEvents,
-  openAuditLog,
   readTraceSettings,
   Traces,
   type BootstrapOptions,
@@ -30,6 +29,7 @@ import { withPeerNames } from '../node/peer-names.ts';
 import { logQuarantines } from '../node/quarantine-log.ts';
 import { quotedList } from '../report.ts';
 import { initialSelection, writeSelection } from '../selection.ts';
+import { openNodeAudit } from '../node/security/node-audit.ts';
 import { openSecurity } from '../node/security/own-settings.ts';
 import { notifySystemd } from '../node/systemd.ts';
 import { joinUpgrades, openUpdaterLink } from '../node/upgrades.ts';
@@ -47,13 +47,13 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     await using opened = new AsyncDisposableStack();
     opened.defer(await lockDataFolder(dataDir));
     const link = opened.use(await openUpdaterLink(context, host, dataDir, log));
-    const audit = await openAuditLog({ directory: `${dataDir}/audit`, node: nodeId });
+    const { audit, problems } = await openNodeAudit(dataDir, nodeId, log);
     opened.defer(() => audit.close());
     const choice = choiceOf(context, host, configuration);
     const access = new AccessReloader(configuration, { log, audit });
     opened.defer(access.watch());
     opened.defer(environment.onHangUp(() => void access.reload()));
-    const otherProblems = (): readonly SecurityProblem[] => access.problems;
+    const otherProblems = (): readonly SecurityProblem[] => [...access.problems, ...problems()];
     const security = await openSecurity(context, configuration, { audit, log, opened, otherProblems });
     const { policy } = security;
     const listening = listenerOpener(configuration, log);

@@ -1,8 +1,9 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sha256Hex, toUtf8 } from '@hypersync/base';
+import { connect, type Client } from '@hypersync/client';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { hostWith } from '../../../api/test/running.ts';
 import { Workspace, type ServedNode } from '../served-nodes.ts';
 
@@ -74,6 +75,23 @@ export class SecuredCluster extends Workspace {
     const result = JSON.parse((await this.succeed(this.on(id), `${line} --output json`)).out);
     checkOutput(result);
     return result;
+  }
+
+  /** Returns the address in a setting of a node, such as `client_address`. */
+  address(id: string, setting: string): string {
+    return new RegExp(`${setting}: (\\S+)`).exec(readFileSync(this.on(id)['CONSENSUS_CONFIG']!, 'utf8'))![1]!;
+  }
+
+  /** Connects a client library to one node. It is closed with the test. */
+  connect(client: string, id: string): Client {
+    const credentials = { ca: readFileSync(join(this.folder, 'cluster/ca.crt'), 'utf8') };
+    const connected = connect({
+      addresses: [this.address(id, 'client_address')],
+      credentials,
+      token: `token-of-${client}`,
+    });
+    onTestFinished(() => connected.close());
+    return connected;
   }
 
   /** Returns the exit code of a command that a client sends to a node. */

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { toUtf8 } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { SecuredCluster, TENANTS } from './secured-cluster.ts';
 
@@ -81,6 +82,35 @@ describe('when the cluster decides', () => {
     expect(await cluster.as('shop', 'n2', 'propose acme/card 2')).toBe(DENIED);
   });
 
+  it('commits no write after the printed revision that the new policy denies, although it was in flight', async () => {
+    const cluster = new SecuredCluster();
+    const ids = ['n1', 'n2', 'n3'];
+    await cluster.form(ids, { policy: TENANTS });
+    const clients = ids.map((id) => cluster.connect('shop', id));
+    const acknowledged: number[] = [];
+    const writeUntilDenied = async (writer: number): Promise<string> => {
+      for (let i = 0; ; i++) {
+        const put = { type: 'put', key: toUtf8(`acme/${writer}/${i}`), value: toUtf8('v') } as const;
+        acknowledged.push((await clients[writer % 3]!.execute(put)).revision);
+      }
+    };
+    const writers = Array.from({ length: 24 }, (_, i) => writeUntilDenied(i).catch(({ code }) => code));
+    await expect.poll(() => acknowledged.length, WAIT).toBeGreaterThan(100);
+    const { revision } = await cluster.json('n2', `access apply ${cluster.write('policy.yaml', FROZEN)}`);
+    expect(new Set(await Promise.all(writers))).toEqual(new Set(['HS-2211']));
+    const stored = await clients[0]!.execute({
+      type: 'range',
+      key: toUtf8('acme/'),
+      end: toUtf8('acme0'),
+      count: true,
+    });
+    expect([stored.revision, Math.max(...acknowledged), stored.count]).toEqual([
+      revision,
+      revision,
+      acknowledged.length,
+    ]);
+  });
+
   it('refuses what would lock the author out, abandon data keys or need a missing key', async () => {
     const cluster = new SecuredCluster();
     await cluster.form(['n1'], { yaml: '  personal_data: { enabled: true }\n' });
@@ -122,7 +152,9 @@ rules: [{ name: until, effect: allow, actions: ["*"], time: { not_after: "${notA
     const clients = Array.from({ length: 2000 }, (_, i) => `  client-${i}: { tenant: t${i}, roles: [application] }\n`);
     const policy = TENANTS.replace('principals:\n', `$&${clients.join('')}`);
     await cluster.succeed(cluster.on('n1'), `access apply ${cluster.write('policy.yaml', policy)}`);
-    await expect.poll(async () => (await cluster.json('n2', 'access show')).settings.policy === policy, WAIT).toBe(true);
+    await expect
+      .poll(async () => (await cluster.json('n2', 'access show')).settings.policy === policy, WAIT)
+      .toBe(true);
     expect(await cluster.as('rival', 'n2', 'propose acme/card 1')).toBe(DENIED);
   });
 });
@@ -139,7 +171,10 @@ it('restores the saved settings before the keys into a cluster that has none, an
   await fresh.form(['m1']);
   expect(await fresh.json('m1', restore)).toMatchObject({ security: 'restored' });
   expect((await fresh.json('m1', 'access show')).settings).toMatchObject({ audit: { retentionDays: 400 } });
-  expect([await fresh.as('shop', 'm1', 'read acme/card'), await fresh.as('rival', 'm1', 'read acme/card')]).toEqual([0, DENIED]);
+  expect([await fresh.as('shop', 'm1', 'read acme/card'), await fresh.as('rival', 'm1', 'read acme/card')]).toEqual([
+    0,
+    DENIED,
+  ]);
 
   await fresh.succeed(fresh.on('m1'), `access apply ${fresh.write('policy.yaml', FROZEN)}`);
   expect(await fresh.json('m1', `${restore} --exact`)).toMatchObject({ security: 'kept' });

@@ -1,6 +1,7 @@
-/** @file Signed checkpoints, legal holds and the full-disk policy of the audit log. */
+/** @file Signed checkpoints, legal holds, the full-disk policy and the recording of reads and writes. */
 export { ChainEvidence, type CheckpointSummary } from './chain-evidence.ts';
 export { parseCheckpointKey, signCheckpoint } from './checkpoint.ts';
 export { readCheckpoints, writeCheckpoint } from './checkpoint-files.ts';
 export { refusingWhenFull } from './full-disk.ts';
+export { KeyAccessLog, recordsPrefix } from './key-access-log.ts';
 export { activeHolds, changeHold, readHoldChanges, type HoldChange } from './legal-holds.ts';

@@ -1,24 +1,15 @@
 import { basename } from 'node:path';
-import {
-  canonicalJsonBytes,
-  codes,
-  HyperSyncError,
-  isHyperSyncError,
-  LIMITS,
-  sha256Hex,
-  toUtf8,
-  type JsonValue,
-} from '@hypersync/base';
+import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { NodeEvent } from '../epoch/node-event.ts';
-import { systemTime, type Time } from '../primitives/time.ts';
+import type { Time } from '../primitives/time.ts';
 import type { LogFile, LogFiles } from '../storage/log-files.ts';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
 import { DecisionDigest } from './decision-digest.ts';
-import { hashEntry, ZERO_HASH, type AuditEntry } from './entry.ts';
-import { auditFile, auditFiles, highestNumberIn, lastEntry, linesOf, WRITE_BYTES } from './files.ts';
+import { hashEntry, type AuditEntry } from './entry.ts';
+import { auditFile, WRITE_BYTES } from './files.ts';
+import type { AuditInventory } from './inventory.ts';
 
 /** An administrative action, or an attempt at one, to record in the audit log. */
 export interface AuditedAct {
@@ -46,75 +37,6 @@ const DIGEST_MICROS = 10_000_000;
  */
 const MAX_BUFFERED = 10_000;
 
-/**
- * Opens the audit log, an append-only hash chain. Each entry contains the hash of its predecessor, so modifying,
- * removing or inserting an entry requires rewriting all later ones. Administrative actions are made durable before they
- * are carried out; decisions are logged as one digest per batch. Open each directory only once at a time.
- *
- * If the newest file is damaged, it stays as evidence, and the log continues in a new one with the entry
- * `audit.damaged`. Verification then fails until the damaged file and those before it are archived.
- *
- * @throws HS-2027 on an I/O error.
- */
-export async function openAuditLog(options: {
-  readonly directory: string;
-  readonly node: NodeId;
-  readonly files?: LogFiles;
-  readonly time?: Time;
-}): Promise<AuditLog> {
-  const { directory, files = nodeLogFiles, time = systemTime } = options;
-  try {
-    await files.makeFolder(directory);
-  } catch (thrown) {
-    throw storageError(thrown, `Cannot create ${directory}`);
-  }
-  let head: AuditHead = { number: 0, hash: ZERO_HASH };
-  let tail = { path: '', size: Number.POSITIVE_INFINITY };
-  for (const path of (await auditFiles(directory, files)).toReversed()) {
-    const end = await endOf(path, files);
-    if (end instanceof HyperSyncError) {
-      head = { number: await highestNumberIn(path, files), hash: ZERO_HASH };
-      const log = new AuditLog({ directory, node: options.node, files, time, head, tail });
-      log.note({ by: 'node', event: 'audit.damaged', facts: { file: basename(path), problem: end.message } });
-      return log;
-    }
-    const { last, size, torn } = end;
-    if (last === null) {
-      // The file's first entry was torn by a crash or is damaged. Its name is needed again, so move it aside instead of
-      // overwriting data that may matter.
-      if (torn) await setAside(path, `${path}.torn-${time.wall().at}`, files);
-      continue;
-    }
-    head = { number: last.number, hash: last.hash };
-    // Leave a torn tail in place and continue in a new file.
-    if (!torn) tail = { path, size };
-    break;
-  }
-  return new AuditLog({ directory, node: options.node, files, time, head, tail });
-}
-
-/** Reads the end of an audit file. Returns HS-2081 if the file is damaged. */
-async function endOf(
-  path: string,
-  files: LogFiles,
-): Promise<{ readonly last: AuditEntry | null; readonly size: number; readonly torn: boolean } | HyperSyncError> {
-  try {
-    const { lines, size, torn } = await linesOf(path, files);
-    return { last: lastEntry(lines, path), size, torn };
-  } catch (thrown) {
-    if (isHyperSyncError(thrown) && thrown.code === codes.auditLogModified) return thrown;
-    throw thrown;
-  }
-}
-
-async function setAside(path: string, to: string, files: LogFiles): Promise<void> {
-  try {
-    await files.rename(path, to);
-  } catch (thrown) {
-    throw storageError(thrown, `Cannot rename ${path}`);
-  }
-}
-
 interface AuditLogDeps {
   readonly directory: string;
   readonly node: NodeId;
@@ -122,15 +44,17 @@ interface AuditLogDeps {
   readonly time: Time;
   readonly head: AuditHead;
   readonly tail: { readonly path: string; readonly size: number };
+  readonly inventory?: AuditInventory | null;
+  readonly onDamage?: ((file: string, problem: string) => void) | undefined;
 }
 
-/** An open audit log. Created by {@link openAuditLog}. */
+/** An open audit log. Created by `openAuditLog`. */
 export class AuditLog {
   readonly #deps: AuditLogDeps;
   readonly #digest: DecisionDigest;
   #head: AuditHead;
   #tail: { path: string; size: number; file: LogFile | null };
-  #buffer: { readonly number: number; readonly line: string }[] = [];
+  #buffer: (AuditHead & { readonly line: string })[] = [];
   #skipped = 0;
   #writing: Promise<void> = Promise.resolve();
   #isWriteDue = false;
@@ -179,7 +103,8 @@ export class AuditLog {
    */
   async record(act: AuditedAct): Promise<void> {
     // The disk may have recovered, in which case this write frees buffer space.
-    if (this.#problem !== null) await this.#writeSoon();
+    // A write also checks the files, so that their loss is on record before the action.
+    if (this.#problem !== null || this.#deps.inventory != null) await this.#writeSoon();
     const isBuffered = this.#append(act);
     await this.#writing;
     if (this.#problem !== null) throw this.#problem;
@@ -193,6 +118,17 @@ export class AuditLog {
   /** Logs something that has already happened, without waiting for the disk. */
   note(act: AuditedAct): void {
     this.#append(act);
+  }
+
+  /** @internal Logs that a file is damaged or lost. The loss of the newest file leaves no other trace in the chain. */
+  noteDamage({ file, problem, isNewest = false }: { file: string; problem: string; isNewest?: boolean }): void {
+    this.#append({ by: 'node', event: 'audit.damaged', facts: { file, problem, ...(isNewest && { newest: true }) } });
+    this.#deps.onDamage?.(file, problem);
+  }
+
+  /** @internal Call before a file is removed on purpose. */
+  async release(path: string): Promise<void> {
+    await (this.#writing = this.#writing.then(() => this.#deps.inventory?.forget(path)));
   }
 
   /**
@@ -223,6 +159,7 @@ export class AuditLog {
   async close(): Promise<void> {
     this.#endBatch();
     await this.#writeSoon();
+    await (this.#writing = this.#writing.then(() => this.#deps.inventory?.save()));
     await this.#tail.file?.close();
     if (this.#problem !== null) throw this.#problem;
   }
@@ -245,7 +182,7 @@ export class AuditLog {
     const at = new Date(time.wall().at / 1000).toISOString();
     const { hash, line } = hashEntry({ number, at, node, by, event, facts: bounded(facts), previous: this.#head.hash });
     this.#head = { number, hash };
-    this.#buffer.push({ number, line });
+    this.#buffer.push({ number, hash, line });
     return true;
   }
 
@@ -266,19 +203,33 @@ export class AuditLog {
   async #write(): Promise<void> {
     this.#isWriteDue = false;
     try {
+      await this.#checkFiles();
       while (this.#buffer.length > 0) {
         const file = await this.#openOrRotate(this.#buffer[0]!.number);
         const lines = this.#linesThatFit();
         const bytes = toUtf8(lines.join(''));
         await file.write(bytes, this.#tail.size);
         this.#tail.size += bytes.length;
+        const { number, hash } = this.#buffer[lines.length - 1]!;
         this.#buffer = this.#buffer.slice(lines.length);
         this.#problem = null;
         this.#logSkipped();
+        await this.#deps.inventory?.wrote(this.#tail.path, this.#tail.size, bytes, { number, hash });
       }
     } catch (thrown) {
       this.#problem = storageError(thrown, `Cannot write ${this.#tail.path}`);
     }
+  }
+
+  async #checkFiles(): Promise<void> {
+    const { inventory, directory, files } = this.#deps;
+    if (inventory == null) return;
+    const lost = await inventory.findLost();
+    if (this.#buffer.length === 0) this.#problem = null;
+    if (lost.length === 0) return;
+    if (lost.some(({ file }) => file === basename(this.#tail.path))) this.#tail.size = Number.POSITIVE_INFINITY;
+    for (const file of lost) this.noteDamage(file);
+    await files.makeFolder(directory);
   }
 
   /** Returns the lines for one write. The line that reaches the write's or the file's size limit is the last. */
@@ -305,7 +256,7 @@ export class AuditLog {
     if (this.#tail.size < LIMITS.auditFileBytes && (await this.#isTailDamaged())) {
       const facts = { file: basename(this.#tail.path), problem: 'It was removed, replaced or truncated while in use.' };
       this.#tail.size = Number.POSITIVE_INFINITY;
-      this.#append({ by: 'node', event: 'audit.damaged', facts });
+      this.noteDamage(facts);
       await files.makeFolder(directory);
     }
     if (this.#tail.size >= LIMITS.auditFileBytes) {

@@ -8,6 +8,7 @@ type EventEntry = readonly [
 ];
 
 const REFUSALS = 'one per error code, with count, last and from';
+const KEY_ACCESS = 'address, operation, keys, ends, leases, revisions, encoding';
 const MIGRATION = 'from, to, epoch, members, governance, unattended, security';
 
 export const AUDIT_EVENTS = {
@@ -26,6 +27,13 @@ export const AUDIT_EVENTS = {
   'clients.refused': ['access', 'The client port refused connections or requests.', REFUSALS],
   'etcd.refused': ['access', 'The etcd port refused connections or requests.', REFUSALS],
   'peers.refused': ['access', 'The peer port refused connections or messages.', REFUSALS],
+
+  'keys.read': ['access', 'A client read or started to watch keys under a recorded prefix.', KEY_ACCESS],
+  'keys.written': [
+    'access',
+    'A client changed keys under a recorded prefix, or revoked a lease.',
+    `${KEY_ACCESS}, code`,
+  ],
 
   'mechanism.selected': ['administration', 'A mechanism was selected for a new cluster.', 'mechanism, config'],
   'mechanism.refused': ['administration', 'The selection of a mechanism failed.', 'mechanism, code'],
@@ -59,7 +67,7 @@ export const AUDIT_EVENTS = {
 
   'audit.configured': ['audit', 'These settings came into force.', 'retentionDays, whenFull, checkpoints'],
   'audit.skipped': ['audit', 'Entries were lost while the log could not be written.', 'entries'],
-  'audit.damaged': ['audit', 'The newest file was damaged, and the log continues in another.', 'file, problem'],
+  'audit.damaged': ['audit', 'A file was damaged, removed or replaced.', 'file, problem, newest'],
   'audit.pruned': ['audit', 'Retention removes a file.', 'from, through, hash, retentionDays'],
   'audit.hold-placed': ['audit', 'A legal hold was placed.', 'name, reason, user, at'],
   'audit.hold-released': ['audit', 'A legal hold was released.', 'name, reason, user, at'],

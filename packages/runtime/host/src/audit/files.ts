@@ -10,6 +10,11 @@ const NEWLINE = 0x0a;
 /** A write ends with the line that reaches this size, which bounds how much a crash can tear. */
 export const WRITE_BYTES = 64 * 1024;
 
+/** Returns where a node keeps its audit log and the inventory of it. */
+export function nodeAuditPaths(dataDir: string): { readonly directory: string; readonly inventory: string } {
+  return { directory: join(dataDir, 'audit'), inventory: join(dataDir, 'audit.inventory') };
+}
+
 /** Returns the path of an audit file. Files are named after their first entry's number, so names sort in log order. */
 export function auditFile(directory: string, first: number): string {
   return join(directory, `${String(first).padStart(12, '0')}${SUFFIX}`);

@@ -45,6 +45,7 @@ export async function applyRetention(log: AuditLog, options: RetentionOptions): 
     const facts = { from: last.number - lines.length + 1, through: last.number, hash: last.hash, retentionDays };
     await log.record({ by: 'node', event: 'audit.pruned', facts });
     if (isHeld()) break;
+    await log.release(path);
     try {
       await files.remove(path);
       await files.syncFolder(directory);

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, type Random } from '@hypersync/base';
-import { openAuditLog } from '../audit/audit-log.ts';
+import { nodeAuditPaths } from '../audit/files.ts';
+import { openAuditLog } from '../audit/open-audit-log.ts';
 import { keepEpochs, lockDataFolder, moveKeptEpochs } from '../datadir/durable-storage.ts';
 import { keepState } from '../datadir/keep-state.ts';
 import type { Epoch } from '../epoch/epoch.ts';
@@ -45,7 +46,7 @@ export async function recoverNode(
   const members = membersOf(options).map((member) => ({ ...member, address: addresses.get(member.id) ?? '' }));
   const bootstrap = { ...salvaged.epoch, members };
   admission(host)(bootstrap, members.length);
-  const audit = await openAuditLog({ directory: join(dataDir, 'audit'), node: self });
+  const audit = await openAuditLog({ ...nodeAuditPaths(dataDir), node: self });
   opened.defer(() => audit.close());
   const facts = { from: salvaged.epoch.number, mechanism: bootstrap.mechanism, members: members.map(({ id }) => id) };
   await audit.record({ by: 'local', event: 'cluster.recovering', facts });

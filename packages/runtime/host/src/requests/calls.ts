@@ -40,6 +40,11 @@ export interface CallOptions {
   readonly traceparent?: string;
   /** The client's W3C `tracestate` header, if any. */
   readonly tracestate?: string;
+  /**
+   * @internal Called before the request is repeated in a later epoch, which may have another access policy. If it throws,
+   * the call fails with that error and has had no effect.
+   */
+  readonly readmit?: (() => void) | undefined;
 }
 
 export interface ProposeOptions extends CallOptions {
@@ -128,6 +133,7 @@ export class ProposeCall implements RetryableRequest {
   readonly #caller: Caller<Committed>;
   readonly #proposal: Proposal;
   readonly #after: SessionToken | undefined;
+  readonly #readmit: CallOptions['readmit'];
   readonly #began: number;
   readonly #operation: OperationId;
   /** The member for which `session` was chosen. */
@@ -149,6 +155,7 @@ export class ProposeCall implements RetryableRequest {
     this.#caller = caller;
     this.#proposal = proposal;
     this.#after = options.after;
+    this.#readmit = options.readmit;
     this.#began = context.record.clock();
   }
 
@@ -160,6 +167,11 @@ export class ProposeCall implements RetryableRequest {
       this.#member = member;
     }
     if (wasEvictedEarly(state, this.session)) throw resultGone();
+  }
+
+  /** A write that an earlier epoch has decided only fetches its result. */
+  readmit({ state }: EpochMember): void {
+    if (!wasDecided(state, this.session)) this.#readmit?.();
   }
 
   submit(member: EpochMember, listener: OutcomeListener): void {
@@ -221,6 +233,10 @@ export class ReadCall implements RetryableRequest {
     this.#key = key;
     this.#options = options;
     this.#began = context.record.clock();
+  }
+
+  readmit(): void {
+    this.#options.readmit?.();
   }
 
   submit(member: EpochMember, listener: OutcomeListener): void {

@@ -41,6 +41,8 @@ export interface RetryableRequest {
   readonly timeoutMs: number;
   /** Called before each attempt, once the member has its state. It may change `session`. */
   prepare?(member: EpochMember): void;
+  /** Called before the first attempt in another epoch than that in which the request arrived. It may throw. */
+  readmit?(member: EpochMember): void;
   /** Submits one attempt. */
   submit(member: EpochMember, listener: OutcomeListener): void;
   /** Called on success. Under total order, the member has applied the answer's log position by then. */
@@ -79,6 +81,8 @@ class RetryLoop {
   readonly #request: RetryableRequest;
   readonly #target: RequestTarget;
   #attempts = 0;
+  /** The member for whose epoch the request was last admitted. */
+  #admittedBy: EpochMember | null = null;
   #last: Outcome | null = null;
   /** Whether the request has its result, which an earlier attempt can deliver at any time. */
   #isSettled = false;
@@ -101,11 +105,14 @@ class RetryLoop {
       if (left <= 0) throw this.#timeoutError();
       this.#attempts++;
       const member = this.#member(this.#since !== null);
+      this.#admittedBy ??= member;
       if (!member.state.complete) return this.#attemptAfterChange(left);
       request.prepare?.(member);
       const isRepeatable = this.#isRepeatable(member);
       const since = request.what === 'propose' ? this.#since : null;
       if (since !== null && !(isRepeatable && canDeduplicate(member, since, request))) throw outcomeUnknown(member);
+      if (member !== this.#admittedBy) request.readmit?.(member);
+      this.#admittedBy = member;
       attempt = new Attempt(this, member, began, isRepeatable ? Math.min(this.#target.attemptMs, left) : left);
       request.submit(member, attempt);
     } catch (thrown) {

@@ -32,28 +32,24 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
   const bound = <Options extends ExecuteOptions>(options: Options, client: string, request: object): Options =>
     options.session === undefined ? options : { ...options, session: sessions.bind(client, options.session, request) };
   return {
-    propose(request, { name }) {
+    propose(request, { name }, readmit) {
       const { kind, key, value, expected } = request;
-      const options = bound(request, name, { kind, key, value, expected });
+      const session = request.session && sessions.bind(name, request.session, { kind, key, value, expected });
+      const options = session === undefined ? { ...request, readmit } : { ...request, session, readmit };
       const call = watchdog.call(committedAnswer);
       node.proposeFor(call, proposalOf(request), options);
       return call.answer;
     },
-    read(request) {
+    read(request, _, readmit) {
       const call = watchdog.call(identity);
       // The current mechanism validates the read level.
-      node.readFor(call, request.key, request as ReadOptions);
+      node.readFor(call, request.key, { ...request, readmit } as ReadOptions);
       return call.answer;
     },
     watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved),
-    execute: (request, options, { name: by }, actor) =>
+    execute: (request, options, { name: by }, actor, readmit) =>
       watchdog.guard(
-        executeFor(
-          { by, audit },
-          node,
-          request,
-          bound(actor === undefined ? options : { ...options, actor }, by, request) as StoreOptions,
-        ),
+        executeFor({ by, audit }, node, request, bound({ ...options, actor, readmit }, by, request) as StoreOptions),
       ),
     watchKeys: (request) => whileInQuorum(node.store.watch(request), watchdog),
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),

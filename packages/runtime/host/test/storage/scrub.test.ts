@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { openAuditLog } from '../../src/audit/audit-log.ts';
+import { openAuditLog } from '../../src/audit/open-audit-log.ts';
 import { auditScrub } from '../../src/audit/scrub-audit.ts';
 import { verifyAudit } from '../../src/audit/verify-audit.ts';
 import { refOf } from '../../src/checkpoint/blob-store.ts';

@@ -1,7 +1,8 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { Decision } from '@hypersync/interface';
 import { describe, expect, it, vi } from 'vitest';
-import { openAuditLog, type AuditLog } from '../../src/audit/audit-log.ts';
+import type { AuditLog } from '../../src/audit/audit-log.ts';
+import { openAuditLog } from '../../src/audit/open-audit-log.ts';
 import { verifyAudit } from '../../src/audit/verify-audit.ts';
 import { systemTime } from '../../src/primitives/time.ts';
 import { FakeFiles } from '../storage/storage-fake.ts';

@@ -17,8 +17,9 @@ import type { ClientIdentity } from '@hypersync/access';
  * or else the code, determines whether it is retryable.
  */
 export interface ClientHandler {
-  propose(request: ProposeRequest, client: ClientIdentity): Promise<CommittedAnswer>;
-  read(request: ReadRequest, client: ClientIdentity): Promise<ValuesAnswer>;
+  /** @param readmit Throws if the client may no longer make the request. Call it before a retry in a later epoch. */
+  propose(request: ProposeRequest, client: ClientIdentity, readmit?: () => void): Promise<CommittedAnswer>;
+  read(request: ReadRequest, client: ClientIdentity, readmit?: () => void): Promise<ValuesAnswer>;
   /**
    * Streams events from decision `from`, as far as it is retained, or from now if null. The iterator's `return` must
    * settle a pending `next`.
@@ -36,6 +37,7 @@ export interface ClientHandler {
     options: ExecuteOptions,
     client: ClientIdentity,
     actor?: LeaseActor,
+    readmit?: () => void,
   ): Promise<StoreResponse>;
   /** Streams the changes to a range of keys. It ends like `watch`, and may be absent like `execute`. */
   watchKeys?(request: KeyWatchRequest, client: ClientIdentity): AsyncIterable<KeyWatchBatch>;

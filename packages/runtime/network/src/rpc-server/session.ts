@@ -175,14 +175,18 @@ export class ClientSession implements Reader {
     switch (ask.case) {
       case 'propose': {
         const request = proposeRequest(ask.value);
-        guard.require(permissionsOf(request));
-        this.#admitProposal();
-        return this.#reply(id, bytes, handler.propose(request, client), encodeCommitted);
+        const committed = guard.perform(permissionsOf(request), (readmit) => {
+          this.#admitProposal();
+          return handler.propose(request, client, readmit);
+        });
+        return this.#reply(id, bytes, committed, encodeCommitted);
       }
       case 'read': {
         const request = readRequest(ask.value);
-        guard.require([{ action: 'keys:read', keys: request.key }]);
-        return this.#reply(id, bytes, handler.read(request, client), encodeValues);
+        const values = guard.perform([{ action: 'keys:read', keys: request.key }], (readmit) =>
+          handler.read(request, client, readmit),
+        );
+        return this.#reply(id, bytes, values, encodeValues);
       }
       case 'watch':
         return this.#watch(
@@ -221,9 +225,9 @@ export class ClientSession implements Reader {
     const { handler, client, guard } = this.#deps;
     const request = decodeStoreRequest(message);
     return guard.execute(request, {
-      run: (actor) => {
+      run: (actor, readmit) => {
         if (!isStoreQuery(request)) this.#admitProposal();
-        return handler.execute?.(request, decodeExecuteOptions(message), client, actor) ?? noStore();
+        return handler.execute?.(request, decodeExecuteOptions(message), client, actor, readmit) ?? noStore();
       },
       query: (query, actor) => handler.execute?.(query, {}, client, actor) ?? noStore(),
     });

@@ -23,6 +23,7 @@ export interface AuditFlags extends DataDirFlags {
   readonly out?: string;
   readonly event?: readonly string[];
   readonly by?: string;
+  readonly prefix?: string;
   readonly since?: string;
   readonly until?: string;
   readonly after?: string;

@@ -9,7 +9,7 @@ interface AuditAction {
   readonly flags: readonly (keyof AuditFlags)[];
 }
 
-const FILTERS = ['event', 'by', 'since', 'until', 'after'] as const;
+const FILTERS = ['event', 'by', 'prefix', 'since', 'until', 'after'] as const;
 
 const ACTIONS = new Map<string, AuditAction>([
   ['verify', { perform: verify, flags: ['head', 'checkpoints', 'publicKey', 'archived'] }],

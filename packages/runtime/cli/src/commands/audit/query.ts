@@ -1,5 +1,6 @@
 import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { cannotWrite, canonicalJson, isHyperSyncError, parseInstant, type JsonValue } from '@hypersync/base';
+import { recordsPrefix } from '@hypersync/compliance/audit';
 import { verifyAudit, type AuditEntry } from '@hypersync/host';
 import { AUDIT_EVENTS } from '@hypersync/host/audit-events';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
@@ -53,7 +54,8 @@ function filterOf(flags: AuditFlags): (entry: AuditEntry) => boolean {
   const until = timeOf(flags.until, '--until') ?? Number.POSITIVE_INFINITY;
   if (since >= until) throw usageError('--until must be later than --since.');
   const after = integerFlag(flags.after ?? '0', '--after', { least: 0, most: Number.MAX_SAFE_INTEGER });
-  return ({ number, event, by, at }) => {
+  return ({ number, event, by, at, facts }) => {
+    if (flags.prefix !== undefined && !(event.startsWith('keys.') && recordsPrefix(facts, flags.prefix))) return false;
     const time = Date.parse(at);
     return number > after && events?.has(event) !== false && by === (flags.by ?? by) && time >= since && time < until;
   };

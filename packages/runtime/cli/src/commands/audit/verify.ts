@@ -1,4 +1,4 @@
-import { LIMITS, readUserText, systemClock } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, readUserText, systemClock } from '@hypersync/base';
 import {
   ChainEvidence,
   parseCheckpointKey,
@@ -7,7 +7,7 @@ import {
   writeCheckpoint,
   type CheckpointSummary,
 } from '@hypersync/compliance/audit';
-import { verifyAudit, type AuditHead, type AuditSummary } from '@hypersync/host';
+import { verifyAudit, type AuditEntry, type AuditHead, type AuditSummary } from '@hypersync/host';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { required, type AuditFlags } from './flags.ts';
 
@@ -16,12 +16,26 @@ export async function verify(context: Context, flags: AuditFlags, directory: str
   const known = headOf(flags.head);
   const signed = checkpointsOf(context, flags);
   const evidence = new ChainEvidence(signed ?? []);
-  const summary = await verifyAudit(directory, { ...(known && { known }), entry: (entry) => evidence.add(entry) });
+  const add = (entry: AuditEntry): void => {
+    evidence.add(entry);
+    if (flags.archived !== true) requireNoLoss(entry);
+  };
+  const summary = await verifyAudit(directory, { ...(known && { known }), entry: add });
   const checkpoints = signed && evidence.conclude(flags.archived === true);
   const { prunedBy } = evidence;
   const more = { ...(prunedBy !== null && { prunedBy }), ...(checkpoints && { checkpoints }) };
   const text = describe(summary, prunedBy, checkpoints);
   context.report.result({ schemaVersion: 1, kind: 'audit', directory, ...summary, ...more }, text);
+}
+
+/** Without its newest file, and so without the older ones, the rest of a log looks as if they had been archived. */
+function requireNoLoss({ number, at, event, facts }: AuditEntry): void {
+  if (event !== 'audit.damaged' || facts['newest'] !== true) return;
+  throw new HyperSyncError(
+    codes.auditLogModified,
+    `Entry ${number} of ${at} records that the file ${JSON.stringify(facts['file'])} was removed or replaced while it was the newest.`,
+    { hint: 'Find out who changed the file. Once it is accounted for, pass --archived to verify the rest.' },
+  );
 }
 
 function describe(summary: AuditSummary, prunedBy: number | null, checkpoints: CheckpointSummary | null): string {
@@ -48,8 +62,8 @@ function headOf(text: string | undefined): AuditHead | undefined {
   return { number: Number(number), hash };
 }
 
-function checkpointsOf(context: Context, { checkpoints, publicKey, archived }: AuditFlags) {
-  if (checkpoints === undefined && publicKey === undefined && archived === undefined) return null;
+function checkpointsOf(context: Context, { checkpoints, publicKey }: AuditFlags) {
+  if (checkpoints === undefined && publicKey === undefined) return null;
   const path = absolute(context.environment, required(checkpoints, '--checkpoints'));
   const keys = required(publicKey, '--public-key').map((file) => keyIn(context, file, 'public'));
   return readCheckpoints(path, keys);

@@ -22,7 +22,7 @@ const DIAGNOSTIC: readonly Action[] = ['cluster:read', 'metrics:read'];
  */
 export async function buildEnforcement(
   policy: string | DecisionPoint,
-  { whenFull }: AuditRequirements,
+  { whenFull, reads, writes }: AuditRequirements,
   { audit, recoveryAdmin }: EnforcementDeps,
 ): Promise<Enforcement> {
   using opened = new DisposableStack();
@@ -31,6 +31,11 @@ export async function buildEnforcement(
   if (audit !== null && whenFull !== 'continue') {
     const { refusingWhenFull } = await import('@hypersync/compliance/audit');
     point = refusingWhenFull(point, audit, whenFull);
+  }
+  if (audit !== null && reads.length + writes.length > 0) {
+    const { KeyAccessLog } = await import('@hypersync/compliance/audit');
+    const recorder = opened.adopt(new KeyAccessLog(audit, { reads, writes }), (log) => log.close());
+    point = { ...wrapDecisions(point, point.decide.bind(point)), recorder: () => recorder };
   }
   const owned = opened.move();
   return { point, [Symbol.dispose]: () => owned.dispose() };

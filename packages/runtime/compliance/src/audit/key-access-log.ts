@@ -1,0 +1,142 @@
+/** @file Records reads and writes under chosen prefixes with their client. */
+import { isUtf8 } from 'node:buffer';
+import type { AccessOutcome, AccessRecorder, KeyAccess, KeyOperation, Requester } from '@hypersync/access';
+import { LIMITS, type JsonValue } from '@hypersync/base';
+import type { KeyRange } from '@hypersync/kv-model';
+import { endOf, pointOf, spanOfPrefix, type Span } from '../access/key-space.ts';
+
+type Facts = Readonly<Record<string, JsonValue>>;
+
+export interface KeyAccessSink {
+  note(act: { readonly by: string; readonly event: string; readonly facts: Facts }): void;
+}
+
+/** How long accesses are collected for one entry. Hashing and syncing an entry for each would halve the write rate. */
+const BATCH_MS = 100;
+/** The size from which an entry is closed. With one more range of the longest keys, it still fits into a line. */
+const BATCH_BYTES = 8 * 1024;
+/** What a key takes in an entry besides its own bytes. */
+const ITEM_BYTES = 16;
+const PRINTABLE_ASCII = /^[ -~]*$/;
+const CONTROL = /[\u0000-\u001f]/;
+
+/** The accesses of one client that differ only in their keys and revisions. */
+interface Batch {
+  readonly by: string;
+  readonly event: string;
+  readonly facts: Record<string, JsonValue>;
+  readonly keys: string[];
+  readonly ends: string[];
+  readonly leases: number[];
+  readonly revisions: number[];
+  bytes: number;
+}
+
+/** Collects the accesses that overlap the prefixes, and logs them in batches. Close it to log the last ones. */
+export class KeyAccessLog implements AccessRecorder {
+  readonly #sink: KeyAccessSink;
+  readonly #reads: readonly Span[];
+  readonly #writes: readonly Span[];
+  readonly #batches = new Map<string, Batch>();
+  #timer: NodeJS.Timeout | null = null;
+
+  constructor(
+    sink: KeyAccessSink,
+    prefixes: { readonly reads: readonly string[]; readonly writes: readonly string[] },
+  ) {
+    this.#sink = sink;
+    this.#reads = prefixes.reads.map(spanOfPrefix);
+    this.#writes = prefixes.writes.map(spanOfPrefix);
+  }
+
+  record(requester: Requester, accesses: readonly KeyAccess[], outcome: AccessOutcome): void {
+    for (const access of accesses) {
+      if (access.operation !== 'revoke') this.#recordKeys(requester, access.operation, access.keys, outcome);
+      else if (this.#writes.length > 0) {
+        const batch = this.#batchFor(requester, 'revoke', outcome, '');
+        batch.leases.push(access.lease);
+        this.#grow(batch, outcome, 0);
+      }
+    }
+  }
+
+  close(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer = null;
+    for (const batch of this.#batches.values()) this.#write(batch);
+    this.#batches.clear();
+  }
+
+  #recordKeys(requester: Requester, operation: KeyOperation, keys: KeyRange | string, outcome: AccessOutcome): void {
+    const isRead = operation === 'read' || operation === 'watch';
+    // A read that failed has revealed nothing.
+    const spans = isRead ? this.#reads : this.#writes;
+    if (spans.length === 0 || (isRead && 'code' in outcome)) return;
+    const first = pointOf(typeof keys === 'string' ? keys : keys.key);
+    const last = typeof keys === 'string' ? undefined : keys.end;
+    const end = last && endOf(last);
+    if (!spans.some((span) => overlaps(span, first, end))) return;
+    const bounds = (last === undefined ? [first] : [first, pointOf(last)]).map(shortened);
+    const isText = bounds.every(isPlainText);
+    const [key = '', shownEnd] = bounds.map(isText ? toText : toBase64);
+    const batch = this.#batchFor(requester, operation, outcome, `${bounds.length}${isText}`);
+    if (!isText) batch.facts['encoding'] = 'base64';
+    batch.keys.push(key);
+    if (shownEnd !== undefined) batch.ends.push(shownEnd);
+    this.#grow(batch, outcome, Math.max(key.length, first.length) + (last?.length ?? 0));
+  }
+
+  #batchFor(
+    { name, address }: Requester,
+    operation: KeyAccess['operation'],
+    outcome: AccessOutcome,
+    shape: string,
+  ): Batch {
+    const result = 'code' in outcome ? outcome.code : outcome.revision === null;
+    const id = `${operation} ${shape} ${result} ${address} ${name}`;
+    let batch = this.#batches.get(id);
+    if (batch === undefined) {
+      const event = operation === 'read' || operation === 'watch' ? 'keys.read' : 'keys.written';
+      const facts = { address: address ?? null, operation, ...('code' in outcome && { code: outcome.code }) };
+      batch = { by: name, event, facts, keys: [], ends: [], leases: [], revisions: [], bytes: 0 };
+      this.#batches.set(id, batch);
+      this.#timer ??= setTimeout(() => this.close(), BATCH_MS).unref();
+    }
+    return batch;
+  }
+
+  #grow(batch: Batch, outcome: AccessOutcome, bytes: number): void {
+    if ('revision' in outcome && outcome.revision !== null) batch.revisions.push(outcome.revision);
+    batch.bytes += bytes + ITEM_BYTES;
+    if (batch.bytes >= BATCH_BYTES) this.#write(batch);
+  }
+
+  #write(batch: Batch): void {
+    if (batch.bytes === 0) return;
+    const facts = { ...batch.facts };
+    for (const column of ['keys', 'ends', 'leases', 'revisions'] as const)
+      if (batch[column].length > 0) facts[column] = batch[column].splice(0);
+    batch.bytes = 0;
+    this.#sink.note({ by: batch.by, event: batch.event, facts });
+  }
+}
+
+function overlaps({ start, end }: Span, first: string, last: string | undefined): boolean {
+  return first < end && (last === undefined ? first >= start : last > start);
+}
+
+/** Only a request that is refused has a longer key. */
+const shortened = (point: string): string => point.slice(0, LIMITS.storeKeyBytes);
+const bytesOf = (point: string): Buffer => Buffer.from(point, 'latin1');
+const isPlainText = (point: string): boolean =>
+  PRINTABLE_ASCII.test(point) || (!CONTROL.test(point) && isUtf8(bytesOf(point)));
+const toText = (point: string): string => (PRINTABLE_ASCII.test(point) ? point : bytesOf(point).toString());
+const toBase64 = (point: string): string => bytesOf(point).toString('base64');
+
+/** Whether an entry of {@link KeyAccessLog} names a key with this prefix, or a range that overlaps it. */
+export function recordsPrefix({ keys, ends, encoding }: Facts, prefix: string): boolean {
+  const span = spanOfPrefix(prefix);
+  const decode = (text: JsonValue): Buffer => Buffer.from(String(text), encoding === 'base64' ? 'base64' : 'utf8');
+  const endAt = (i: number): string | undefined => (Array.isArray(ends) ? endOf(decode(ends[i])) : undefined);
+  return Array.isArray(keys) && keys.some((key, i) => overlaps(span, pointOf(decode(key)), endAt(i)));
+}
