@@ -100,8 +100,8 @@ function accessToKeys(root: KeyRequest): StoreAccess {
     if (lease === 0) continue;
     // The end of the lease will delete the key.
     permissions.push({ action: 'keys:delete', keys });
-    // A foreign key on a lease would keep its holder from renewing or revoking it.
-    if (!leases.some((one) => one.lease === lease)) leases.push({ action: 'keys:write', lease });
+    // A foreign key on a lease would keep its holder from renewing it, and so delete the lease's other keys.
+    if (!leases.some((one) => one.lease === lease)) leases.push({ action: 'keys:delete', lease });
   }
   return { permissions, leases };
 }

@@ -47,6 +47,13 @@ async function restore(context: Context, flags: SnapshotFlags, file: string): Pr
   const source = await prepareRestore(context, file);
   const security = await restoreSecurity(context, flags, source);
   const { atomic } = await withClient(context, flags, (client) => restoreSnapshot(context, client, source, exact));
+  const skipped = atomic ? 0 : source.survey.reservedKeys;
+  if (skipped > 0)
+    return {
+      ...source,
+      outcome: 'was restored without its personal data',
+      fields: { exact, atomic, security, skipped },
+    };
   const personal = await reportRestoredValues(context, flags, source.survey.personalValues);
   return { ...source, outcome: 'was restored', fields: { exact, atomic, security, ...personal } };
 }

@@ -195,6 +195,28 @@ describe('hypersync access explain', () => {
     });
   });
 
+  it('agrees with a node about the reserved keys', async () => {
+    const ask = (action: string, role: string) =>
+      program(
+        null,
+        'access',
+        'explain',
+        'any',
+        action,
+        '--key',
+        'hypersync/personal/a',
+        '--role',
+        role,
+        '--policy',
+        path,
+        '--output',
+        'json',
+      );
+    const { code, out } = await ask('keys:delete', 'admin');
+    checkOutput(JSON.parse(out));
+    expect([code, (await ask('keys:read', 'write')).code, (await ask('keys:read', 'admin')).code]).toEqual([77, 77, 0]);
+  });
+
   it.each([
     ['keys:list'],
     ['backup:read', '--key', 'a'],

@@ -1,14 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { status } from '@grpc/grpc-js';
 import { toUtf8 } from '@hypersync/base';
 import { startBackup } from '@hypersync/host';
 import type { StoreRequest } from '@hypersync/kv-model';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startRunning } from '../../../api/test/running.ts';
 import * as pb from '../../../etcd-api/src/generated/rpc_pb.ts';
-import { openListeners, outcome } from './listeners.ts';
+import { GRPC_STATUS, openListeners, outcome } from './listeners.ts';
 
 const POLICY = `version: 1
 roles: { app: {} }
@@ -75,7 +74,7 @@ describe('a lease under a policy', () => {
       expect((await rest(line)).body['code']).toBe(NOT_FOUND);
     expect((await rest('PUT /v1/values/other/a', { value: 'v', lease: 3 })).body['code']).toBe(NOT_FOUND);
     const revoke = etcd.method('/etcdserverpb.Lease/LeaseRevoke', pb.LeaseIdSchema, pb.HeaderResponseSchema);
-    expect(await outcome(revoke({ id: 3n }))).toBe(status.NOT_FOUND);
+    expect(await outcome(revoke({ id: 3n }))).toBe(GRPC_STATUS.notFound);
     await expect(etcd.lock({ name: toUtf8('other/lock'), lease: 3n })).rejects.toThrow('lease not found');
     await cluster.as('till').etcd.lock({ name: toUtf8('acme/lock'), lease: 3n });
   });
@@ -107,7 +106,13 @@ describe('a lease under a policy', () => {
     ])
       expect(await cluster.run('till', request)).toBe('HS-2211');
     const locked = cluster.as('till').etcd.lock({ name: toUtf8('acme/invoices'), lease: 6n });
-    expect(await outcome(locked)).toBe(status.PERMISSION_DENIED);
+    expect(await outcome(locked)).toBe(GRPC_STATUS.permissionDenied);
+  });
+
+  it('takes no key from a client that may not delete its other keys', async () => {
+    await cluster.run('shop', grant(8));
+    await cluster.run('shop', put('acme/invoices/3', 8));
+    expect(await cluster.run('till', put('acme/b', 8))).toBe('HS-2211');
   });
 
   it('is not revoked if it gains a key that the client may not delete after it was looked up', async () => {

@@ -11,6 +11,8 @@ import { ask, catalog, type Running } from '../../../api/test/running.ts';
 import { TestClient } from '../../../etcd-api/test/client.ts';
 import { program } from '../program.ts';
 
+export const GRPC_STATUS = { notFound: 5, permissionDenied: 7 } as const;
+
 /** Resolves to `ok`, or to the code of the error. */
 export const outcome = (result: Promise<unknown>): Promise<string | number> =>
   result.then(() => 'ok').catch(({ code }: { code: string | number }) => code);

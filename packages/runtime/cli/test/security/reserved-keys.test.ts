@@ -1,14 +1,14 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { status } from '@grpc/grpc-js';
 import { toUtf8 } from '@hypersync/base';
 import { prefixRange, RESERVED_KEYS, RESERVED_PREFIX, type KeyRequest } from '@hypersync/kv-model';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { encodeWrite } from '@hypersync/network';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { startRunning, type Running } from '../../../api/test/running.ts';
 import { STORE_PREFIX } from '../../../compliance/src/personal-data/envelope.ts';
-import { openListeners, outcome, type Listeners } from './listeners.ts';
+import { GRPC_STATUS, openListeners, outcome, type Listeners } from './listeners.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync reserved '));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -65,7 +65,7 @@ describe.for([2, 3])('the reserved keys at feature version %i', (featureVersion)
       etcd.unlock({ key }),
       etcd.lock({ name: toUtf8(`${RESERVED_PREFIX}k`), lease: 1n }),
     ];
-    expect(await Promise.all(overEtcd.map(outcome))).toEqual(overEtcd.map(() => status.PERMISSION_DENIED));
+    expect(await Promise.all(overEtcd.map(outcome))).toEqual(overEtcd.map(() => GRPC_STATUS.permissionDenied));
   });
 
   it('can be read only by a client that may back up', async () => {
@@ -76,7 +76,7 @@ describe.for([2, 3])('the reserved keys at feature version %i', (featureVersion)
       const calls = [grpc.read({ key: KEY }), grpc.execute(txn({ compare }), {}), watch.next(), etcd.range({ key })];
       return Promise.all([...calls.map(outcome), rest(`GET /v1/values/${KEY}`).then((answer) => answer.status)]);
     };
-    expect(await reads('app')).toEqual(['HS-2211', 'HS-2211', 'HS-2211', status.PERMISSION_DENIED, 403]);
+    expect(await reads('app')).toEqual(['HS-2211', 'HS-2211', 'HS-2211', GRPC_STATUS.permissionDenied, 403]);
     expect(await reads('root')).toEqual(['ok', 'ok', 'ok', 'ok', 200]);
   });
 
@@ -126,7 +126,9 @@ describe.for([2, 3])('the reserved keys at feature version %i', (featureVersion)
     expect(readFileSync(file, 'utf8')).toContain(KEY);
     await served.node.store.execute({ type: 'delete', ...RESERVED_KEYS });
     await app.grpc.execute({ type: 'delete', ...prefixRange(toUtf8('own')) }, {});
-    const byWriter = await app.command(folder, 'snapshot', 'restore', file);
+    const byWriter = await app.command(folder, 'snapshot', 'restore', file, '--output', 'json');
+    checkOutput(JSON.parse(byWriter.out));
+    expect(JSON.parse(byWriter.out)).toMatchObject({ atomic: false, skipped: 1 });
     expect(byWriter).toMatchObject({ code: 0, err: expect.stringContaining('is left out') });
     expect([await stored(), (await app.rest('GET /v1/values/own')).body['values']]).toEqual([[], ['v']]);
     expect(await root.command(folder, 'snapshot', 'restore', file)).toMatchObject({ code: 0 });

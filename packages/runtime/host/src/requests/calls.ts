@@ -16,7 +16,6 @@ import { inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import { UNCHANGED } from '../state/key-value.ts';
 import { readable, toLevel, toOp, type Proposal } from '../state/operations.ts';
-import { isOffer } from '../state/state-offers.ts';
 import { encodeCommand, isCommand, type Command } from '../store/command.ts';
 import { throwIfRefused } from '../store/refusal.ts';
 import { Store } from '../store/store.ts';
@@ -181,9 +180,6 @@ export class ProposeCall implements RetryableRequest {
     const op = toOp(member.descriptor, this.#proposal, hasStore ? LIMITS.storeKeyBytes : LIMITS.keyBytes);
     if (hasStore && op.kind === 'append' && isCommand(op.value) && !(op instanceof CommandOp))
       throw new HyperSyncError(codes.invalidStoreRequest, 'The value starts with the bytes that mark a store command.');
-    // The first complete offer becomes the whole state.
-    if (!member.state.complete && op.kind === 'append' && isOffer(op.value))
-      throw new HyperSyncError(codes.invalidStoreRequest, 'The value starts with the bytes that mark a state offer.');
     // A refusal would be wrong if the write may already have taken effect.
     const hasQuota = member.state.machine.outgrows !== undefined;
     if (hasQuota && !this.#wasSubmitted && !wasDecided(member.state, this.session)) checkStateQuota(member, op);

@@ -7,7 +7,7 @@ import { decodeCommand, isCommand, isRestoreChunk } from '../store/command.ts';
 
 const NOTHING = new Uint8Array();
 
-/** Returns a decision without its key, value and certificate if it can hold reserved keys and `maySee` returns false. */
+/** Blanks the key, value and certificate of a decision that can hold reserved keys, unless `maySee` returns true. */
 export function withoutReserved(decision: Decision, maySee: () => boolean): Decision {
   if (!canHoldReserved(decision) || maySee()) return decision;
   return { ...decision, key: '', value: NOTHING, certificate: NOTHING };

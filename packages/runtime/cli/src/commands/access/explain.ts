@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { isHyperSyncError, parseInstant, systemClock, toUtf8 } from '@hypersync/base';
 import { describeVerdict, Policy } from '@hypersync/compliance/access';
 import { ACTIONS, isKeyAction, permissionsFor, type Action, type Role } from '@hypersync/access';
-import { prefixRange } from '@hypersync/kv-model';
+import { isReserved, prefixRange, RESERVED_PREFIX } from '@hypersync/kv-model';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { ownNode, remoteOf } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
@@ -20,6 +20,13 @@ export interface ExplainFlags {
 }
 
 const EXIT_DENIED = 77;
+const RESERVED = {
+  allowed: false,
+  reason: 'reserved',
+  rule: null,
+  origin: null,
+  text: `the keys below ${RESERVED_PREFIX} are reserved, whatever the policy`,
+} as const;
 const NO_RULES = 'version: 1';
 
 /** Evaluates a request as a node would, and names the rule that decides each permission that it needs. */
@@ -30,13 +37,20 @@ export async function explain(
 ): Promise<number> {
   const { role, address } = flags;
   const action = actionOf(wanted!);
-  const permissions = permissionsFor(action, keysOf(action, flags));
+  const keys = keysOf(action, flags);
+  const namesReserved = keys !== undefined && isReserved(keys);
+  const changesReserved = namesReserved && (action === 'keys:write' || action === 'keys:delete');
+  const permissions = [
+    ...permissionsFor(action, keys),
+    ...(namesReserved && !changesReserved ? permissionsFor('backup:read') : []),
+  ];
   const now = flags.at === undefined ? systemClock.now() : parseInstant(flags.at);
   if (now === null) throw usageError('--at must be a time such as 2030-01-31T17:00:00Z.');
   if (address !== undefined && isIP(address) === 0) throw usageError('--address must be an IP address.');
   const { file, policy } = await findPolicy(context, flags);
   const verdicts = policy.verdictsFor({ name: name!, role, address }, policy.closedAt(now));
   const checks = permissions.map((permission) => {
+    if (changesReserved) return { action: permission.action, ...RESERVED };
     const verdict = verdicts.of(permission);
     const { allowed, reason, rule } = verdict;
     const named = { rule: rule?.name ?? null, origin: rule?.origin ?? null };
