@@ -228,6 +228,21 @@ tests:
               summary: "n1 has not repaired damage of kind segment"
               description: "Run hypersync status on the node for the cause and the steps, and hypersync check to compare all members."
 
+  - name: HyperSyncMultiSignaturesStopped
+    interval: 1m
+    input_series:
+      - { series: 'hypersync_multisig_stopped{job="hypersync",instance="n1"}', values: "1x2" }
+      - { series: 'hypersync_multisig_stopped{job="hypersync",instance="near"}', values: "1 1 0" }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: HyperSyncMultiSignaturesStopped, exp_alerts: [] }
+      - eval_time: 2m
+        alertname: HyperSyncMultiSignaturesStopped
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "n1 completes no multi-signature certificates"
+              description: "Writes are not affected, but epochs that end meanwhile stay uncertified. hypersync status gives the reason and the next step."
+
   - name: HyperSyncStateNearlyFull
     interval: 1m
     input_series:

@@ -104,6 +104,14 @@ groups:
           summary: "A member provably sent conflicting messages ({{ $labels.instance }})"
           description: "The member.misbehaved event identifies the member. Remove it from the cluster, preserve its disk, and investigate who had access to its key."
 
+      - alert: HyperSyncMultiSignaturesStopped
+        expr: hypersync_multisig_stopped == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} completes no multi-signature certificates"
+          description: "Writes are not affected, but epochs that end meanwhile stay uncertified. hypersync status gives the reason and the next step."
+
       - alert: HyperSyncStateNearlyFull
         expr: hypersync_state_size_bytes / hypersync_state_quota_bytes > 0.8
         for: 5m

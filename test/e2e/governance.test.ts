@@ -1,4 +1,5 @@
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { GovernanceReport } from '../../packages/runtime/host/src/index.ts';
@@ -9,6 +10,24 @@ import { NodeHost, type Served } from './harness/nodes.ts';
 const PAGE = 'packages/docs/operations/governance.md';
 const IDS = ['n1', 'n2', 'n3', 'n4'];
 const PATIENTLY = { timeout: 90_000, interval: 500 };
+
+const PROOF_PAGE = 'packages/docs/operations/verifying-certificates.md';
+const COPY = { recursive: true, dereference: true };
+const RECEIPT = `
+import { readFileSync, writeFileSync } from 'node:fs';
+import { deserialize, serialize } from 'node:v8';
+import { connect } from '@hypersync/runtime/client';
+import { isProven } from './verify.mjs';
+const [action, address] = process.argv.slice(2);
+if (action === 'write') {
+  const [ca, certificate, key] = ['ca.crt', 'clients/app/client.crt', 'clients/app/client.key'].map((name) => readFileSync('cluster/' + name, 'utf8'));
+  const client = connect({ addresses: [address], credentials: { ca, certificate, key } });
+  writeFileSync('receipt', serialize(await client.propose('payment', '100')));
+  client.close();
+} else {
+  const receipt = deserialize(readFileSync('receipt'));
+  console.log(await isProven('epochs.json', 'payment', '100', receipt), await isProven('epochs.json', 'payment', '900', receipt));
+}`;
 
 let host: NodeHost;
 beforeAll(async () => void (host = await NodeHost.create()));
@@ -43,6 +62,22 @@ it('runs the example of the manual, and refuses bad input without a change', asy
   expect(await codeOf('enable', '--minimum-stake', '2000')).toBe('HS-2602');
   expect(await codeOf('stake', 'n1', 'much')).toBe('HS-1002');
   expect(await statusOf(paths[0]!)).toMatchObject({ epoch: 4, state: 'active', settings: { epochSeconds: 600 } });
+
+  // A write is proved after its epoch has ended and its weights no longer apply.
+  for (const [name, path] of Object.entries({ runtime: 'runtime', 'mechanism-pbft': 'plugins/pbft' }))
+    cpSync(join(host.folder, 'root/current', path), join(host.folder, 'node_modules/@hypersync', name), COPY);
+  writeFileSync(join(host.folder, 'verify.mjs'), blocksOf(PROOF_PAGE, 'Verify a certificate', 'js')[0]!);
+  writeFileSync(join(host.folder, 'receipt.mjs'), RECEIPT);
+  const steps = [
+    `node receipt.mjs write ${/client_address: "(.*)"/.exec(readFileSync(paths[0]!, 'utf8'))![1]}`,
+    'hypersync governance disable --yes --config cluster/n1/node.yaml',
+    blocksOf(PROOF_PAGE, 'Export the record')[0],
+    'node receipt.mjs verify',
+  ];
+  expect(await runScript(host, steps.join('\n'))).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^true false\n$/m),
+  });
 });
 
 it('detects, slashes and expels an equivocating process, and keeps committing', { tags: ['slow'] }, async () => {

@@ -45,4 +45,14 @@ it('certifies epochs and checkpoints with ML-DSA-87, as the manual shows', { tag
   const metrics = await (await fetch(`${api}/metrics`)).text();
   expect(Number(/^multisig_aggregations_completed_total (\d+)/m.exec(metrics)?.[1])).toBeGreaterThanOrEqual(2);
   expect(metrics).toMatch(/^multisig_signatures_rejected_total 0$/m);
+
+  await shell(`sed -i '/^n4 /d' cluster/members.txt`);
+  const statusAfterWrites = async (): Promise<string> => {
+    for (let i = 0; i < 5; i++) await write();
+    return (await shell(`hypersync status --api ${api}`)).stdout;
+  };
+  await expect
+    .poll(statusAfterWrites, { timeout: 90_000 })
+    .toMatch(/Multi-signatures have stopped\..*node "n4"\. Give the members file/);
+  checkOutput((await shell(`hypersync status --api ${api} --output json`)).json);
 });

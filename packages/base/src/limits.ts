@@ -109,6 +109,8 @@ export const LIMITS = {
   epochBytes: 64 * KIB,
   /** An epoch's initial record and state, as received from a peer. */
   beginningBytes: 1024 * MIB,
+  /** The encoded members and weights of past epochs. Beyond it, the oldest are dropped. */
+  epochHistoryBytes: 4 * MIB,
   /** An agent's ID, capability or group name, and the capabilities or groups of one agent. */
   agentNameChars: 128,
   agentTags: 16,

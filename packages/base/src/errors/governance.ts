@@ -18,10 +18,19 @@ export const GOVERNANCE_ERRORS = {
     exit: 65,
     http: 422,
   },
+  'HS-2603': {
+    title: 'Epoch not on record',
+    cause:
+      "The epoch has not begun, ended before the cluster reached feature version 3, was skipped by a recovery, or is so old that it has been dropped from the cluster's record.",
+    hint: 'hypersync governance epochs lists the epochs on record. For an older one, use an earlier export, or the epoch.began entry in the audit log of a member of that time.',
+    exit: 65,
+    http: 404,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
 export const GOVERNANCE_CODES = {
   governanceUnavailable: 'HS-2601',
   governanceChangeRefused: 'HS-2602',
+  epochNotOnRecord: 'HS-2603',
 } as const satisfies Record<string, keyof typeof GOVERNANCE_ERRORS>;

@@ -95,6 +95,9 @@ export {
   type Weekday,
 } from './epoch/upgrade-policy.ts';
 export { reportUnattendedUpgrades, startUnattendedUpgrades, type UnattendedReport } from './unattended/service.ts';
+export type { EpochPeriod } from './epoch/epoch-history.ts';
+export { listEpochs, recentEpochsOf, type EpochPage } from './node/epoch-report.ts';
+export type { MultiSignatureProblem, MultiSignatureStatus } from './telemetry/multisig-status.ts';
 export type { GovernanceChange } from './governance/requests.ts';
 export {
   governanceReportOf,

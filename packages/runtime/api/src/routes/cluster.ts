@@ -25,6 +25,7 @@ async function clusterAsJson(node: Node, clock: Clock): Promise<object> {
     members: members.map(memberAsJson),
     integrity: integrityAsJson(integrity),
     upgrades: node.upgrades?.status ?? null,
+    multiSignatures: node.multiSignatures,
     security: node.security?.report ?? null,
   };
 }

@@ -1,12 +1,29 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { governanceReportOf, migrateFor, stakeHistoryOf, type GovernanceChange } from '@hypersync/host';
+import {
+  governanceReportOf,
+  listEpochs,
+  migrateFor,
+  recentEpochsOf,
+  stakeHistoryOf,
+  type GovernanceChange,
+} from '@hypersync/host';
 import type { Handler } from '../call.ts';
 
 type ChangeBody = NonNullable<GovernanceChange> & { readonly fromEpoch: number; readonly enabled?: boolean };
 
 export const getGovernance: Handler = async (_call, { node }) => governanceReportOf(node());
 
-export const getStakeHistory: Handler = async (_call, { node }) => ({ changes: stakeHistoryOf(node()) });
+export const getStakeHistory: Handler = async (_call, { node }) => ({
+  changes: stakeHistoryOf(node()),
+  epochs: recentEpochsOf(node()),
+});
+
+export const getEpochs: Handler = async ({ parameters }, { node }) => {
+  const { epoch, since } = parameters as { readonly epoch?: number; readonly since?: number };
+  if (epoch !== undefined && since !== undefined)
+    throw new HyperSyncError(codes.invalidRequest, 'The parameters epoch and since exclude each other.');
+  return listEpochs(node(), { epoch, since });
+};
 
 export const changeGovernance: Handler = async ({ body, caller }, context) => {
   const node = context.node();

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import type { DisableFlags, EnableFlags } from '../commands/governance/changes.ts';
+import type { EpochsFlags } from '../commands/governance/epochs.ts';
 import type { NodeFlags } from '../remote/endpoints.ts';
 import type { AddGroup } from './add.ts';
 import { PARTIAL, viaApi } from './cluster.ts';
@@ -21,6 +22,15 @@ export function addGovernance(addGroup: AddGroup): void {
     (await queries()).history(context, flags),
   );
   withExample(viaApi(history), 'history');
+  const epochs = add<EpochsFlags>(
+    'epochs',
+    'list or export the members, keys and voting weights of past epochs',
+    async (context, flags) => (await import('../commands/governance/epochs.ts')).epochs(context, flags),
+  )
+    .option('--epoch <number>', 'only this epoch')
+    .option('--since <number>', 'leave out the periods that ended before this epoch')
+    .option('--out <file>', 'write them to a new file, with which certificates verify offline');
+  withExample(viaApi(epochs), 'epochs --out epochs.json');
   const enable = add<EnableFlags>('enable', 'enable governance, or change its settings', async (context, flags) =>
     (await changes()).enable(context, flags),
   )

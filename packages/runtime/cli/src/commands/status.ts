@@ -5,6 +5,7 @@ import {
   type Finding,
   type Health,
   type IntegrityReport,
+  type MultiSignatureStatus,
   type Quarantine,
   type SecurityReport,
   type StateUsage,
@@ -17,6 +18,7 @@ import { ownNode, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import { withInstallation } from '../installation.ts';
 import type { Remote } from '../remote/remote.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../report.ts';
+import { multiSignatureLines } from './multisig/status-text.ts';
 import { usageText } from '../state-text.ts';
 import { askMissingValues, missingValuesText } from './personal-data/missing-values.ts';
 import { isInProgress, releasesText } from './upgrade/format.ts';
@@ -77,6 +79,8 @@ interface Running {
   readonly upgrade: UpgradeProgress | null;
   /** Null for a node of an earlier release. */
   readonly security: SecurityReport | null;
+  /** Null unless multi-signatures are on. */
+  readonly multiSignatures: MultiSignatureStatus | null;
 }
 
 /** Shows the desired, installed and running state side by side. Exits with an error if the node is not ready. */
@@ -181,6 +185,7 @@ interface ClusterAnswer extends ReportedUpgrades {
   /** Nodes of release 0.2.0 do not report this either. */
   readonly integrity?: Pick<IntegrityReport, 'damage' | 'repaired'>;
   readonly security?: SecurityReport | null;
+  readonly multiSignatures?: MultiSignatureStatus | null;
 }
 
 async function runningOf(remote: Remote): Promise<Running> {
@@ -218,6 +223,7 @@ async function runningOf(remote: Remote): Promise<Running> {
     missingPersonalValues: reason === null ? await askMissingValues(remote) : null,
     upgrade: cluster.upgrades?.upgrade ?? null,
     security: cluster.security ?? null,
+    multiSignatures: cluster.multiSignatures ?? null,
   };
 }
 
@@ -305,6 +311,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     ...damageLines(running, style),
     ...(running.security === null ? [] : findingLines(running.security).map(style.yellow)),
     ...(running.missingPersonalValues ? [style.red(missingValuesText(running.missingPersonalValues))] : []),
+    ...multiSignatureLines(running.multiSignatures).map(style.yellow),
     ...migrationLines(running),
     ...releaseLines(running, style),
     ...quarantineLines(running, style),

@@ -58,10 +58,19 @@ it(
     expect((await run('disable')).err).toMatch(/HS-1612[^]*--yes/);
     expect(await json('disable --yes')).toMatchObject({ epoch: 5, state: 'off' });
     expect((await run('history')).out).toBe('No node holds stake.\n');
+    expect(await json('history')).toMatchObject({ epochs: [{ lastEpoch: 1 }, { lastEpoch: 4 }, { lastEpoch: 5 }] });
+    expect((await run('epochs')).out).toMatch(/^2-4 +simple-bft +a=250000 b=250000 c=250000 d=250000$/m);
+    expect(await json('epochs --epoch 3')).toMatchObject({ periods: [{ firstEpoch: 3, lastEpoch: 3 }] });
+    expect((await run('epochs --epoch 6')).err).toMatch(/HS-2603[^]*is in epoch 5/);
+    const file = join(space.folder, 'epochs.json');
+    expect(await json(`epochs --since 3 --out ${file}`)).toMatchObject({ firstEpoch: 2, lastEpoch: 5 });
+    checkOutput(JSON.parse(readFileSync(file, 'utf8')));
+    expect((await run(`epochs --out ${file}`)).err).toContain('already exists');
     const audit = join(space.folder, 'cluster/a/data/audit');
     const entries = readdirSync(audit)
       .filter((name) => name.endsWith('.ndjson'))
       .map((name) => readFileSync(join(audit, name), 'utf8'));
     expect(entries.join('')).toMatch(/stakes.{1,8}e.{1,4}70/);
+    expect(entries.join('')).toMatch(/epoch\.began.*"publicKey":"\w{64}","weight":250000/);
   },
 );

@@ -75,7 +75,7 @@ export const AUDIT_EVENTS = {
 
   decisions: ['cluster', 'The digest of a batch of decisions.', 'epoch, from, to, digest'],
   'leader.changed': ['cluster', 'A member became the leader.', 'leader, term'],
-  'epoch.began': ['cluster', 'An epoch started.', 'epoch, mechanism, convictions'],
+  'epoch.began': ['cluster', 'An epoch started.', 'epoch, mechanism, members, convictions'],
   'epoch.ended': ['cluster', 'An epoch ended.', 'epoch'],
   'epoch.certified': ['cluster', 'The members signed an epoch.', 'the whole certificate'],
   'epoch.multisigned': [

@@ -99,6 +99,8 @@ export interface Genesis {
   readonly revision?: number | undefined;
   /** Present exactly if the epoch record has governance settings. */
   readonly ledger?: GovernanceLedger | undefined;
+  /** From feature version 3 on, the members and weights of earlier epochs, encoded as in `epoch-history.ts`. */
+  readonly history?: readonly Uint8Array[] | undefined;
 }
 
 /** The genesis of an epoch, together with this member's own contribution to it. */
@@ -183,10 +185,11 @@ const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].inc
 
 /**
  * Encodes a genesis for storage, transfer and hashing: the epoch record as canonical JSON, the index of the state's
- * kind in `KINDS`, the state if that kind has one, the revision from feature version 2 on, the ledger under governance,
- * and the convictions if there are any.
+ * kind in `KINDS`, the state if that kind has one, the revision from feature version 2 on, the history from version 3
+ * on, the ledger under governance, and the convictions if there are any.
  */
-export function encodeGenesis({ epoch, transferred, convictions = [], revision = 0, ledger }: Genesis): Uint8Array {
+export function encodeGenesis(genesis: Genesis): Uint8Array {
+  const { epoch, transferred, convictions = [], revision = 0, history = [], ledger } = genesis;
   const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   writer.bytes(encodeEpoch(epoch));
   writer.byte(KINDS.indexOf(transferred.kind));
@@ -195,6 +198,7 @@ export function encodeGenesis({ epoch, transferred, convictions = [], revision =
   if (transferred.kind === 'keyed') encodeEntries(writer, transferred.entries);
   if (transferred.kind === 'checkpoint') writer.bytes(encodeCheckpoint(transferred.checkpoint));
   if (epoch.featureVersion !== undefined) writer.uint(revision);
+  if (hasHistory(epoch)) writer.list(history, (segment) => writer.bytes(segment));
   if (ledger !== undefined) writeLedger(writer, ledger);
   if (convictions.length > 0) writeConvictions(writer, convictions);
   return writer.written().slice();
@@ -206,10 +210,12 @@ export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
     const epoch = decodeEpoch(reader.bytes(), source);
     const transferred = readTransferredState(reader, KINDS[reader.byte()]);
     const revision = epoch.featureVersion === undefined ? {} : { revision: reader.uint() };
+    const segments = hasHistory(epoch) ? reader.list(() => reader.bytes()) : [];
+    const history = segments.length === 0 ? {} : { history: segments };
     const ledger = epoch.governance === undefined ? {} : { ledger: readLedger(reader) };
     const convictions = reader.atEnd ? undefined : readConvictions(reader);
     reader.end();
-    return { epoch, transferred, convictions, ...revision, ...ledger };
+    return { epoch, transferred, convictions, ...revision, ...history, ...ledger };
   } catch (cause) {
     if (isHyperSyncError(cause) && cause.code === codes.storageFormatTooNew) throw cause;
     throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid initial state of an epoch.`, {
@@ -217,6 +223,9 @@ export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
     });
   }
 }
+
+/** Whether the genesis of this epoch carries the members and weights of the earlier ones. */
+export const hasHistory = ({ featureVersion = 1 }: Epoch): boolean => featureVersion >= 3;
 
 function readTransferredState(reader: AbiReader, kind: TransferredState['kind'] | undefined): TransferredState {
   switch (kind) {

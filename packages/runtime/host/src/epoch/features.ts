@@ -8,7 +8,7 @@
  * 3. The deduplication table keeps an operation when it drops its result. Leases keep their remaining time across
  *    restarts, and disk space returns without further writes. Leases can have an owner, and the ranges of
  *    commands skip the reserved keys. The epoch record can hold an upgrade policy and
- *    the security settings.
+ *    the security settings. A genesis holds the members and weights of earlier epochs.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';

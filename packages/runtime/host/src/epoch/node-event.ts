@@ -3,6 +3,7 @@ import type { Decision, Membership, Misbehaviour, NodeId, Sealed } from '@hypers
 import type { PeerState } from '@hypersync/network';
 import type { EpochCertificate } from './certifier.ts';
 import type { Convicted } from './convictions.ts';
+import type { EpochPeriod } from './epoch-history.ts';
 import type { Finding } from './finding.ts';
 
 /** An event on one node. Each node emits its own events, so a decision appears once on every node that delivers it. */
@@ -19,6 +20,8 @@ export type NodeEvent =
       readonly node: NodeId;
       readonly epoch: number;
       readonly mechanism: string;
+      /** The members with their keys and the voting weights in effect. */
+      readonly members?: EpochPeriod['members'];
       readonly convictions?: readonly Convicted[] | undefined;
     }
   /** Enough members have signed the epoch's record and initial state. */

@@ -338,8 +338,6 @@ export class EpochManager {
   #switchTo(member: EpochMember): void {
     const own = ownEpoch(member);
     const { epoch } = own;
-    const { mechanism } = member.genesis.epoch;
-    const { self } = this.#deps;
     this.#invited = [];
     this.#exclusion.lift();
     this.#reports.begin();
@@ -350,7 +348,7 @@ export class EpochManager {
     this.#dropPreviousSoon();
     this.#announceToAll();
     this.#router.epochEntered();
-    this.#events.emit({ type: 'epoch', node: self, epoch, mechanism, convictions: member.genesis.convictions });
+    this.#reports.entered(member.genesis);
     this.certifier.enter(subjectToCertify(member, own));
     this.#events.notifier.notify();
   }

@@ -1,5 +1,7 @@
 import type { Decision, Misbehaviour, NodeId, Sealed, Status } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/network';
+import type { Genesis } from '../epoch/epoch.ts';
+import { votersOf } from '../epoch/epoch-history.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
 /** Limit on reports of one kind against one member in one epoch. */
@@ -28,6 +30,11 @@ export class EpochReports {
   begin(): void {
     this.#counts.clear();
     this.#leadership = null;
+  }
+
+  entered({ epoch, convictions }: Genesis): void {
+    const { number, mechanism } = epoch;
+    this.#emit({ type: 'epoch', node: this.#self, epoch: number, mechanism, members: votersOf(epoch), convictions });
   }
 
   /** The last leader reported in this epoch. */

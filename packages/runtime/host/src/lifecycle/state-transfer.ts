@@ -3,6 +3,7 @@ import { decodeEntriesReply, type Descriptor, type KeyedValues, type Sealed } fr
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { convictedIn, type Convicted } from '../epoch/convictions.ts';
 import { decodeEpoch, type Epoch, type EpochEntry, type Genesis, type TransferredState } from '../epoch/epoch.ts';
+import { extendHistory } from '../epoch/epoch-history.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { sealsSameState } from '../epoch/fault-model.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
@@ -68,6 +69,7 @@ async function buildEntry(
   const next = {
     ...governed,
     convictions: [...(before.convictions ?? []), ...convicted],
+    history: extendHistory(before, epoch),
     revision: machine instanceof Store ? machine.state.keyspace.state.revision : before.revision,
   };
   if (from.guarantee === 'total-order' && to.guarantee === 'total-order')

@@ -2,7 +2,7 @@ import type { Metric } from '@hypersync/governance';
 import type { Node } from '../node/node.ts';
 import { counter, histogram } from './family.ts';
 
-/** Returns the five `multisig_*` metrics, which stay zero unless multi-signatures are configured. */
+/** Returns the metrics of signatures. Those of multi-signatures stay zero unless these are on. */
 export function multisigMetrics(node: Node): readonly Metric[] {
   const { good, bad, certificates, checking, gathering } = node.record.multiSignatures;
   return [
@@ -15,6 +15,12 @@ export function multisigMetrics(node: Node): readonly Metric[] {
       'Time from the first signature of an ML-DSA-87 certificate until it is complete.',
       gathering,
     ),
+    {
+      type: 'gauge',
+      name: 'hypersync_multisig_stopped',
+      help: 'Whether multi-signatures are on and this node completes no certificates.',
+      value: Number(node.multiSignatures?.stopped != null),
+    },
     counter(
       'hypersync_signatures_rejected_total',
       'Number of invalid Ed25519 signatures in messages of members.',

@@ -1,4 +1,4 @@
-import { toUtf8 } from '@hypersync/base';
+import { errorFrom, toUtf8 } from '@hypersync/base';
 import type { MultiSignatureManager, PartialSignature } from '@hypersync/governance';
 import { verifyMlDsa } from '../driver/multi-signatures.ts';
 import { confidenceOf, FALLBACK_MS, meets } from '../epoch/confidence.ts';
@@ -29,6 +29,7 @@ export class Collector {
   /** The members that have a request in flight, or have answered. */
   readonly #asked = new Set<string>();
   readonly #rejected = new Set<string>();
+  readonly #refusals = new Map<string, string>();
   #enoughSince: number | null = null;
 
   /** @throws HS-2680 if a member has no key. */
@@ -43,6 +44,11 @@ export class Collector {
   /** The members whose signature did not verify. */
   get rejected(): readonly string[] {
     return [...this.#rejected].sort();
+  }
+
+  /** For each member that has not signed, why its last request failed. */
+  get refusals(): ReadonlyMap<string, string> {
+    return this.#refusals;
   }
 
   /** Asks each member that has not signed yet, and resolves when those requests have ended. */
@@ -76,8 +82,12 @@ export class Collector {
     const { ask, stats, now } = this.#deps;
     this.#asked.add(signer);
     // A signer that is unreachable or refuses can be asked again.
-    const signature = await ask(signer, toUtf8(statementText(this.#certified))).catch(() => null);
+    const signature = await ask(signer, toUtf8(statementText(this.#certified))).catch((thrown: unknown) => {
+      this.#refusals.set(signer, errorFrom(thrown).message);
+      return null;
+    });
     if (signature === null) return void this.#asked.delete(signer);
+    this.#refusals.delete(signer);
     const check = this.#manager.addPartialSignature(this.#digest, { signer, signature });
     if (check === 'not-collecting') return;
     const began = now();

@@ -1,20 +1,34 @@
 import type { KeyObject } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { bytesEqual, codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { multiSignatureDriver, type MultiSignatureDriver } from '../driver/multi-signatures.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import { threatOf } from '../epoch/threat.ts';
 import { ownEpoch } from '../lifecycle/catch-up.ts';
 import type { Node } from '../node/node.ts';
+import type { MultiSignatureProblem } from '../telemetry/multisig-status.ts';
 import { digestOf, managerFor, statementText, type Certified, type MemberKeys } from './certificate.ts';
 import { fileNameOf, saveCertificate } from './certificate-files.ts';
 import { Collector, type Issued } from './collector.ts';
+import { membersFileProblem, mismatchProblem, tooFewProblem } from './problems.ts';
 
 const TOPIC = 'multi-signatures';
 const TICK_MS = 250;
 /** Own signatures kept for members that ask late. The cache also bounds the signing that a member can cause. */
 const SIGNATURES_KEPT = 32;
+const STALL_MS = 10_000;
+
+interface OwnSignature {
+  readonly certified: Certified;
+  readonly message: Uint8Array;
+  readonly signature: Promise<Uint8Array>;
+}
+
+interface Collection {
+  readonly collector: Collector;
+  readonly startedAt: number;
+}
 
 export interface MultiSignerOptions {
   /** Where the certificates are stored. */
@@ -26,6 +40,8 @@ export interface MultiSignerOptions {
   readonly onIssued: (issued: Issued, path: string) => void;
   /** Called when certification fails for another reason than it last did. It is tried again. */
   readonly onError: (error: HyperSyncError) => void;
+  /** How long signatures may be missing before the node reports that certificates have stopped. @default 10000 */
+  readonly stallMs?: number;
 }
 
 /**
@@ -36,30 +52,43 @@ export class MultiSigner {
   readonly #node: Node;
   readonly #options: MultiSignerOptions;
   readonly #driver: MultiSignatureDriver;
-  readonly #signatures = new Map<string, Promise<Uint8Array>>();
+  readonly #signatures = new Map<string, OwnSignature>();
   /** The collections in progress, by file name. */
-  readonly #collectors = new Map<string, Collector>();
+  readonly #collections = new Map<string, Collection>();
+  readonly #status: { stopped: MultiSignatureProblem | null } = { stopped: null };
+  readonly #stallMs: number;
   readonly #stopServing: () => void;
   readonly #timer: NodeJS.Timeout;
   #epoch: { readonly genesis: Genesis; readonly certified: Certified } | null = null;
   #tick: Promise<void> | null = null;
-  #lastProblem: string | null = null;
+  /** Since when a certificate has been outstanding without any being completed. It spans epochs. */
+  #waitingSince: number | null = null;
+  #lastLogged: string | null = null;
 
   constructor(node: Node, options: MultiSignerOptions) {
     this.#node = node;
     this.#options = options;
+    this.#stallMs = options.stallMs ?? STALL_MS;
     this.#driver = multiSignatureDriver(options.privateKey);
     this.#stopServing = node.peerCalls.serve(TOPIC, (statement) => this.#sign(statement));
+    node.multiSignatures = this.#status;
     this.#timer = setInterval(() => {
       this.#tick ??= this.#advance()
-        .catch((thrown: unknown) => this.#report(errorFrom(thrown)))
+        .catch((thrown: unknown) => {
+          const { code, message, hint } = errorFrom(thrown);
+          this.#stop(code, { reason: 'failed', message, hint });
+        })
         .finally(() => (this.#tick = null));
     }, TICK_MS).unref();
   }
 
+  /** Stops signing and collecting, and removes the signer from the node's status. Another can be started afterwards. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    this.#stopServing();
+    if (this.#node.multiSignatures === this.#status) {
+      this.#stopServing();
+      this.#node.multiSignatures = null;
+    }
     await this.#tick;
   }
 
@@ -84,14 +113,15 @@ export class MultiSigner {
   async #sign(request: Uint8Array): Promise<Uint8Array> {
     const text = Buffer.from(request).toString();
     const known = this.#signatures.get(text);
-    if (known !== undefined) return known;
-    const certified = this.#statements().find((one) => statementText(one) === text);
+    const certified = known?.certified ?? this.#statements().find((one) => statementText(one) === text);
     if (certified === undefined)
       throw new HyperSyncError(codes.invalidMultiSignature, 'The statement does not match the state of this member.');
+    // The message covers the members' keys, so a corrected members file needs a new signature.
     const message = managerFor(certified.members, this.#options.keys()).bytesToSign(digestOf(certified));
+    if (known !== undefined && bytesEqual(known.message, message)) return known.signature;
     const signature = Promise.resolve(this.#driver.sign(message));
-    if (this.#signatures.size >= SIGNATURES_KEPT) this.#signatures.delete(this.#signatures.keys().next().value!);
-    this.#signatures.set(text, signature);
+    this.#signatures.set(text, { certified, message, signature });
+    if (this.#signatures.size > SIGNATURES_KEPT) this.#signatures.delete(this.#signatures.keys().next().value!);
     return signature;
   }
 
@@ -99,38 +129,76 @@ export class MultiSigner {
     if (!this.#node.isMember || this.#node.ended !== null) return;
     const { directory, onIssued } = this.#options;
     const statements = new Map(this.#statements().map((one) => [fileNameOf(one.statement), one]));
-    for (const name of this.#collectors.keys()) if (!statements.has(name)) this.#collectors.delete(name);
+    for (const name of this.#collections.keys()) if (!statements.has(name)) this.#collections.delete(name);
     for (const [name, certified] of statements) {
       if (existsSync(join(directory, name))) continue;
-      const collector = this.#collectors.get(name) ?? this.#collectorFor(certified);
-      this.#collectors.set(name, collector);
+      const collector = this.#collectorFor(name, certified);
+      if (collector === null) return;
       const issued = collector.finish();
-      if (collector.rejected.length > 0) this.#report(rejection(collector.rejected));
+      if (collector.rejected.length > 0)
+        this.#log(codes.invalidMemberKeys, mismatchProblem(collector.rejected).message);
       if (issued === null) {
         void collector.request();
         continue;
       }
-      this.#collectors.delete(name);
+      this.#collections.delete(name);
       onIssued(issued, await saveCertificate(directory, issued.certificate));
+      this.#resume();
+    }
+    // The others may have dropped an old checkpoint, so only the epoch and the newest checkpoint must be certified.
+    const names = [...statements.keys()];
+    this.#judge(this.#collections.get(names[0]!) ?? this.#collections.get(names.at(-1)!));
+  }
+
+  /** Returns the collector of a statement, or null if the members file does not allow one. */
+  #collectorFor(name: string, certified: Certified): Collector | null {
+    const running = this.#collections.get(name);
+    const now = performance.now();
+    // A collector does not ask again for a signature that it has rejected, but the keys may have been corrected.
+    if (running !== undefined && (running.collector.rejected.length === 0 || now - running.startedAt < this.#stallMs))
+      return running.collector;
+    const { id, peerCalls, record } = this.#node;
+    try {
+      const collector = new Collector(certified, this.#options.keys(), {
+        ask: (member, statement) => (member === id ? this.#sign(statement) : peerCalls.call(member, TOPIC, statement)),
+        stats: record.multiSignatures,
+        now: () => performance.now(),
+      });
+      this.#collections.set(name, { collector, startedAt: now });
+      return collector;
+    } catch (thrown) {
+      if (!isHyperSyncError(thrown)) throw thrown;
+      this.#stop(thrown.code, membersFileProblem(thrown));
+      return null;
     }
   }
 
-  #collectorFor(certified: Certified): Collector {
-    const { id, peerCalls, record } = this.#node;
-    return new Collector(certified, this.#options.keys(), {
-      ask: (member, statement) => (member === id ? this.#sign(statement) : peerCalls.call(member, TOPIC, statement)),
-      stats: record.multiSignatures,
-      now: () => performance.now(),
-    });
+  /** Reports a stop if a certificate is outstanding, and none has been completed for a while. */
+  #judge(outstanding: Collection | undefined): void {
+    if (outstanding === undefined) return this.#resume();
+    const now = performance.now();
+    this.#waitingSince ??= now;
+    const { rejected, refusals } = outstanding.collector;
+    // A collection that has just begun has no answers yet, and leaves the last reason in place.
+    const isTelling = now - outstanding.startedAt >= 2 * TICK_MS;
+    if (now - this.#waitingSince < this.#stallMs || !isTelling) return;
+    if (rejected.length > 0) this.#stop(codes.invalidMemberKeys, mismatchProblem(rejected));
+    else if (refusals.size > 0) this.#stop(codes.connectionLost, tooFewProblem(refusals));
   }
 
-  #report(error: HyperSyncError): void {
-    if (error.message !== this.#lastProblem) this.#options.onError(error);
-    this.#lastProblem = error.message;
+  #stop(code: ErrorCode, problem: MultiSignatureProblem): void {
+    this.#status.stopped = problem;
+    this.#log(code, problem.message);
   }
-}
 
-function rejection(members: readonly string[]): HyperSyncError {
-  const message = `The signatures of these nodes do not verify with the members file: "${members.join('", "')}".`;
-  return new HyperSyncError(codes.invalidMemberKeys, message);
+  #resume(): void {
+    if (this.#status.stopped !== null) this.#lastLogged = null;
+    this.#status.stopped = null;
+    this.#waitingSince = null;
+  }
+
+  #log(code: ErrorCode, message: string): void {
+    if (message !== this.#lastLogged) this.#options.onError(new HyperSyncError(code, message));
+    this.#lastLogged = message;
+  }
 }

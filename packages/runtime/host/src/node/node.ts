@@ -39,6 +39,7 @@ import { DEFAULT_RETRY_POLICY, submitWithRetries } from '../requests/retry.ts';
 import type { NodeSecurity } from '../security/api.ts';
 import type { Proposal } from '../state/operations.ts';
 import type { SavedState } from '../state/saved-state.ts';
+import type { MultiSignatureStatus } from '../telemetry/multisig-status.ts';
 import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
 import type { Upgrades } from '../upgrade/api.ts';
@@ -80,6 +81,8 @@ export class Node {
   upgrades: Upgrades | null = null;
   /** The security settings in force. It is null unless `hypersync serve` or `serveNode` serves the node. */
   security: NodeSecurity | null = null;
+  /** The state of the node's multi-signatures. It is null unless a `MultiSigner` runs. */
+  multiSignatures: MultiSignatureStatus | null = null;
   readonly #listeners = new Set<(event: NodeEvent) => void>();
   readonly #housekeeping: StoreHousekeeping;
   readonly #governor: Governor;

@@ -7,6 +7,7 @@ import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { NodeDriver } from '../driver/node-driver.ts';
 import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoch.ts';
+import { extendHistory } from '../epoch/epoch-history.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { Node } from '../node/node.ts';
 import type { Host } from '../plugins/host.ts';
@@ -49,7 +50,8 @@ export async function bootstrapRecovered(
       },
     );
   const next = { ...bootstrap, number: epoch.number + EPOCH_JUMP + Buffer.from(random.bytes(2)).readUInt16BE() };
-  await storage.begin({ genesis: { ...left, epoch: next }, offer: null });
+  const history = extendHistory({ ...left, epoch }, next);
+  await storage.begin({ genesis: { ...left, epoch: next, history }, offer: null });
   return next;
 }
 

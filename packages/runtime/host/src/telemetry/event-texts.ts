@@ -98,13 +98,14 @@ const STATE_FETCHED: EventDescription = {
 function describeEpoch({
   epoch,
   mechanism,
+  members,
   convictions = [],
 }: Extract<NodeEvent, { type: 'epoch' }>): EventDescription {
   const description = {
     id: 'epoch.began',
     level: 'info',
     text: `Epoch ${epoch} started with mechanism "${mechanism}"`,
-    facts: { epoch, mechanism },
+    facts: { epoch, mechanism, ...(members && { members: members.map((one) => ({ ...one })) }) },
   } as const;
   if (convictions.length === 0) return description;
   const text = `${description.text}; earlier convictions: ${convictions.map(describeConviction).join('; ')}`;

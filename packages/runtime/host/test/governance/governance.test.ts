@@ -33,6 +33,22 @@ describe('voting weights', () => {
     expect(new Set(votingWeights(inputs(size)).values())).toEqual(new Set([Math.floor(1_000_000 / size)]));
   });
 
+  it('change a quorum from eight members on', () => {
+    /** Whether the heaviest or the lightest members of any number are a quorum although as many equal ones are not. */
+    const changesQuorum = (size: number, rich: number): boolean => {
+      const staked = inputs(size).map((one, i) => (i < rich ? { ...one, stake: 10n ** 12n } : one));
+      const weights = [...votingWeights(staked).values()].sort((a, b) => a - b);
+      const sum = (some: readonly number[]): number => some.reduce((total, weight) => total + weight, 0);
+      return weights.some((_, i) =>
+        [weights.slice(0, i + 1), weights.slice(-i - 1)].some(
+          (some) => 3 * sum(some) > 2 * sum(weights) !== 3 * some.length > 2 * size,
+        ),
+      );
+    };
+    const sizes = [4, 5, 6, 7, 8, 9, 10];
+    expect(sizes.filter((size) => inputs(size).some((_, rich) => changesQuorum(size, rich)))).toEqual([8, 9, 10]);
+  });
+
   it('are 40% stake, 40% reputation and 20% uptime', () => {
     const [one, ...others] = inputs(10);
     const weightWith = (change: object) => votingWeights([{ ...one!, ...change }, ...others]).get('n0');

@@ -1,17 +1,26 @@
+import { asDecided } from '@hypersync/client';
+import type { DecisionClaim } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { ATTACKERS } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
 import { encodeEpoch } from '../../src/epoch/epoch.ts';
+import type { EpochPeriod } from '../../src/epoch/epoch-history.ts';
 import { unchangedEpoch } from '../../src/governance/requests.ts';
 import { governanceMetrics } from '../../src/metrics/governance-metrics.ts';
+import { listEpochs } from '../../src/node/epoch-report.ts';
 import { governanceReportOf, stakeHistoryOf } from '../../src/node/governance-report.ts';
+import { simulatedKeys } from './harness/machine.ts';
 import { inWorld, type World } from './harness/world.ts';
+
+interface Verifier {
+  readonly isDecided: (claim: DecisionClaim, config: object) => Promise<boolean>;
+}
 
 const MECHANISMS = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'];
 const FOUR = ['a', 'b', 'c', 'd'];
 const EIGHT = [...FOUR, 'e', 'f', 'g', 'h'];
 const TIMEOUT = 60_000;
-const GOVERNED = { featureVersion: 2, governance: {}, member: (id: NodeId) => ({ publicKey: id }) };
+const GOVERNED = { featureVersion: 3, governance: {}, member: (id: NodeId) => ({ publicKey: id }) };
 
 const write = (world: World, id: NodeId, timeoutMs = TIMEOUT) =>
   world.node(id).propose({ key: id, value: 'v' }, { timeoutMs });
@@ -24,7 +33,7 @@ const metricsOn = (world: World, id: NodeId) =>
   Object.fromEntries(governanceMetrics(world.node(id)).map(({ name, samples }) => [name, samples[0]!.value]));
 
 describe.each(MECHANISMS)('%s', (mechanism) => {
-  it('lets five of eight members commit once they hold three quarters of the weight', async () => {
+  it('lets five of eight members commit once they hold three quarters of the weight, and proves it', async () => {
     await inWorld({ ...GOVERNED, mechanisms: [mechanism], nodes: EIGHT }, async (world) => {
       const stakes = Object.fromEntries(EIGHT.slice(0, 5).map((id) => [id, 10_000]));
       await world.migrate({ mechanism, governance: { stakes } }, { timeoutMs: TIMEOUT });
@@ -32,7 +41,15 @@ describe.each(MECHANISMS)('%s', (mechanism) => {
       const shares = governanceReportOf(world.node('h')).members.map(({ weight }) => weight.toFixed(3));
       expect(shares).toEqual([...Array<string>(5).fill('0.150'), ...Array<string>(3).fill('0.083')]);
       for (const id of ['f', 'g', 'h']) world.kill(id);
-      await write(world, 'a');
+      const { position, certificate } = await write(world, 'a');
+
+      // The certificate verifies with the record of its epoch, and not with that of the one before.
+      const { isDecided } = (await import(`../../../../mechanisms/${mechanism}/src/decision.ts`)) as Verifier;
+      const { verify } = simulatedKeys(world.simulation);
+      const value = asDecided('a', 'v');
+      const isProvenBy = ({ members, config }: EpochPeriod) =>
+        isDecided({ epoch: position.epoch, members, value, certificate, verify }, config);
+      expect(await Promise.all(listEpochs(world.node('b')).periods.map(isProvenBy))).toEqual([false, true]);
     });
   });
 
@@ -127,5 +144,35 @@ it('ignores a stake that only one member requests, and the weights in an end-of-
     await Promise.all(['a', 'b'].map((id) => seal(id, { ...plain, members })));
     await reach(world, FOUR, 2);
     expect(standing(world, 'c', 'a')).toMatchObject({ stake: 1000, weight: 0.25 });
+  });
+});
+
+it('keeps the record of its epochs from the raise to feature version 3 on, until none of the first members is left', async () => {
+  const member = (id: NodeId) => ({ id, address: '', weight: 1, publicKey: id });
+  const options = { featureVersion: 2, mechanisms: ['raft'], nodes: ['a', 'b', 'c'], joiners: ['x', 'y', 'z'], member };
+  await inWorld(options, async (world) => {
+    const change = (on: NodeId, target: object) => world.node(on).migration.start({ mechanism: 'raft', ...target });
+    const summaryOn = (id: NodeId) =>
+      listEpochs(world.node(id)).periods.map(
+        ({ firstEpoch, lastEpoch, members }) =>
+          `${firstEpoch}-${lastEpoch} ${members.map(({ publicKey }) => publicKey).join('')}`,
+      );
+    await change('a', {});
+    expect(() => listEpochs(world.node('a'), { epoch: 1 })).toThrow(/begins with epoch 2.*feature version 3/);
+    await change('a', { featureVersion: 3 });
+    await reach(world, options.nodes, 3);
+    world.kill('c');
+    await change('a', {});
+    await change('a', {});
+    await world.restart('c');
+    await reach(world, ['c'], 5);
+    expect(summaryOn('c')).toEqual(['2-5 abc']);
+    for (const id of options.joiners) await world.join(id);
+    await change('a', { members: [...options.nodes, ...options.joiners].map(member) });
+    await world.waitFor(() => options.joiners.every((id) => world.node(id).isMember), TIMEOUT, 'nobody joins');
+    await change('x', { members: options.joiners.map(member) });
+    await reach(world, options.joiners, 7);
+    await world.restart('z');
+    expect(summaryOn('z')).toEqual(['2-5 abc', '6-6 abcxyz', '7-7 xyz']);
   });
 });

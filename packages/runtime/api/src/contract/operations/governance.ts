@@ -1,6 +1,8 @@
 import { codes } from '@hypersync/base';
 import type { Operation } from '../operation.ts';
 
+const EPOCH = { type: 'integer', minimum: 1, maximum: Number.MAX_SAFE_INTEGER };
+
 /** Operations on stakes and voting weights. */
 export const GOVERNANCE = {
   getGovernance: {
@@ -22,6 +24,26 @@ export const GOVERNANCE = {
     action: 'cluster:read',
     answers: { 200: { description: 'The last 64 changes of each open account.', schema: 'StakeHistory' } },
     errors: [codes.nodeNotReady, codes.nodeNotRunning],
+  },
+  getEpochs: {
+    method: 'GET',
+    path: '/v1/cluster/governance/epochs',
+    tag: 'cluster',
+    summary: 'List the members, keys and voting weights of past epochs',
+    description: 'These verify the certificate of a write offline. They are on record with or without governance.',
+    role: 'read',
+    action: 'cluster:read',
+    parameters: {
+      since: {
+        in: 'query',
+        description: 'The first epoch to list, or the `next` of a page.',
+        schema: EPOCH,
+        example: 1,
+      },
+      epoch: { in: 'query', description: 'The only epoch to list, in place of `since`.', schema: EPOCH },
+    },
+    answers: { 200: { description: 'A page of the record.', schema: 'Epochs' } },
+    errors: [codes.epochNotOnRecord, codes.nodeNotReady, codes.nodeNotRunning],
   },
   changeGovernance: {
     method: 'POST',

@@ -1,6 +1,6 @@
 import { GOVERNANCE_RANGES, MAX_STAKE } from '@hypersync/host';
 import type { Schema } from '../operation.ts';
-import { amount, choice, count, flag, list, object, orNull, ref, table, text } from '../schema.ts';
+import { amount, choice, CONFIG, count, flag, list, object, orNull, ref, table, text } from '../schema.ts';
 
 const setting = (name: keyof typeof GOVERNANCE_RANGES, description: string): Schema => ({
   type: 'integer',
@@ -59,16 +59,49 @@ export const GOVERNANCE_SCHEMAS: Readonly<Record<string, Schema>> = {
       'The proofs against it.',
     ),
   }),
-  StakeHistory: object('The retained changes to all stakes.', {
-    changes: list(
-      object('One change.', {
-        member: text('Node ID.'),
-        epoch: count('The epoch in which it took effect, or for a slash that of the offense.'),
-        change: choice(['registered', 'deposited', 'unbonding', 'paid-out', 'slashed'], 'Kind of change.'),
-        amount: count('The amount of stake.'),
-        offence: text('The reason for a slash; otherwise empty.'),
+  MultiSignatures: object("The state of this node's multi-signatures.", {
+    stopped: orNull(
+      object('Why the node completes no certificates; null while it does.', {
+        reason: choice(['members-file', 'key-mismatch', 'too-few-signers', 'failed'], 'Kind of problem.'),
+        message: text('What is wrong.'),
+        hint: text('The next step.'),
       }),
-      'Oldest first.',
+    ),
+  }),
+  StakeHistory: object(
+    'The retained changes to all stakes.',
+    {
+      changes: list(
+        object('One change.', {
+          member: text('Node ID.'),
+          epoch: count('The epoch in which it took effect, or for a slash that of the offense.'),
+          change: choice(['registered', 'deposited', 'unbonding', 'paid-out', 'slashed'], 'Kind of change.'),
+          amount: count('The amount of stake.'),
+          offence: text('The reason for a slash; otherwise empty.'),
+        }),
+        'Oldest first.',
+      ),
+      epochs: list(ref('EpochPeriod'), 'The last 64 periods of unchanged members and weights, oldest first.'),
+    },
+    ['epochs'],
+  ),
+  Epochs: object("A page of the cluster's record of its epochs.", {
+    recordedSince: count('The oldest epoch on record.'),
+    periods: list(ref('EpochPeriod'), 'Oldest first.'),
+    next: orNull(count('The `since` of the next page; null on the last one.')),
+  }),
+  EpochPeriod: object('Consecutive epochs with the same mechanism, settings, members and voting weights.', {
+    firstEpoch: count('The first epoch of the period.'),
+    lastEpoch: count('Its last epoch so far.'),
+    mechanism: text('Mechanism ID.'),
+    config: CONFIG,
+    members: list(
+      object('One member.', {
+        id: text('Node ID.'),
+        weight: count('The voting weight in effect.'),
+        publicKey: text('Its Ed25519 key as 64 hex digits; empty if it has none.'),
+      }),
+      'Sorted by ID.',
     ),
   }),
   GovernanceChange: object(

@@ -1,4 +1,4 @@
-import type { GovernanceReport, MemberStanding, StakeHistoryEntry } from '@hypersync/host';
+import type { EpochPeriod, GovernanceReport, MemberStanding, StakeHistoryEntry } from '@hypersync/host';
 import type { Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, quotedList, table } from '../../report.ts';
@@ -12,12 +12,12 @@ export async function status(context: Context, flags: NodeFlags): Promise<number
 }
 
 export async function history(context: Context, flags: NodeFlags): Promise<number> {
-  type History = { readonly changes: readonly StakeHistoryEntry[] };
-  const { changes } = await remoteOf(context, flags).request<History>('GET', `${GOVERNANCE_PATH}/history`);
+  type History = { readonly changes: readonly StakeHistoryEntry[]; readonly epochs?: readonly EpochPeriod[] };
+  const { changes, epochs = [] } = await remoteOf(context, flags).request<History>('GET', `${GOVERNANCE_PATH}/history`);
   const rows = changes.map((one) => [String(one.epoch), one.member, one.change, String(one.amount), one.offence]);
   const text = table([['EPOCH', 'NODE', 'CHANGE', 'AMOUNT', 'REASON'], ...rows]);
   context.report.result(
-    { schemaVersion: 1, kind: 'stake-history', changes },
+    { schemaVersion: 1, kind: 'stake-history', changes, epochs },
     rows.length === 0 ? 'No node holds stake.' : plain(text),
   );
   return 0;

@@ -1,0 +1,53 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { hasHistory } from '../epoch/epoch.ts';
+import { lastPeriods, periodsSince, type EpochPeriod } from '../epoch/epoch-history.ts';
+import type { Node } from './node.ts';
+
+/** A part of the cluster's record of its epochs. */
+export interface EpochPage {
+  /** The oldest epoch on record. */
+  readonly recordedSince: number;
+  /** Oldest first. */
+  readonly periods: readonly EpochPeriod[];
+  /** The `since` of the next page; null on the last one. */
+  readonly next: number | null;
+}
+
+/** Bounds a page by the members of all its periods. */
+const PAGE_MEMBERS = 2000;
+const RECENT_PERIODS = 64;
+
+/**
+ * Returns the members, keys and voting weights of one epoch, or a page of those from the epoch `since` on.
+ *
+ * @throws HS-2603 if no such epoch is on record.
+ */
+export function listEpochs(
+  node: Node,
+  { epoch, since = 1 }: { readonly epoch?: number | undefined; readonly since?: number | undefined } = {},
+): EpochPage {
+  const { genesis } = node.member;
+  const recordedSince = periodsSince(genesis, 1).next().value!.firstEpoch;
+  const periods: EpochPeriod[] = [];
+  let members = 0;
+  for (const period of periodsSince(genesis, epoch ?? since)) {
+    if (epoch !== undefined) {
+      if (period.firstEpoch > epoch) break;
+      return { recordedSince, periods: [{ ...period, firstEpoch: epoch, lastEpoch: epoch }], next: null };
+    }
+    if (members >= PAGE_MEMBERS) return { recordedSince, periods, next: period.firstEpoch };
+    members += period.members.length;
+    periods.push(period);
+  }
+  if (periods.length > 0) return { recordedSince, periods, next: null };
+  const why = hasHistory(genesis.epoch) ? '' : ' Past epochs are kept from feature version 3 on.';
+  throw new HyperSyncError(
+    codes.epochNotOnRecord,
+    `Epoch ${epoch ?? since} is not on record. Node "${node.id}" is in epoch ${genesis.epoch.number}, and its record begins with epoch ${recordedSince}.${why}`,
+  );
+}
+
+/** Returns the last 64 periods, oldest first. */
+export function recentEpochsOf(node: Node): readonly EpochPeriod[] {
+  return lastPeriods(node.member.genesis, RECENT_PERIODS);
+}

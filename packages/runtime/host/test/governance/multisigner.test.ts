@@ -1,0 +1,58 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { multiSignatureDriver } from '../../src/driver/multi-signatures.ts';
+import { multisigMetrics } from '../../src/metrics/multisig-metrics.ts';
+import { MultiSigner } from '../../src/multisig/multisigner.ts';
+import type { Node } from '../../src/node/node.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
+import { startNodes } from '../running-nodes.ts';
+
+const PATIENTLY = { timeout: 60_000 };
+const newKey = () => generateKeyPairSync('ml-dsa-87').privateKey;
+
+it('reports why certificates have stopped, and resumes when the cause is gone', { timeout: 180_000 }, async () => {
+  const host = await fixtureHost([await realMechanism('raft')]);
+  await using running = await startNodes({ host, mechanism: 'raft', nodes: 2 });
+  const [one, two] = running.nodes as [Node, Node];
+  const folder = mkdtempSync(join(tmpdir(), 'hypersync-multisigner-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const privateKeys = new Map([one, two].map(({ id }) => [id, newKey()]));
+  const listed = new Map<string, Uint8Array>();
+  const list = (id: string, key = privateKeys.get(id)!) => listed.set(id, multiSignatureDriver(key).publicKey);
+  const start = (node: Node): MultiSigner =>
+    new MultiSigner(node, {
+      directory: join(folder, node.id),
+      privateKey: privateKeys.get(node.id)!,
+      keys: () => listed,
+      onIssued: () => {},
+      onError: () => {},
+      stallMs: 1000,
+    });
+  const stopped = () => one.multiSignatures?.stopped;
+  const metric = () => multisigMetrics(one).find(({ name }) => name === 'hypersync_multisig_stopped');
+
+  list('n1');
+  const first = start(one);
+  await expect
+    .poll(stopped, PATIENTLY)
+    .toMatchObject({ reason: 'members-file', message: expect.stringContaining('"n2"') });
+  expect(metric()).toMatchObject({ value: 1 });
+
+  list('n2', newKey());
+  await expect.poll(() => stopped()?.message, PATIENTLY).toMatch(/Too few.*"n2".*not configured/);
+
+  const second = start(two);
+  await expect.poll(() => stopped()?.reason, PATIENTLY).toBe('key-mismatch');
+
+  list('n2');
+  await expect.poll(stopped, PATIENTLY).toBeNull();
+  expect([existsSync(join(folder, 'n1/epoch-1.json')), metric()]).toMatchObject([true, { value: 0 }]);
+
+  await Promise.all([first.close(), second.close()]);
+  expect(one.multiSignatures).toBeNull();
+  await expect(two.peerCalls.call('n1', 'multi-signatures', new Uint8Array())).rejects.toThrow(/not configured/);
+});
