@@ -118,8 +118,8 @@ export class AccessGuard {
   }
 
   /**
-   * Carries out a store request if it is allowed, and records it. Unless the keys of a lease must be looked up, the request is
-   * started, or the denial thrown, before this returns, so pipelined requests keep their order.
+   * Carries out a store request if it is allowed, and records it. Unless the keys of a lease must be looked up, the
+   * request is started, or the denial thrown, before this returns, so pipelined requests keep their order.
    */
   execute<Response extends StoreResponse>(request: StoreRequest, store: GuardedStore<Response>): Promise<Response> {
     const { permissions, leases } = accessFor(request);

@@ -164,7 +164,9 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
 }
 
 /** Returns the settings of the optional services that are enabled. */
-function servicesOf(settings: NodeSettings): Pick<NodeConfiguration, 'personalData' | 'dataKeyDir' | 'multiSignatures'> {
+function servicesOf(
+  settings: NodeSettings,
+): Pick<NodeConfiguration, 'personalData' | 'dataKeyDir' | 'multiSignatures'> {
   const { personal_data: personal, multi_signatures: signatures } = settings.document.consensus;
   const absolute = (section: string, key: string, path: string): string =>
     settings.absolute(['consensus', section, key], path);

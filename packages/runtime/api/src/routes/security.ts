@@ -54,6 +54,6 @@ function requireSecurity({ id, isMember, security }: Node): NodeSecurity {
   if (!isMember) throw new HyperSyncError(codes.nodeNotRunning, `Node "${id}" is waiting to be added to the cluster.`);
   if (security !== null) return security;
   throw new HyperSyncError(codes.unsupportedOperation, 'The application that embeds this node decides its security.', {
-    hint: 'Serve the node with serveNode.',
+    hint: 'Change the settings in that application.',
   });
 }

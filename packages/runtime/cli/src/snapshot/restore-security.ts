@@ -25,7 +25,11 @@ const OUT_OF_REACH: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /** @throws If the settings should be restored and the cluster refuses them. Nothing has been restored then. */
-export async function restoreSecurity(context: Context, flags: SecurityFlags, source: Restorable): Promise<SecurityOutcome> {
+export async function restoreSecurity(
+  context: Context,
+  flags: SecurityFlags,
+  source: Restorable,
+): Promise<SecurityOutcome> {
   const { security: saved } = source.head;
   if (saved === undefined) return 'absent';
   if (flags.security === 'keep') return 'kept';
@@ -36,9 +40,13 @@ export async function restoreSecurity(context: Context, flags: SecurityFlags, so
   } catch (thrown) {
     const { code, message, hint } = errorFrom(thrown);
     if (flags.security === 'restore' || !OUT_OF_REACH.has(code))
-      throw new HyperSyncError(code, `The security settings of the backup, and so its keys, were not restored. ${message}`, {
-        hint: `${hint} To restore the keys under the cluster's present settings, pass --security keep.`,
-      });
+      throw new HyperSyncError(
+        code,
+        `The security settings of the backup, and so its keys, were not restored. ${message}`,
+        {
+          hint: `${hint} To restore the keys under the cluster's present settings, pass --security keep.`,
+        },
+      );
     context.report.note(
       `Warning: The backup has security settings, which were not compared or restored. ${message} If this cluster has no access policy, every client can read all restored keys.`,
     );

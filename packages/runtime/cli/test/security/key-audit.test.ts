@@ -24,7 +24,7 @@ it('records reads and writes under the chosen prefixes with their client, and on
 
   const { entries } = await cluster.json('n1', 'audit query --event keys.*');
   const summary = entries.map(({ by, facts }: AuditEntry) =>
-    `${by} ${facts['operation']} ${facts['keys']} ${facts['ends'] ?? ''}`.trim(),
+    [by, facts['operation'], facts['keys'], facts['ends'] ?? []].flat().map(String).join(' '),
   );
   expect(summary.sort()).toEqual([
     'rival read pay/card/1',
@@ -98,7 +98,7 @@ describe('the inventory of the audit log', () => {
     using folder = mkdtempDisposableSync(join(tmpdir(), 'audit-'));
     const { audit: first, open, damaged, files } = await logWithThreeFiles(folder.path);
     if (state === 'closed') await first.close();
-    TAMPERINGS[what!]!(files());
+    TAMPERINGS[what]!(files());
     const audit = state === 'closed' ? await open() : first;
     await audit.record({ by: 'ops', event: 'action' });
     await audit.close();

@@ -136,7 +136,7 @@ const toBase64 = (point: string): string => bytesOf(point).toString('base64');
 /** Whether an entry of {@link KeyAccessLog} names a key with this prefix, or a range that overlaps it. */
 export function recordsPrefix({ keys, ends, encoding }: Facts, prefix: string): boolean {
   const span = spanOfPrefix(prefix);
-  const decode = (text: JsonValue): Buffer => Buffer.from(String(text), encoding === 'base64' ? 'base64' : 'utf8');
+  const decode = (text: string): Buffer => Buffer.from(text, encoding === 'base64' ? 'base64' : 'utf8');
   const endAt = (i: number): string | undefined => (Array.isArray(ends) ? endOf(decode(ends[i])) : undefined);
   return Array.isArray(keys) && keys.some((key, i) => overlaps(span, pointOf(decode(key)), endAt(i)));
 }

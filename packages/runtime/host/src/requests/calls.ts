@@ -40,8 +40,8 @@ export interface CallOptions {
   /** The client's W3C `tracestate` header, if any. */
   readonly tracestate?: string;
   /**
-   * @internal Called before the request is repeated in a later epoch, which may have another access policy. If it throws,
-   * the call fails with that error and has had no effect.
+   * @internal Called before the request is repeated in a later epoch, which may have another access policy. If it
+   * throws, the call fails with that error and has had no effect.
    */
   readonly readmit?: (() => void) | undefined;
 }

@@ -78,7 +78,11 @@ export class SnapshotWriter {
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 /** Encodes a state that is in memory, as {@link SnapshotWriter} describes. */
-export function* snapshotLines({ mechanism, position, entries }: SavedState, at: string, security?: unknown): Generator<string> {
+export function* snapshotLines(
+  { mechanism, position, entries }: SavedState,
+  at: string,
+  security?: unknown,
+): Generator<string> {
   const writer = new SnapshotWriter();
   yield writer.header({ mechanism, position, at, security });
   for (const entry of entries) yield writer.entry(entry);

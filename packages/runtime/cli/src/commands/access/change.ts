@@ -41,7 +41,12 @@ export function planChange(context: Context, flags: ChangeFlags, settings: Secur
 }
 
 /** Sends all settings, so that Byzantine members propose the same whatever their own files say. */
-export function commitChange(context: Context, flags: ChangeFlags, command: EpochChange, plan: Planned): Promise<Changed> {
+export function commitChange(
+  context: Context,
+  flags: ChangeFlags,
+  command: EpochChange,
+  plan: Planned,
+): Promise<Changed> {
   const body = { settings: plan.after, replaces: plan.replaces, override: true };
   return changeEpoch<Changed>(context, flags, command, body, PATH);
 }
@@ -63,7 +68,8 @@ export async function changeSettings(
     return 0;
   };
   for (const warning of warnings) report.note(plain(`Warning: ${warning}`));
-  if (source === 'cluster' && difference.length === 0) return finish('unchanged', 'The cluster already has these settings.');
+  if (source === 'cluster' && difference.length === 0)
+    return finish('unchanged', 'The cluster already has these settings.');
   const adoption = "From now on the cluster decides the security settings, and the members' files no longer do.";
   const preview = [...difference, ...(source === 'files' ? [adoption] : [])].join('\n');
   if (flags.dryRun === true) return finish('planned', `${preview}\nThis was a dry run. Nothing has changed.`);
@@ -79,7 +85,11 @@ export async function changeSettings(
 
 function explainOlderNode(thrown: unknown): never {
   if (!(thrown instanceof HyperSyncError) || thrown.code !== codes.routeNotFound) throw thrown;
-  throw new HyperSyncError(codes.unsupportedOperation, 'The node runs a release that reads these settings only from files.', {
-    hint: 'Upgrade every member, and then run hypersync feature-version raise.',
-  });
+  throw new HyperSyncError(
+    codes.unsupportedOperation,
+    'The node runs a release that reads these settings only from files.',
+    {
+      hint: 'Upgrade every member, and then run hypersync feature-version raise.',
+    },
+  );
 }

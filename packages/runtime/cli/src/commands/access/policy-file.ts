@@ -1,4 +1,12 @@
-import { canonicalJsonBytes, errorFrom, LIMITS, readUserText, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
+import {
+  canonicalJsonBytes,
+  errorFrom,
+  LIMITS,
+  readUserText,
+  sha256Hex,
+  toUtf8,
+  type JsonValue,
+} from '@hypersync/base';
 import { AccessController, Policy } from '@hypersync/compliance/access';
 import type { AuditLog, Log } from '@hypersync/host';
 import { parseAccessPolicyFile } from '@hypersync/settings/access-policy-file';

@@ -53,7 +53,12 @@ export async function apply(context: Context, flags: ChangeFlags, name: string):
 }
 
 export async function adopt(context: Context, flags: ChangeFlags): Promise<number> {
-  return changeSettings(context, flags, { words: ['access', 'adopt'], flags: {} }, await planChange(context, flags, {}));
+  return changeSettings(
+    context,
+    flags,
+    { words: ['access', 'adopt'], flags: {} },
+    await planChange(context, flags, {}),
+  );
 }
 
 export async function set(context: Context, flags: SetFlags): Promise<number> {
@@ -62,7 +67,12 @@ export async function set(context: Context, flags: SetFlags): Promise<number> {
     throw usageError('No setting was given.', 'Run hypersync access set --help for the settings.');
   const { removePolicy, personalData, multiSignatures, auditRetentionDays, auditWhenFull, auditCheckpoints } = flags;
   const command = {
-    words: ['access', 'set', ...prefixWords('audit-reads', flags.auditReads), ...prefixWords('audit-writes', flags.auditWrites)],
+    words: [
+      'access',
+      'set',
+      ...prefixWords('audit-reads', flags.auditReads),
+      ...prefixWords('audit-writes', flags.auditWrites),
+    ],
     flags: { removePolicy, personalData, multiSignatures, auditRetentionDays, auditWhenFull, auditCheckpoints },
   };
   return changeSettings(context, flags, command, await planChange(context, flags, change));
@@ -92,5 +102,7 @@ function changeOf(flags: SetFlags): SecurityChange {
 }
 
 function parseRetention(text: string): number | null {
-  return text === 'forever' ? null : integerFlag(text, '--audit-retention-days', { most: SECURITY_LIMITS.retentionDays });
+  return text === 'forever'
+    ? null
+    : integerFlag(text, '--audit-retention-days', { most: SECURITY_LIMITS.retentionDays });
 }

@@ -119,7 +119,9 @@ export class OptionalServices implements SecurityServices, AsyncDisposable {
       `The cluster requires ${feature}, but node "${nodeId}" has no key for them. Set ${setting} and restart it.`;
     return [
       ...(multiSignatures && signing === undefined ? [lacks('multi-signatures', 'multi_signatures')] : []),
-      ...(audit.checkpoints && own?.checkpoints == null ? [lacks('audit checkpoints', 'audit.checkpoint_key_file')] : []),
+      ...(audit.checkpoints && own?.checkpoints == null
+        ? [lacks('audit checkpoints', 'audit.checkpoint_key_file')]
+        : []),
     ];
   }
 

@@ -1,4 +1,4 @@
-/** @file Builds the decision point for a set of security settings. It loads the compliance code only if they need it. */
+/** @file Builds the decision point for security settings. It loads the compliance code only if they need it. */
 import { DEFAULT_POLICY, wrapDecisions, type Action, type DecisionPoint, type Requester } from '@hypersync/access';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { AuditLog, AuditRequirements } from '@hypersync/host';
@@ -48,7 +48,7 @@ async function openPolicy(text: string, audit: AuditLog | null, opened: Disposab
   return controller;
 }
 
-/** Returns the decision point of a node that does not have the cluster's policy in force. It only answers diagnostics. */
+/** Returns the decision point of a node that lacks the cluster's policy. It allows only diagnostics. */
 export function withoutPolicy({ recoveryAdmin }: EnforcementDeps): DecisionPoint {
   const closed: DecisionPoint = {
     decide(requester, permissions) {
@@ -58,7 +58,7 @@ export function withoutPolicy({ recoveryAdmin }: EnforcementDeps): DecisionPoint
       throw new HyperSyncError(codes.nodeNotReady, message, { details: { retryable: true } });
     },
     allows: () => false,
-    onChange: DEFAULT_POLICY.onChange,
+    onChange: () => () => {},
   };
   return withRecoveryAdmin(closed, recoveryAdmin);
 }

@@ -23,7 +23,11 @@ export function applyChange(settings: SecuritySettings, change: SecurityChange):
  *
  * @throws HS-2626 if it would.
  */
-export function requireAgreement(self: string, differences: readonly SettingsDifference[], change: SecurityChange): void {
+export function requireAgreement(
+  self: string,
+  differences: readonly SettingsDifference[],
+  change: SecurityChange,
+): void {
   // A change of some audit requirements takes the others from the files.
   const isInherited = (name: SettingName): boolean => name === 'audit' || change[name] === undefined;
   for (const { member, settings } of differences) {

@@ -68,8 +68,11 @@ export class ServedSecurity implements NodeSecurity, Disposable {
   readonly #deps: SecurityDeps;
   readonly #policy = new SwitchedPolicy();
   readonly #opened = new DisposableStack();
-  #attached: { readonly node: Node; readonly services: SecurityServices; readonly comparison: SettingsComparison } | null =
-    null;
+  #attached: {
+    readonly node: Node;
+    readonly services: SecurityServices;
+    readonly comparison: SettingsComparison;
+  } | null = null;
   #decided: Decided | null = null;
   #enforcement: Enforcement | null = null;
   #prepared: { readonly digest: string; readonly enforcement: Enforcement } | null = null;
@@ -212,7 +215,14 @@ export class ServedSecurity implements NodeSecurity, Disposable {
   #announce({ settings, digest }: Decided, epoch: number): void {
     const event = 'access.settings-changed';
     const policy = settings.policy === null ? null : sha256Hex(toUtf8(settings.policy));
-    const facts = { ...settings, audit: { ...settings.audit }, policy, epoch, revision: this.#revision, sha256: digest };
+    const facts = {
+      ...settings,
+      audit: { ...settings.audit },
+      policy,
+      epoch,
+      revision: this.#revision,
+      sha256: digest,
+    };
     this.#deps.audit?.note({ by: 'node', event, facts });
     this.#deps.log?.info({ event, epoch, sha256: digest }, "The cluster's security settings are in force.");
   }
@@ -230,7 +240,8 @@ export class ServedSecurity implements NodeSecurity, Disposable {
   *#problems(): Generator<SecurityProblem> {
     const { ownPolicy, recoveryAdmin, otherProblems } = this.#deps;
     if (this.#failure !== null) yield { kind: 'setting-unmet', message: this.#failure };
-    if (this.#decided === null && ownPolicy?.refusal != null) yield { kind: 'policy-refused', message: ownPolicy.refusal };
+    if (this.#decided === null && ownPolicy?.refusal != null)
+      yield { kind: 'policy-refused', message: ownPolicy.refusal };
     if (this.#decided !== null && ownPolicy !== null && ownPolicy.text !== this.#decided.settings.policy)
       yield {
         kind: 'policy-ignored',
