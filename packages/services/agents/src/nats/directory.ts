@@ -1,63 +1,61 @@
+import { randomUUID } from 'node:crypto';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
-import {
-  JetStreamApiCodes,
-  JetStreamApiError,
-  jetstreamManager,
-  StorageType,
-  type JetStreamClient,
-  type JetStreamManager,
-  type StreamConfig,
-} from '@nats-io/jetstream';
-import { nanos, millis, type NatsConnection } from '@nats-io/transport-node';
+import { JetStreamApiCodes, jetstreamManager, type JetStreamClient, type JetStreamManager } from '@nats-io/jetstream';
+import type { NatsConnection } from '@nats-io/transport-node';
 import { checkSpec, type Profile } from '../core/checks.ts';
 import { idTaken } from '../core/errors.ts';
 import type { AgentInfo } from '../core/types.ts';
 import { unavailable } from './connection.ts';
+import { hasCode, Streams, type StreamOptions } from './streams.ts';
 import { isGatewayId, type Subjects } from './subjects.ts';
 
 type Registration = Profile & { readonly gateway: string; readonly sequence: number };
 
-export interface DirectoryOptions {
+export interface DirectoryOptions extends StreamOptions {
   readonly timeoutMs: number;
-  readonly presenceTtlMs: number;
-  readonly replicas: number;
 }
+
+/** From NATS 2.11 on, a replicated stream gives the second code while a competing write is in flight. */
+const LOST_COMPARE_AND_SWAP = [
+  JetStreamApiCodes.StreamWrongLastSequence,
+  JetStreamApiCodes.StreamWrongLastSequenceUnknown,
+];
 
 /**
  * The registry in JetStream. One stream holds the last registration of each agent, and changes by compare-and-swap.
- * Another holds the last heartbeat of each gateway until it expires. Reads go to the stream's leader.
+ * Another holds the last heartbeat of each gateway until it expires. Reads go to the stream's leader. A call that
+ * finds a stream missing creates it again.
  */
 export class Directory {
-  /** The namespace's presence TTL, which the first gateway chose. */
-  readonly presenceTtlMs: number;
   readonly #manager: JetStreamManager;
   readonly #client: JetStreamClient;
   readonly #subjects: Subjects;
+  readonly #streams: Streams;
+  #registryId: string | null = null;
   #openCalls = 0;
 
-  private constructor(manager: JetStreamManager, subjects: Subjects, presenceTtlMs: number) {
+  private constructor(manager: JetStreamManager, subjects: Subjects, streams: Streams) {
     this.#manager = manager;
     this.#client = manager.jetstream();
     this.#subjects = subjects;
-    this.presenceTtlMs = presenceTtlMs;
+    this.#streams = streams;
   }
 
   /** Opens a namespace, and creates its streams if they do not exist. */
   static async open(connection: NatsConnection, subjects: Subjects, options: DirectoryOptions): Promise<Directory> {
     try {
       const manager = await jetstreamManager(connection, { timeout: options.timeoutMs });
-      const common = { storage: StorageType.File, max_msgs_per_subject: 1, num_replicas: options.replicas };
-      await ensureStream(manager, { ...common, name: subjects.registryStream, subjects: [subjects.allAgents] });
-      const { max_age: ttl } = await ensureStream(manager, {
-        ...common,
-        name: subjects.presenceStream,
-        subjects: [subjects.presence('*')],
-        max_age: nanos(options.presenceTtlMs),
-      });
-      return new Directory(manager, subjects, millis(ttl));
+      const streams = new Streams(manager, subjects, options);
+      await streams.ensure();
+      return new Directory(manager, subjects, streams);
     } catch (cause) {
       throw unavailable('Cannot open the agent registry in JetStream', cause);
     }
+  }
+
+  /** The namespace's presence TTL, which the gateway that created it chose. */
+  get presenceTtlMs(): number {
+    return this.#streams.presenceTtlMs;
   }
 
   lookup(id: string): Promise<AgentInfo | null> {
@@ -81,11 +79,13 @@ export class Directory {
   /**
    * Returns whether a gateway still has an agent after its presence lapsed. The registration is rewritten, so that a
    * takeover that began during the lapse fails its compare-and-swap.
+   *
+   * @param restore The profile to register again if the agent has no registration, because the registry was lost.
    */
-  confirm(id: string, gateway: string): Promise<boolean> {
+  confirm(id: string, gateway: string, restore: Profile | null = null): Promise<boolean> {
     return this.#call(async () => {
       for (;;) {
-        const found = await this.#read(id);
+        const found = (await this.#read(id)) ?? (restore && { ...restore, gateway, sequence: 0 });
         if (found?.gateway !== gateway) return false;
         if (await this.#write(id, found, gateway, found.sequence)) return true;
       }
@@ -112,11 +112,22 @@ export class Directory {
     });
   }
 
-  /** Renews a gateway's presence. It is exempt from the limit on open calls, so that load cannot starve it. */
-  async heartbeat(gateway: string): Promise<void> {
-    await this.#client.publish(this.#subjects.presence(gateway)).catch((cause: unknown) => {
+  /**
+   * Renews a gateway's presence, and returns the registry's ID. Another ID than before means that the registrations
+   * were lost. It is exempt from the limit on open calls, so that load cannot starve it.
+   */
+  async heartbeat(gateway: string): Promise<string> {
+    try {
+      return await this.#withStreams(async () => {
+        await this.#client.publish(this.#subjects.presence(gateway));
+        const registryId = await this.#identifyRegistry();
+        // The gateway that created the streams again may have chosen another TTL.
+        if (registryId !== this.#registryId) await this.#streams.ensure();
+        return (this.#registryId = registryId);
+      });
+    } catch (cause) {
       throw unavailable("Cannot renew the gateway's presence", cause);
-    });
+    }
   }
 
   async leave(gateway: string): Promise<void> {
@@ -128,11 +139,35 @@ export class Directory {
       throw new HyperSyncError(codes.agentQueueFull, `${LIMITS.gatewayOpenCalls} registry calls are already open.`);
     this.#openCalls++;
     try {
-      return await call();
+      return await this.#withStreams(call);
     } catch (cause) {
       throw isHyperSyncError(cause) ? cause : unavailable('The agent registry is unavailable', cause);
     } finally {
       this.#openCalls--;
+    }
+  }
+
+  /** Runs a call, and once more after creating the streams if one is missing. Nothing has been stored in that case. */
+  async #withStreams<T>(call: () => Promise<T>): Promise<T> {
+    try {
+      return await call();
+    } catch (thrown) {
+      // The client reports a subject that no stream listens to as if JetStream were disabled.
+      const isUnheard = thrown instanceof Error && thrown.name === 'JetStreamNotEnabled';
+      if (!isUnheard && !hasCode(thrown, JetStreamApiCodes.StreamNotFound)) throw thrown;
+      await this.#streams.ensure();
+      return call();
+    }
+  }
+
+  /** Returns the random ID that the registry holds beside the registrations, and gives it one if it has none. */
+  async #identifyRegistry(): Promise<string> {
+    const { registryStream, registryId: subject } = this.#subjects;
+    for (;;) {
+      const stored = await this.#manager.streams.getMessage(registryStream, { last_by_subj: subject });
+      if (stored !== null) return stored.string();
+      const id = randomUUID();
+      if (await this.#compareAndSwap(subject, id, 0)) return id;
     }
   }
 
@@ -156,31 +191,18 @@ export class Directory {
     return found;
   }
 
-  /** Writes a registration if the last one has the expected sequence number, which is 0 for none. */
-  async #write(id: string, { capabilities, groups }: Profile, gateway: string, expected: number): Promise<boolean> {
+  #write(id: string, { capabilities, groups }: Profile, gateway: string, expected: number): Promise<boolean> {
+    return this.#compareAndSwap(this.#subjects.agent(id), JSON.stringify({ gateway, capabilities, groups }), expected);
+  }
+
+  /** Writes a record if the subject's last one has the expected sequence number, which is 0 for none. */
+  async #compareAndSwap(subject: string, record: string, expected: number): Promise<boolean> {
     try {
-      const record = JSON.stringify({ gateway, capabilities, groups });
-      await this.#client.publish(this.#subjects.agent(id), record, { expect: { lastSubjectSequence: expected } });
+      await this.#client.publish(subject, record, { expect: { lastSubjectSequence: expected } });
       return true;
     } catch (thrown) {
-      if (hasCode(thrown, JetStreamApiCodes.StreamWrongLastSequence)) return false;
+      if (hasCode(thrown, ...LOST_COMPARE_AND_SWAP)) return false;
       throw thrown;
     }
   }
-}
-
-const hasCode = (thrown: unknown, code: number): boolean => thrown instanceof JetStreamApiError && thrown.code === code;
-
-async function ensureStream(
-  { streams }: JetStreamManager,
-  config: Partial<StreamConfig> & { name: string },
-): Promise<StreamConfig> {
-  const found = await streams.info(config.name).catch((thrown: unknown) => {
-    if (!hasCode(thrown, JetStreamApiCodes.StreamNotFound)) throw thrown;
-    // Creation fails if another gateway has just created the stream with other settings.
-    return streams
-      .add(config)
-      .catch((refusal: unknown) => streams.info(config.name).catch(() => Promise.reject(refusal)));
-  });
-  return found.config;
 }

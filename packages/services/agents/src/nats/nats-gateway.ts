@@ -61,6 +61,7 @@ export class NatsGateway implements AgentGateway {
     this.#serve(subjects.query(this.id), (message) =>
       this.#presence.term === null ? null : this.#host.candidates(checkQuery(message.json())),
     );
+    void this.#followReconnects();
   }
 
   static async open(options: NatsOptions, settings: HostSettings): Promise<AgentGateway> {
@@ -72,7 +73,13 @@ export class NatsGateway implements AgentGateway {
     const connection = await connectTo(options, timeoutMs);
     try {
       const replicas = options.replicas ?? (connection.info?.cluster === undefined ? 1 : 3);
-      const directory = await Directory.open(connection, subjects, { timeoutMs, presenceTtlMs, replicas });
+      const mayUseOneReplica = options.replicas === undefined;
+      const directory = await Directory.open(connection, subjects, {
+        timeoutMs,
+        presenceTtlMs,
+        replicas,
+        mayUseOneReplica,
+      });
       return new NatsGateway(connection, subjects, directory, settings);
     } catch (error) {
       await connection.close();
@@ -153,6 +160,11 @@ export class NatsGateway implements AgentGateway {
   close(): Promise<void> {
     this.#host.close();
     return (this.#closed ??= this.#presence.stop().then(() => this.#connection.close()));
+  }
+
+  /** Ends when the connection is closed. */
+  async #followReconnects(): Promise<void> {
+    for await (const { type } of this.#connection.status()) if (type === 'reconnect') this.#presence.renewSoon();
   }
 
   async #change<T>(id: string, change: () => Promise<T>): Promise<T> {

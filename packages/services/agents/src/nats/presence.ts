@@ -10,7 +10,8 @@ const CONFIRMATIONS_AT_ONCE = 128;
 
 /**
  * A gateway's lease on all of its agents. When the lease lapses, other gateways may take the agents' IDs, so this one
- * accepts no messages until it has renewed the lease and confirmed each registration.
+ * accepts no messages until it has renewed the lease and confirmed each registration. The lease also ends when NATS
+ * loses the registry, and the gateway then registers its agents again.
  */
 export class Presence {
   readonly #host: AgentHost;
@@ -23,6 +24,11 @@ export class Presence {
   #term = 0;
   #confirmedTerm = 0;
   #isConfirming = false;
+  /** The registry of the last heartbeat, and the one that is known to hold this gateway's registrations. */
+  #registryId = '';
+  #confirmedRegistryId = '';
+  /** Aborted to end the pause before the next heartbeat. */
+  #pause = new AbortController();
 
   constructor(host: AgentHost, directory: Directory, onError: (error: HyperSyncError) => void) {
     this.#host = host;
@@ -40,6 +46,7 @@ export class Presence {
     return (this.#started ??= this.#renew().then(
       () => {
         this.#confirmedTerm = this.#term;
+        this.#confirmedRegistryId = this.#registryId;
         this.#heartbeats = this.#keepAlive();
       },
       (error: unknown) => {
@@ -49,8 +56,14 @@ export class Presence {
     ));
   }
 
+  /** Sends the next heartbeat at once. Call it after a reconnect, because the server may have lost its store. */
+  renewSoon(): void {
+    this.#pause.abort();
+  }
+
   async stop(): Promise<void> {
     this.#stopped.abort();
+    this.#pause.abort();
     if (this.#started === null) return;
     try {
       await this.#started;
@@ -63,16 +76,21 @@ export class Presence {
 
   async #renew(): Promise<void> {
     const sentAt = performance.now();
-    await this.#directory.heartbeat(this.#host.id);
-    if (performance.now() >= this.#validUntil) this.#term++;
+    const registryId = await this.#directory.heartbeat(this.#host.id);
+    if (performance.now() >= this.#validUntil || registryId !== this.#registryId) this.#term++;
+    this.#registryId = registryId;
     this.#validUntil = sentAt + this.#directory.presenceTtlMs * USABLE_SHARE_OF_TTL;
   }
 
   async #keepAlive(): Promise<void> {
     const { signal } = this.#stopped;
     while (!signal.aborted) {
+      const pauseMs = this.#directory.presenceTtlMs / HEARTBEATS_PER_TTL;
+      // It rejects only when the pause is cut short.
+      await sleep(pauseMs, undefined, { signal: this.#pause.signal }).catch(() => undefined);
+      if (signal.aborted) return;
+      this.#pause = new AbortController();
       try {
-        await sleep(this.#directory.presenceTtlMs / HEARTBEATS_PER_TTL, undefined, { signal });
         await this.#renew();
         if (this.#term !== this.#confirmedTerm && !this.#isConfirming) void this.#confirmAgents();
       } catch (thrown) {
@@ -81,23 +99,33 @@ export class Presence {
     }
   }
 
-  /** Drops the agents that the gateway lost during a lapse. After a failure, the next heartbeat starts again. */
+  /**
+   * Drops the agents that the gateway lost during a lapse, and registers the others again if the registry is a new one.
+   * After a failure, the next heartbeat starts again.
+   */
   async #confirmAgents(): Promise<void> {
     this.#isConfirming = true;
     const term = this.#term;
+    const registryId = this.#registryId;
+    const isRegistryNew = registryId !== this.#confirmedRegistryId;
     const { agents, id: gateway } = this.#host;
     const remaining = agents.all();
     const confirm = async (): Promise<void> => {
-      for (const { id } of remaining) {
-        if ((await this.#directory.confirm(id, gateway)) || !agents.remove(id)) continue;
+      for (const { id, profile } of remaining) {
+        const isOwn = await this.#directory.confirm(id, gateway, isRegistryNew ? profile : null);
+        // An agent that was unregistered meanwhile must not stay in the registry.
+        if (isOwn && agents.get(id) === undefined && !this.#host.isClosed) await this.#directory.release(id, gateway);
+        if (isOwn || !agents.remove(id)) continue;
         const message = `Agent "${id}" was registered elsewhere or removed while this gateway was offline.`;
         this.#onError(new HyperSyncError(codes.agentRegistrationLost, message, { details: { id } }));
       }
     };
     const results = await Promise.allSettled(Array.from({ length: CONFIRMATIONS_AT_ONCE }, confirm));
     const failure = results.find((result) => result.status === 'rejected');
-    if (failure === undefined) this.#confirmedTerm = term;
-    else if (!this.#host.isClosed) this.#onError(errorFrom(failure.reason));
+    if (failure === undefined) {
+      this.#confirmedTerm = term;
+      this.#confirmedRegistryId = registryId;
+    } else if (!this.#host.isClosed) this.#onError(errorFrom(failure.reason));
     this.#isConfirming = false;
   }
 }

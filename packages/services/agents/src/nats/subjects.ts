@@ -11,6 +11,8 @@ export class Subjects {
   readonly registryStream: string;
   readonly presenceStream: string;
   readonly allAgents: string;
+  /** Holds the registry's ID. It matches `allAgents`, and no agent's subject, whose shard is a number. */
+  readonly registryId: string;
   readonly #prefix: string;
 
   constructor(namespace = 'default') {
@@ -20,6 +22,7 @@ export class Subjects {
     this.registryStream = `HYPERSYNC_AGENTS_${namespace}`;
     this.presenceStream = `HYPERSYNC_GATEWAYS_${namespace}`;
     this.allAgents = `${this.#prefix}.agent.*.*`;
+    this.registryId = `${this.#prefix}.agent.registry.id`;
   }
 
   agent(id: string): string {
