@@ -16,15 +16,18 @@ rules:
   - { name: own, effect: allow, roles: [application], actions: ["keys:*"], prefixes: ["\${tenant}/"] }
 `;
 
-const TOKENS = ['shop', 'rival'].map((name) => `write ${name} ${sha256Hex(toUtf8(`token-of-${name}`))}\n`).join('');
+const ROLES = { shop: 'write', rival: 'write', ops: 'admin' };
+const TOKENS = Object.entries(ROLES)
+  .map(([name, role]) => `${role} ${name} ${sha256Hex(toUtf8(`token-of-${name}`))}\n`)
+  .join('');
 
-/** A cluster in this process whose nodes accept the tokens of `shop` and `rival`. */
+/** A cluster in this process whose nodes accept the tokens of `shop`, `rival` and `ops`. */
 export class SecuredCluster extends Workspace {
   readonly nodes = new Map<string, ServedNode>();
 
   constructor() {
     super(hostWith('raft', 'paxos', 'crdt'));
-    for (const name of ['shop', 'rival']) this.write(`${name}.token`, `token-of-${name}`);
+    for (const name of Object.keys(ROLES)) this.write(`${name}.token`, `token-of-${name}`);
   }
 
   write(name: string, text: string): string {
