@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { SnapshotFlags } from '../commands/snapshot.ts';
 import type { Add } from './add.ts';
-import { PARTIAL, viaApi } from './cluster.ts';
+import { viaApi } from './cluster.ts';
 
 /** Registers the command that backs up and restores the state. */
 export function addSnapshot(add: Add): void {
@@ -16,9 +16,8 @@ export function addSnapshot(add: Add): void {
       .addOption(
         new Option(
           '--security <settings>',
-          'for restore: take the saved security settings or not (default: only if the cluster has none)',
+          'for restore: take the saved security settings or not (default: only if the cluster has no policy)',
         ).choices(['restore', 'keep']),
-      )
-      .option('--partial', PARTIAL),
+      ),
   );
 }

@@ -8,14 +8,14 @@ import { namedApis, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import type { Restorable } from './restore.ts';
 
 export interface SecurityFlags extends NodeFlags {
-  /** By default, the saved settings are restored only into a cluster that has no policy and has adopted nothing. */
+  /** By default, the saved settings are restored only into a cluster that has no policy. */
   readonly security?: 'restore' | 'keep';
 }
 
 /** `absent` means that the backup has only the default settings. */
 export type SecurityOutcome = 'absent' | 'unchanged' | 'restored' | 'kept';
 
-/** With these, the restore goes on, because a caller that may restore keys has never needed more. */
+/** If reading the settings fails with these, the restore goes on, because restoring keys has never needed more. */
 const OUT_OF_REACH: ReadonlySet<ErrorCode> = new Set([
   codes.invalidUsage,
   codes.connectionLost,
@@ -33,18 +33,23 @@ export async function restoreSecurity(
   const { security: saved } = source.head;
   if (saved === undefined) return 'absent';
   if (flags.security === 'keep') return 'kept';
+  let target: SecurityState | null = null;
   try {
     if (!isSecuritySettings(saved))
       throw new HyperSyncError(codes.snapshotCorrupt, `${source.file} has settings that this release cannot use.`);
-    return await restoreInto(context, flags, saved, await readTarget(context, flags), source.file);
+    target = await readTarget(context, flags);
+    return await restoreInto(context, flags, saved, target, source.file);
   } catch (thrown) {
     const { code, message, hint } = errorFrom(thrown);
-    if (flags.security === 'restore' || !OUT_OF_REACH.has(code))
+    const isOutOfReach = target === null ? OUT_OF_REACH.has(code) : code === codes.unsupportedOperation;
+    // The members' own hint suggests --partial, with which several restores would run at once.
+    const advice = target !== null && code === codes.invalidUsage ? 'Name their APIs with --api URL,URL.' : hint;
+    if (flags.security === 'restore' || !isOutOfReach)
       throw new HyperSyncError(
         code,
         `The security settings of the backup, and so its keys, were not restored. ${message}`,
         {
-          hint: `${hint} To restore the keys under the cluster's present settings, pass --security keep.`,
+          hint: `${advice} To restore the keys under the cluster's present settings, pass --security keep.`,
         },
       );
     context.report.note(
@@ -80,7 +85,8 @@ async function restoreInto(
   if (saved.audit.checkpoints && !present.audit.checkpoints) report.note(needsKeys('audit-checkpoints'));
   const difference = differenceLines(present, wanted);
   if (difference.length === 0) return 'unchanged';
-  if (flags.security !== 'restore' && (source === 'cluster' || present.policy !== null)) {
+  const hasOwn = present.policy !== null || (source === 'cluster' && saved.policy === null);
+  if (flags.security !== 'restore' && hasOwn) {
     const head = 'The cluster keeps its security settings. With --security restore, they would change as follows:';
     report.note([head, ...difference].join('\n'));
     return 'kept';

@@ -169,6 +169,7 @@ it('restores the saved settings before the keys into a cluster that has none, an
 
   const fresh = new SecuredCluster();
   await fresh.form(['m1']);
+  await fresh.succeed(fresh.on('m1'), 'access set --personal-data on');
   expect(await fresh.json('m1', restore)).toMatchObject({ security: 'restored' });
   expect((await fresh.json('m1', 'access show')).settings).toMatchObject({ audit: { retentionDays: 400 } });
   expect([await fresh.as('shop', 'm1', 'read acme/card'), await fresh.as('rival', 'm1', 'read acme/card')]).toEqual([
