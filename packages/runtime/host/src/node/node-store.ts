@@ -137,7 +137,7 @@ export class NodeStore {
 
   /** @internal Reads a range from this node's copy, which may lag, without asking the cluster. */
   async readLocal(request: RangeRequest): Promise<StoreResponse<RangeRequest>> {
-    return (await this.#query(request).catch(asError)) as StoreResponse<RangeRequest>;
+    return (await this.#query(request, undefined).catch(asError)) as StoreResponse<RangeRequest>;
   }
 
   /** @internal Makes the watches check whether they can go on. Call when the epoch changes or the node ends. */
