@@ -145,6 +145,8 @@ export const LIMITS = {
   personalValueBytes: 512 * KIB,
   personalNameBytes: 1 * KIB,
   purposesPerSubject: 256,
+  /** The data keys of the subjects of all tenants that have the same ID. */
+  keysPerSubjectId: 8192,
   retentionSeconds: 100 * 365 * 24 * 60 * 60,
   /** Data keys of a cluster, including destroyed ones. There is one for each subject and purpose. */
   dataKeys: 2_000_000,

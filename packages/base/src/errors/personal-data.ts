@@ -5,13 +5,14 @@ export const PERSONAL_DATA_ERRORS = {
   'HS-2660': {
     title: 'Personal data is not enabled',
     cause: 'The node keeps no data keys, so it cannot encrypt or decrypt personal values.',
-    hint: 'Set personal_data.enabled to true in the configuration of every member, and restart them one at a time.',
+    hint: 'Run hypersync access set --personal-data on. While the files of the members decide, set personal_data.enabled to true in each, and restart them one at a time.',
     exit: 78,
     http: 409,
   },
   'HS-2661': {
     title: 'Invalid request for personal data',
-    cause: 'The subject, purpose, name, value or retention period is outside its limits. Nothing was changed.',
+    cause:
+      'The tenant, subject, purpose, name, value or retention period is outside its limits, or the request must name a tenant. Nothing was changed.',
     hint: 'Correct the part of the request that the message names.',
     exit: 65,
     http: 400,

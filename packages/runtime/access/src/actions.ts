@@ -29,3 +29,8 @@ export type Action = keyof typeof ACTIONS;
 export function isKeyAction(action: string): boolean {
   return action.startsWith('keys:');
 }
+
+/** Whether an action is allowed or denied per tenant and purpose. */
+export function isPersonalAction(action: string): boolean {
+  return action.startsWith('personal-data:');
+}

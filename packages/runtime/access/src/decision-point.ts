@@ -14,6 +14,16 @@ export interface Permission {
   readonly action: Action;
   /** The range, or the one key as text. Without it, an action on keys must be allowed for at least one key. */
   readonly keys?: KeyRange | string;
+  /** Without it, an action on personal data must be allowed for at least some of it. */
+  readonly personal?: PersonalScope;
+}
+
+/** A part of the personal data. */
+export interface PersonalScope {
+  /** The tenant that owns it, or `_shared` for data that belongs to none. The default is all of them. */
+  readonly tenant?: string | undefined;
+  /** The default is all purposes. */
+  readonly purpose?: string | undefined;
 }
 
 export interface Denial {

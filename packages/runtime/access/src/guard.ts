@@ -65,6 +65,16 @@ export class AccessGuard {
     throw new HyperSyncError(this.#reporting.code, message, options);
   }
 
+  /** Tests a permission without recording a denial. */
+  allows(permission: Permission): boolean {
+    return this.#policy.allows(this.#requester, permission);
+  }
+
+  /** The tenant that the policy gives the client, if any. */
+  get tenant(): string | undefined {
+    return this.#policy.tenantOf?.(this.#requester);
+  }
+
   /** Returns the keys on which the client may perform an action, as sorted ranges. */
   allowedKeys(action: Action): readonly KeyRange[] {
     return this.#policy.allowedKeys?.(this.#requester, action) ?? (this.#allowsAllKeys(action) ? [ALL_KEYS] : []);

@@ -1,5 +1,5 @@
 /** @file The access rules that all listeners of a node share: roles, actions, permissions and the decision point. */
-export { ACTIONS, isKeyAction, type Action } from './actions.ts';
+export { ACTIONS, isKeyAction, isPersonalAction, type Action } from './actions.ts';
 export {
   DEFAULT_POLICY,
   delegateTo,
@@ -8,6 +8,7 @@ export {
   type DecisionPoint,
   type Denial,
   type Permission,
+  type PersonalScope,
   type Requester,
 } from './decision-point.ts';
 export { AccessGuard } from './guard.ts';

@@ -1,11 +1,11 @@
 /** @file Derives the permissions that a request needs. The one that takes the highest role comes first. */
 import type { KeyRange, KeyRequest, StoreRequest, TxnRequest } from '@hypersync/kv-model';
-import { isKeyAction, type Action } from './actions.ts';
+import { isKeyAction, isPersonalAction, type Action } from './actions.ts';
 import type { Permission } from './decision-point.ts';
 
 export const ALL_KEYS: KeyRange = { key: new Uint8Array(), end: new Uint8Array() };
 
-/** The actions on keys that an action amounts to, so that it cannot get around a rule about those keys. */
+/** The actions on data that an action amounts to, so that it cannot get around a rule about that data. */
 const IMPLIED: Partial<Record<Action, readonly Action[]>> = {
   'keys:watch': ['keys:read'],
   'backup:read': ['keys:read'],
@@ -16,9 +16,11 @@ const IMPLIED: Partial<Record<Action, readonly Action[]>> = {
 
 /** Returns the permissions for an action and for those that it implies. */
 export function permissionsFor(action: Action, keys: KeyRange | string = ALL_KEYS): readonly Permission[] {
-  return [action, ...(IMPLIED[action] ?? [])].map((one) =>
-    isKeyAction(one) ? { action: one, keys } : { action: one },
-  );
+  return [action, ...(IMPLIED[action] ?? [])].map((one) => {
+    if (isKeyAction(one)) return { action: one, keys };
+    // The data keys open the personal data of every tenant and purpose.
+    return one !== action && isPersonalAction(one) ? { action: one, personal: {} } : { action: one };
+  });
 }
 
 /** A value without a key can encode a write to any key, or be a command whose result reveals any state. */

@@ -16,9 +16,12 @@ import {
   isStoreQuery,
   type KeyWatchBatch,
   type KeyWatchRequest,
+  type PersonalDataRequest,
+  type PersonalDataResult,
   type StoreRequest,
   type StoreResponse,
 } from '@hypersync/kv-model';
+import { askForPersonalData, personalFingerprintOf } from './agreed-personal-data.ts';
 import { fingerprintOf, lowestOf } from './agreed-response.ts';
 
 /**
@@ -30,6 +33,7 @@ export class ByzantineConnection implements StoreConnection {
   readonly #connections: readonly (NodeConnection & StoreConnection)[];
   readonly #threshold: number;
   #keyWatches = 0;
+  #personalChanges = 0;
 
   /**
    * @throws HS-1007 unless there are at least 2f + 1 distinct addresses, so that the correct nodes alone can supply f +
@@ -93,6 +97,17 @@ export class ByzantineConnection implements StoreConnection {
     const connected = this.#connections.filter(({ address }) => address !== null);
     const candidates = connected.length > 0 ? connected : this.#connections;
     return candidates[this.#keyWatches++ % candidates.length]!.watchKeys(request);
+  }
+
+  /** Each change goes to the next node, so that a retry does not depend on a faulty one. */
+  personalData(request: PersonalDataRequest): Promise<PersonalDataResult> {
+    const connected = this.#connections.filter(({ address }) => address !== null);
+    const candidates = connected.length > 0 ? connected : this.#connections;
+    return askForPersonalData(
+      request,
+      (change) => candidates[this.#personalChanges++ % candidates.length]!.personalData(change),
+      (query) => this.#agreed((connection) => connection.personalData(query), personalFingerprintOf),
+    );
   }
 
   status(): Promise<JsonValue> {

@@ -35,6 +35,7 @@ import { KeyValueStore } from './key-value-store.ts';
 import { Leases } from './leases.ts';
 import { Lock, type LockDeps, type LockOptions } from './lock.ts';
 import { LockQueue } from './lock-queue.ts';
+import { PersonalData } from './personal-data.ts';
 import { ResumableKeyWatch } from './resumable-key-watch.ts';
 import { asIndeterminate, Retrier } from './retry.ts';
 import type { RequestOptions } from './store-access.ts';
@@ -112,6 +113,7 @@ export class Client {
   /** Ranges, transactions and watches of keys, with revisions. */
   readonly kv: KeyValueStore;
   readonly leases: Leases;
+  readonly personalData: PersonalData;
   readonly #connection: StoreConnection;
   readonly #retrier: Retrier;
   readonly #sessions: SessionPool;
@@ -123,6 +125,7 @@ export class Client {
     this.#retrier = new Retrier(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, leave);
     this.#sessions = new SessionPool(options.random ?? systemRandom);
     this.#session = options.session ?? NEW_SESSION;
+    this.personalData = new PersonalData((request) => this.#connection.personalData(request), this.#retrier);
     this.kv = new KeyValueStore(this);
     this.leases = new Leases(this, options.random ?? systemRandom);
   }

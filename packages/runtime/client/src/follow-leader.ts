@@ -10,7 +10,14 @@ import {
   type ValuesAnswer,
   type ExecuteOptions,
 } from '@hypersync/network';
-import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
+import type {
+  KeyWatchBatch,
+  KeyWatchRequest,
+  PersonalDataRequest,
+  PersonalDataResult,
+  StoreRequest,
+  StoreResponse,
+} from '@hypersync/kv-model';
 import { isNodeFailure } from './retry.ts';
 
 /**
@@ -88,6 +95,11 @@ export class FollowLeader implements StoreConnection {
       next: () => this.#ask(() => watch.next(), connection),
       return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
     };
+  }
+
+  personalData(request: PersonalDataRequest): Promise<PersonalDataResult> {
+    this.#count();
+    return this.#ask((connection) => connection.personalData(request));
   }
 
   status(): Promise<JsonValue> {

@@ -21,6 +21,15 @@ export type {
 export { compare, op, type PutOptions, type Transaction, type TransactionResult } from './transaction.ts';
 export { LEASE_MARGIN, type Lease } from './lease.ts';
 export type { LeaseDetails, Leases } from './leases.ts';
+export type {
+  PersonalAddress,
+  PersonalData,
+  PersonalErasure,
+  PersonalSubject,
+  PersonalValue,
+  PersonalValueInfo,
+  PersonalValues,
+} from './personal-data.ts';
 export type { Lock, LockOptions } from './lock.ts';
 export type { Election, Leader } from './election.ts';
 export { keyAfter, prefixRange } from '@hypersync/kv-model';
@@ -34,6 +43,7 @@ export type {
   KeyWatchBatch,
   KeyWatchRequest,
   LeaseInfo,
+  PersonalRetention,
   StoreRequest,
   StoreResponse,
 } from '@hypersync/kv-model';

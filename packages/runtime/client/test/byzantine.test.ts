@@ -74,3 +74,16 @@ it.each([false, true])(
     expect(repeats[1]).toBeGreaterThan(0);
   },
 );
+
+it('a Byzantine node can neither forge a personal value nor drop a change unnoticed', async () => {
+  const empty = { next: null, deleted: false, keyIds: [], unconfirmed: [], outdatedBackups: [], missingValues: 0 };
+  const address = { subject: 'alice', purpose: 'billing', name: 'address' };
+  const holds = (text: string): Partial<ClientHandler> => {
+    const entry = { ...address, value: toUtf8(text), bytes: text.length, writtenAt: 1, expiresAt: null };
+    return { personalData: async () => ({ ...empty, values: [entry], purposes: [entry] }) };
+  };
+  const client = await clientOf(20_000, ['a', holds('a lie')], ['b', holds('true')], ['c', holds('true')]);
+  expect((await client.personalData.get(address))?.value.text()).toBe('true');
+  expect(await client.personalData.put(address, 'true')).toEqual({ purpose: 'billing', expiresAt: null });
+  await expect(client.personalData.put(address, 'dropped')).rejects.toMatchObject({ code: 'HS-2058' });
+});

@@ -3,3 +3,11 @@ export * from './model.ts';
 export { checkKeyWatch, checkStoreRequest } from './check-request.ts';
 export { decodeSavedEntries, encodeSavedEntry, encodeSavedLease, type SavedEntry } from './saved-entry.ts';
 export { aroundReserved, isReserved, PERSONAL_VALUES, RESERVED_KEYS, RESERVED_PREFIX } from './reserved-keys.ts';
+export type {
+  PersonalDataRequest,
+  PersonalDataResult,
+  PersonalEntry,
+  PersonalOperation,
+  PersonalRetention,
+} from './personal-data.ts';
+export { checkPersonalInput, isDataOwner, isPurpose, SHARED_DATA } from './personal-input.ts';

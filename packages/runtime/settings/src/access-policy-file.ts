@@ -23,6 +23,8 @@ export interface RuleEntry {
   readonly principals?: readonly string[];
   readonly tenants?: readonly string[];
   readonly prefixes?: readonly string[];
+  readonly owners?: readonly string[];
+  readonly purposes?: readonly string[];
   readonly networks?: readonly string[];
   readonly except_networks?: readonly string[];
   readonly time?: TimeWindowEntry;

@@ -1,70 +1,75 @@
 import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
-import type { PersonalValue, Retention, SubjectSelector, ValueAddress } from '@hypersync/compliance/personal-data';
+import type {
+  PersonalDataRequest,
+  PersonalDataResult,
+  PersonalEntry,
+  PersonalOperation,
+  PersonalRetention,
+} from '@hypersync/kv-model';
 import { fromJson, toJson } from '../bytes-as-json.ts';
-import type { Handler } from '../call.ts';
+import type { ApiContext, Call, Handler } from '../call.ts';
 import { personalDataOf } from '../personal-data-source.ts';
 import { invalidRequest } from '../store/parameters.ts';
 
-type Query = SubjectSelector & { readonly after?: string };
+type Body = Omit<PersonalDataRequest, 'operation' | 'value' | 'retainSeconds'> & {
+  readonly value?: JsonValue;
+  readonly retainSeconds?: number | null;
+};
+
+async function perform(operation: PersonalOperation, call: Call, context: ApiContext): Promise<PersonalDataResult> {
+  const { value, retainSeconds, ...selector } = call.body as Body;
+  if (value === null) throw invalidRequest('The request body: $.value must not be null.');
+  const bytes = value === undefined ? undefined : fromJson(value, '$.value');
+  const request = { ...selector, operation, value: bytes, retainSeconds: retainSeconds ?? undefined };
+  const caller = { name: call.caller.name, guard: call.guard, audit: context.audit };
+  return (await personalDataOf(context)).perform(request, caller);
+}
 
 const timeOf = (ms: number | null): string | null => (ms === null ? null : new Date(ms).toISOString());
 
-const retentionOf = ({ purpose, expiresAt }: Retention): object => ({ purpose, expiresAt: timeOf(expiresAt) });
+const retentionOf = ({ purpose, expiresAt }: PersonalRetention): object => ({ purpose, expiresAt: timeOf(expiresAt) });
 
-function describe({ purpose, name, value, writtenAt, expiresAt }: PersonalValue): object {
-  return { purpose, name, bytes: value.length, writtenAt: timeOf(writtenAt), expiresAt: timeOf(expiresAt) };
+function describe({ purpose, name, bytes, writtenAt, expiresAt }: PersonalEntry): object {
+  return { purpose, name, bytes, writtenAt: timeOf(writtenAt), expiresAt: timeOf(expiresAt) };
 }
 
-const withValue = (found: PersonalValue): object => ({ ...describe(found), value: toJson(found.value) });
+const withValue = (found: PersonalEntry): object => ({ ...describe(found), value: toJson(found.value) });
+
+const missingIn = ({ missingValues }: PersonalDataResult): object => (missingValues === 0 ? {} : { missingValues });
 
 export const getDataKeys: Handler = async (_call, context) => (await personalDataOf(context)).report();
 
-export const putPersonalValue: Handler = async ({ body }, context) => {
-  const { value, ...request } = body as ValueAddress & { value: JsonValue; retainSeconds?: number };
-  if (value === null) throw invalidRequest('The request body: $.value must not be null.');
-  return retentionOf(await (await personalDataOf(context)).data.put({ ...request, value: fromJson(value, '$.value') }));
-};
+export const putPersonalValue: Handler = async (call, context) =>
+  retentionOf((await perform('put', call, context)).purposes[0]!);
 
-export const getPersonalValue: Handler = async ({ body }, context) => {
-  const found = await (await personalDataOf(context)).data.get(body as ValueAddress);
+export const getPersonalValue: Handler = async (call, context) => {
+  const [found] = (await perform('get', call, context)).values;
   if (found !== undefined) return withValue(found);
   throw new HyperSyncError(codes.personalValueNotFound, 'The subject has no value with this purpose and name.');
 };
 
-export const deletePersonalValue: Handler = async ({ body }, context) => ({
-  deleted: await (await personalDataOf(context)).data.delete(body as ValueAddress),
+export const deletePersonalValue: Handler = async (call, context) => ({
+  deleted: (await perform('delete', call, context)).deleted,
 });
 
-export const listPersonalValues: Handler = async ({ body }, context) => {
-  const { values, ...rest } = await (await personalDataOf(context)).data.list(body as Query);
-  return { values: values.map(describe), ...rest };
+export const listPersonalValues: Handler = async (call, context) => {
+  const page = await perform('list', call, context);
+  return { values: page.values.map(describe), next: page.next, ...missingIn(page) };
 };
 
-// No audit entry names a subject, because the audit log cannot be erased.
-
-export const exportPersonalValues: Handler = async ({ body, caller }, context) => {
-  const { values, ...rest } = await (await personalDataOf(context)).data.list(body as Query);
-  await context.audit?.record({ by: caller.name, event: 'personal-data.exported', facts: { values: values.length } });
-  return { values: values.map(withValue), ...rest };
+export const exportPersonalValues: Handler = async (call, context) => {
+  const page = await perform('export', call, context);
+  return { values: page.values.map(withValue), next: page.next, ...missingIn(page) };
 };
 
-export const setRetention: Handler = async ({ body, caller }, context) => {
-  const request = body as SubjectSelector & { retainSeconds: number | null };
-  const record = async (keyIds: readonly string[]): Promise<void> => {
-    const facts = { keyIds, retainSeconds: request.retainSeconds };
-    await context.audit?.record({ by: caller.name, event: 'personal-data.retention-set', facts });
-  };
-  return { purposes: (await (await personalDataOf(context)).data.setRetention(request, record)).map(retentionOf) };
-};
+export const setRetention: Handler = async (call, context) => ({
+  purposes: (await perform('retention', call, context)).purposes.map(retentionOf),
+});
 
-export const eraseSubject: Handler = async ({ body, caller: { name: by } }, context) => {
-  const { audit } = context;
-  const { data, backups } = await personalDataOf(context);
-  const erasure = await data.erase(body as SubjectSelector, async (ids) => {
-    await audit?.record({ by, event: 'personal-data.erasure-asked', facts: { keyIds: ids } });
-  });
-  const { keyIds, unconfirmed } = erasure;
-  audit?.note({ by, event: 'personal-data.erased', facts: { keyIds, unconfirmed } });
-  const outdated = await backups.outdated();
-  return { ...erasure, ...(outdated.length > 0 && { backups: outdated }) };
+export const eraseSubject: Handler = async (call, context) => {
+  const erasure = await perform('erase', call, context);
+  const { keyIds, unconfirmed, outdatedBackups } = erasure;
+  if (outdatedBackups.length === 0) return { keyIds, unconfirmed, ...missingIn(erasure) };
+  const backups = await (await personalDataOf(context)).backups.outdated({ local: true });
+  return { keyIds, unconfirmed, ...missingIn(erasure), backups };
 };

@@ -26,6 +26,8 @@ export function addAccess(addGroup: AddGroup): void {
     )
     .option('--key <key>', 'ask about one key (default: all keys)')
     .option('--prefix <prefix>', 'ask about all keys that start with this')
+    .option('--tenant <tenant>', "ask about this tenant's personal data (default: the client's own, or else _shared)")
+    .option('--purpose <purpose>', 'ask about the personal data of one purpose (default: all purposes)')
     .option('--address <ip>', 'source address of the client (default: unknown)')
     .option('--at <time>', 'time of the request, such as 2030-01-31T17:00:00Z (default: now)')
     .addHelpText('after', EXPLAIN);
@@ -130,6 +132,7 @@ The exit code is 0 if the action is allowed, and 77 if it is denied. With --poli
 
 Examples:
   hypersync access explain shop keys:write --key tenants/acme/cart --policy policy.yaml
+  hypersync access explain shop personal-data:read --purpose billing --policy policy.yaml
   hypersync access explain ops backup:read --role admin --address 10.0.0.7 --config node.yaml
 `;
 

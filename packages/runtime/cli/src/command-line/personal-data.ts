@@ -9,12 +9,17 @@ const PURPOSE = ['--purpose <purpose>', 'only the data that is held for this pur
 /** Registers the `personal-data` commands. */
 export function addPersonalData(addGroup: AddGroup): void {
   const addCommand = addGroup('personal-data', 'store, export and erase the data of a person');
-  const add = (usage: string, summary: string, name: keyof typeof Commands, example: string): Command =>
+  const addPlain = (usage: string, summary: string, name: keyof typeof Commands, example: string): Command =>
     viaApi(
       addCommand<Commands.PersonalDataFlags>(usage, summary, async (context, flags, args) =>
         (await import('../commands/personal-data/index.ts'))[name](context, flags, args),
       ),
     ).addHelpText('after', `\nExample:\n  hypersync personal-data ${example}\n`);
+  const add: typeof addPlain = (...definition) =>
+    addPlain(...definition).option(
+      '--tenant <tenant>',
+      "act for this tenant; _shared selects the data of no tenant (default: the client's tenant)",
+    );
   add(
     'put <subject> <purpose> <name> <value>',
     'write a value; - reads it from stdin',
@@ -36,7 +41,7 @@ export function addPersonalData(addGroup: AddGroup): void {
   add('erase <subject>', 'make every copy of the data of a subject unreadable', 'erase', 'erase customer-4711 --yes')
     .option(...PURPOSE)
     .option('--yes', 'confirm the erasure, which cannot be undone');
-  add('status', "show the state of a node's data keys", 'status', 'status');
+  addPlain('status', "show the state of a node's data keys", 'status', 'status');
   addKeys(addCommand);
 }
 

@@ -89,7 +89,8 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     opened.use(await joinUpgrades(node, { host, dataDir, link, log, audit }));
     access.attach({ node: made });
     api?.attach(node);
-    const clients = await listening('client_address', () => serveClients(node, configuration, access, audit, policy));
+    const forClients = { audit, policy, personalData: () => services.personalData };
+    const clients = await listening('client_address', () => serveClients(node, configuration, access, forClients));
     if (clients !== null) opened.defer(() => clients.close());
     const etcd = await serveEtcd(node, configuration, { current: access, audit, policy, api, log });
     if (etcd !== null) opened.defer(() => etcd.close());

@@ -61,6 +61,11 @@ export async function startApi(
   };
 }
 
+interface ClientDeps extends Pick<ApiDeps, 'audit' | 'policy'> {
+  /** Returns null while personal data is off. */
+  readonly personalData: Parameters<typeof clientHandler>[2];
+}
+
 /**
  * Opens the client service; null if none is configured. It accepts the same tokens as the REST API, and the
  * certificates of members and of clients with a role.
@@ -69,8 +74,7 @@ export async function serveClients(
   node: Node,
   configuration: NodeConfiguration,
   { credentials, tokens }: CurrentAccess,
-  audit: AuditLog,
-  policy: DecisionPoint,
+  { audit, policy, personalData }: ClientDeps,
 ): Promise<ClientService | null> {
   const { clientAddress: listen } = configuration;
   if (listen === null) return null;
@@ -79,7 +83,7 @@ export async function serveClients(
     tokens,
     roster: () => rosterOf(configuration, node.peers),
     policy,
-    handler: clientHandler(node, audit),
+    handler: clientHandler(node, audit, personalData),
     ...(credentials === null ? { insecure: true } : { credentials }),
   });
 }

@@ -1,6 +1,7 @@
 import { openApi } from '@hypersync/api';
 import { clientHandler, openAuditLog, type Host, type Node } from '@hypersync/host';
 import { openClientService, type ClientToken, type Credentials, type Roster } from '@hypersync/network';
+import type { PersonalDataService } from '@hypersync/compliance/personal-data';
 import { catalogOfHost } from '../catalog.ts';
 import { offer } from '../offer.ts';
 import { openEmbeddedSecurity } from './security/embedded-security.ts';
@@ -27,6 +28,8 @@ export interface ServeOptions {
   readonly policy?: string;
   /** Where to keep the audit log of administrative requests. `hypersync audit` expects `<data directory>/audit`. */
   readonly auditDir?: string;
+  /** The result of `openPersonalData`. Without it, the listeners do not offer personal data. */
+  readonly personalData?: PersonalDataService;
 }
 
 /** The listeners that {@link serveNode} has opened. */
@@ -78,7 +81,10 @@ export async function serveNode(node: Node, options: ServeOptions): Promise<Node
     const audit = auditDir === undefined ? null : await keep(openAuditLog({ directory: auditDir, node: node.id }));
     const security = await keep(openEmbeddedSecurity(node, options.policy, audit));
     const common = { tokens, roster, policy: security.policy };
-    const forClients = { handler: clientHandler(node, audit), ...(credentials ? { credentials } : PLAINTEXT) };
+    const forClients = {
+      handler: clientHandler(node, audit, () => options.personalData ?? null),
+      ...(credentials ? { credentials } : PLAINTEXT),
+    };
     const catalog = catalogOfHost(offer(), host);
     const forApi = { host, node, catalog, ...(credentials && { tls: credentials }), ...(audit && { audit }) };
     const clients =
@@ -86,6 +92,7 @@ export async function serveNode(node: Node, options: ServeOptions): Promise<Node
         ? null
         : await keep(openClientService({ listen: clientAddress, ...common, ...forClients }));
     const api = apiAddress === undefined ? null : await keep(openApi({ listen: apiAddress, ...common, ...forApi }));
+    api?.attachPersonalData?.(options.personalData ?? null);
     return {
       clientAddress: clients?.address ?? null,
       apiUrl: api?.address ?? null,

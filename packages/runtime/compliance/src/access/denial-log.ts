@@ -26,13 +26,14 @@ export class DenialLog {
     this.#audit = audit;
   }
 
-  add({ name, role, address }: Requester, { action, keys }: Permission, { reason, rule }: Verdict): void {
+  add({ name, role, address }: Requester, { action, keys, personal }: Permission, { reason, rule }: Verdict): void {
     const count = (this.#counts.get(name) ?? 0) + 1;
     this.#counts.set(name, count);
     this.#timer ??= setTimeout(() => this.endPeriod(), PERIOD_MS).unref();
     if (count > ENTRIES_PER_CLIENT) return;
     const range = keys === undefined ? {} : describeKeys(keys);
-    const facts = { role, address: address ?? null, action, ...range, reason, rule: rule?.name ?? null };
+    const scope = personal && { tenant: personal.tenant ?? null, purpose: personal.purpose ?? null };
+    const facts = { role, address: address ?? null, action, ...range, ...scope, reason, rule: rule?.name ?? null };
     this.#audit.note({ by: name, event: 'access.denied', facts });
   }
 

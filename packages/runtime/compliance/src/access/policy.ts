@@ -1,18 +1,12 @@
 import { isIP } from 'node:net';
-import type { Action, Permission, Requester } from '@hypersync/access';
+import { isPersonalAction, type Action, type Permission, type Requester } from '@hypersync/access';
 import { DefaultRoleManager, newEnforcer, newModelFromString, type Enforcer } from 'casbin';
 import { endOf, EVERY_KEY, pointOf, segmentOf, segmentStarts, spanOfPrefix, type Span } from './key-space.ts';
+import { PersonalTable } from './personal-table.ts';
 import { parseRules, TENANT, type Rule, type RuleSet } from './rules.ts';
+import type { Verdict } from './verdict.ts';
 
-/** A decision and its reason. */
-export interface Verdict {
-  readonly allowed: boolean;
-  readonly reason: 'allow-rule' | 'deny-rule' | 'no-rule' | 'unlisted' | 'error';
-  /** The deciding rule, or the one that could not be evaluated. */
-  readonly rule: Pick<Rule, 'name' | 'origin'> | null;
-  /** Why the evaluation failed. */
-  readonly error?: string;
-}
+export type { Verdict };
 
 /** Role inheritance and "deny wins" are casbin's. `applies` tests the other conditions of a rule. */
 const MODEL = `
@@ -79,7 +73,7 @@ export class Policy {
     return new Verdicts((action) => this.#tableFor(requester, action, closed));
   }
 
-  #tableFor({ name, role, address }: Requester, action: Action, closed: ReadonlySet<Rule>): Table {
+  #tableFor({ name, role, address }: Requester, action: Action, closed: ReadonlySet<Rule>): Table | PersonalTable {
     const { principals, rules, deniesUnlisted } = this.ruleSet;
     const listed = principals.get(name);
     if (listed === undefined && deniesUnlisted) return new Table([], () => UNLISTED);
@@ -92,6 +86,12 @@ export class Policy {
       const coverage = coverageOf(rule, listed?.tenant, address);
       if (coverage.kind === 'unknown') return new Table([], () => failure(rule, coverage.reason));
       spans.set(rule.name, coverage.spans);
+    }
+    if (isPersonalAction(action)) {
+      const candidates = rules.filter((rule) => (spans.get(rule.name)?.length ?? 0) > 0);
+      return new PersonalTable(candidates, listed?.tenant, (applying) =>
+        this.#enforce(subjects, (wanted) => applying.some((rule) => rule.name === wanted)),
+      );
     }
     return new Table([...spans.values()].flat(), (key) =>
       this.#enforce(subjects, (rule) => spans.get(rule)?.some(({ start, end }) => start <= key && key < end) === true),
@@ -172,18 +172,19 @@ class Table {
 
 /** The verdicts for one requester, computed on first use. */
 export class Verdicts {
-  readonly #tables = new Map<Action, Table>();
-  readonly #compile: (action: Action) => Table;
+  readonly #tables = new Map<Action, Table | PersonalTable>();
+  readonly #compile: (action: Action) => Table | PersonalTable;
 
-  constructor(compile: (action: Action) => Table) {
+  constructor(compile: (action: Action) => Table | PersonalTable) {
     this.#compile = compile;
   }
 
   /** Never throws: whatever goes wrong denies. */
-  of({ action, keys }: Permission): Verdict {
+  of({ action, keys, personal }: Permission): Verdict {
     try {
       let table = this.#tables.get(action);
       if (table === undefined) this.#tables.set(action, (table = this.#compile(action)));
+      if (table instanceof PersonalTable) return table.of(personal);
       if (keys === undefined) return table.ofAnyKey();
       if (typeof keys === 'string') return table.ofRange(pointOf(keys));
       return table.ofRange(pointOf(keys.key), keys.end && endOf(keys.end));
@@ -205,6 +206,8 @@ export function describeVerdict({ reason, rule, error }: Verdict): string {
       return 'no rule allows all of it';
     case 'unlisted':
       return 'the policy does not list the client';
+    case 'other-tenant':
+      return 'the client of a tenant cannot reach the personal data of other tenants';
     case 'error':
       return `${subject} cannot be evaluated, because ${error}`;
   }

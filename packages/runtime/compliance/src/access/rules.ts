@@ -1,7 +1,8 @@
 /** @file Checks what the schema of a policy file cannot, and compiles the conditions of its rules. */
 import { BlockList, isIP } from 'node:net';
 import { parseAccessPolicyFile, type AccessPolicyFile, type RuleEntry } from '@hypersync/settings/access-policy-file';
-import { ACTIONS, isKeyAction, ROLES } from '@hypersync/access';
+import { ACTIONS, isKeyAction, isPersonalAction, ROLES } from '@hypersync/access';
+import { SHARED_DATA } from '@hypersync/kv-model';
 import { compileWindow, type TimeWindow } from './time-window.ts';
 
 export interface Rule {
@@ -14,6 +15,9 @@ export interface Rule {
   readonly actions: ReadonlySet<string>;
   readonly tenants?: readonly string[] | undefined;
   readonly prefixes?: readonly string[] | undefined;
+  /** The tenants whose personal data the rule covers: `*` for every tenant, and `_shared` for data of none. */
+  readonly owners?: readonly string[] | undefined;
+  readonly purposes?: readonly string[] | undefined;
   readonly networks?: BlockList | undefined;
   readonly exceptNetworks?: BlockList | undefined;
   readonly window?: TimeWindow | undefined;
@@ -63,6 +67,7 @@ export function parseRules(text: string, source: string): RuleSet {
     requireKnown(file, ['rules', i, 'roles'], entry.roles, [...roles.keys()], 'role');
     requireKnown(file, ['rules', i, 'principals'], entry.principals, [...principals.keys()], 'principal');
     requireKnown(file, ['rules', i, 'tenants'], entry.tenants, [...tenants], 'tenant');
+    requireKnown(file, ['rules', i, 'owners'], entry.owners, [SHARED_DATA, ...tenants], 'tenant');
     return compileRule(file, ['rules', i], entry);
   });
   const deniesUnlisted = file.document.unlisted === 'deny';
@@ -105,12 +110,13 @@ const ACTION_NAMES = Object.keys(ACTIONS);
 const ACTION_PATTERNS = [...ACTION_NAMES, ...new Set(ACTION_NAMES.map((name) => name.replace(/:.*/, ':*'))), '*'];
 
 function compileRule(file: AccessPolicyFile, path: Path, entry: RuleEntry): Rule {
-  const { name, effect, roles = [], principals = [], tenants, prefixes, time } = entry;
+  const { name, effect, roles = [], principals = [], tenants, prefixes, owners, purposes, time } = entry;
   requireKnown(file, [...path, 'actions'], entry.actions, ACTION_PATTERNS, 'action');
   const actions = ACTION_NAMES.filter((action) =>
     entry.actions.some((one) => (one.endsWith('*') ? action.startsWith(one.slice(0, -1)) : action === one)),
   );
   if (prefixes !== undefined) checkPrefixes(file, path, entry);
+  if (owners !== undefined || purposes !== undefined) checkPersonalActions(file, path, entry);
   const subjects = [...roles.map((role) => `role:${role}`), ...principals.map((one) => `principal:${one}`)];
   const reject = (key: string, message: string, fix: string): never => {
     throw file.errorAt([...path, 'time', key], message, fix);
@@ -123,10 +129,23 @@ function compileRule(file: AccessPolicyFile, path: Path, entry: RuleEntry): Rule
     actions: new Set(actions),
     tenants,
     prefixes,
+    owners,
+    purposes,
     networks: networksOf(file, [...path, 'networks'], entry.networks),
     exceptNetworks: networksOf(file, [...path, 'except_networks'], entry.except_networks),
     window: time && compileWindow(time, reject),
   };
+}
+
+function checkPersonalActions(file: AccessPolicyFile, path: Path, { actions }: RuleEntry): void {
+  const at = actions.findIndex((action) => !isPersonalAction(action));
+  if (at < 0) return;
+  const fix = 'Use personal-data:* or one of its actions here, and move the others to a rule of their own.';
+  throw file.errorAt(
+    [...path, 'actions', at],
+    'is not limited to personal data, but the rule has purposes or owners.',
+    fix,
+  );
 }
 
 function checkPrefixes(file: AccessPolicyFile, path: Path, { actions, prefixes = [] }: RuleEntry): void {

@@ -1,6 +1,6 @@
 /** @file The cluster's part in backups of the data keys: it hands keys out, takes them in, and lists the backups. */
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
-import { isPurpose } from './check-input.ts';
+import { isPurpose } from '@hypersync/kv-model';
 import { STORE_PREFIX } from './envelope.ts';
 import { decodeEntries, encodeEntries, ENTRY_BYTES, type KeyEntry } from './key-entry.ts';
 import type { KeyReplica } from './key-replica.ts';

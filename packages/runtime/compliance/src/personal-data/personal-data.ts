@@ -1,21 +1,28 @@
-import { randomBytes } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
-import { checkInput } from './check-input.ts';
+import { checkPersonalInput } from '@hypersync/kv-model';
 import { decrypt, encrypt, prefixOf, storeKeyOf } from './envelope.ts';
 import { hashSubject, type DataKey, type KeyEntry } from './key-entry.ts';
+import {
+  createKeyMaterial,
+  keyForWriting,
+  ownerTagFor,
+  ownerTagOf,
+  selectByOwner,
+  type OwnerSelector,
+} from './key-owner.ts';
 import type { KeyReplica, SubjectKeys } from './key-replica.ts';
 import type { KeyTable } from './key-table.ts';
 import type { MissingKeys } from './missing-keys.ts';
 import type { RecordStore, StoredRecord } from './record-store.ts';
 
 /** Selects the data of a subject: for one purpose, or for all. */
-export interface SubjectSelector {
+export interface SubjectSelector extends OwnerSelector {
   readonly subject: string;
   readonly purpose?: string | undefined;
 }
 
 /** Identifies one personal value. */
-export interface ValueAddress {
+export interface ValueAddress extends OwnerSelector {
   readonly subject: string;
   readonly purpose: string;
   readonly name: string;
@@ -54,8 +61,8 @@ export interface Erasure extends PossiblyIncomplete {
   readonly unconfirmed: readonly string[];
 }
 
-/** Runs with the IDs of the keys that are about to change. If it throws, none of them does. */
-export type BeforeChange = (keyIds: readonly string[]) => Promise<void>;
+/** Runs with the IDs and purposes of the keys that a request is about to use. If it throws, the request ends. */
+export type BeforeUse = (keyIds: readonly string[], purposes: readonly string[]) => Promise<void>;
 
 export interface PersonalDataDeps {
   readonly table: KeyTable;
@@ -81,46 +88,54 @@ export class PersonalData {
   }
 
   /** Writes a value. `retainSeconds` starts or extends the retention period of its purpose, and never shortens it. */
-  async put(request: ValueAddress & { value: Uint8Array; retainSeconds?: number | undefined }): Promise<Retention> {
+  async put(
+    request: ValueAddress & { value: Uint8Array; retainSeconds?: number | undefined },
+    before?: BeforeUse,
+  ): Promise<Retention> {
     const { store, clock } = this.#deps;
     const { purpose, name, value, retainSeconds } = request;
-    checkInput(request);
+    checkPersonalInput(request);
     store.checkAvailable();
     let keys = await this.#keysOf(request);
-    const changes = keys.length > 0 ? this.#extended(keys, retainSeconds) : [this.#newKey(request)];
+    const created = keyForWriting(keys, request) === undefined ? [this.#newKey(request, keys[0])] : [];
+    const changes = [...created, ...this.#extended([...keys, ...created], retainSeconds)];
     if (changes.length > 0) keys = await this.#keysOf(request, changes);
-    // Two members can create a key at the same time. Writers then agree on the first one.
-    const [key, ...others] = keys;
+    const key = keyForWriting(keys, request);
     if (key === undefined)
       throw new HyperSyncError(codes.dataKeysUnavailable, 'The subject was erased while the value was being written.');
+    const others = keys.filter((other) => other !== key);
+    await announce([key, ...others], before);
     const replaced = others.map((other) => storeKeyOf(other, name));
     await store.put(storeKeyOf(key, name), encrypt(key, { name, value, writtenAt: clock.now() }), replaced);
     return { purpose, expiresAt: key.expiresAt };
   }
 
   /** Returns a value, or undefined if there is none. */
-  async get(address: ValueAddress): Promise<PersonalValue | undefined> {
-    checkInput(address);
-    const found = await this.#latest(await this.#keysOf(address), address.name);
+  async get(address: ValueAddress, before?: BeforeUse): Promise<PersonalValue | undefined> {
+    checkPersonalInput(address);
+    const found = await this.#latest(await announce(await this.#keysOf(address), before), address.name);
     if (found === undefined) await this.#checkMissing(false);
     return found;
   }
 
   /** Deletes a value, and returns whether it existed. Its old copies stay readable until the subject is erased. */
-  async delete(address: ValueAddress): Promise<boolean> {
-    checkInput(address);
+  async delete(address: ValueAddress, before?: BeforeUse): Promise<boolean> {
+    checkPersonalInput(address);
     let deleted = 0;
-    for (const key of await this.#keysOf(address))
+    for (const key of await announce(await this.#keysOf(address), before))
       deleted += await this.#deps.store.deletePrefix(storeKeyOf(key, address.name));
     if (deleted === 0) await this.#checkMissing(false);
     return deleted > 0;
   }
 
   /** Returns one page of a subject's values. */
-  async list(request: SubjectSelector & { readonly after?: string | undefined }): Promise<ValuePage> {
-    checkInput(request);
+  async list(
+    request: SubjectSelector & { readonly after?: string | undefined },
+    before?: BeforeUse,
+  ): Promise<ValuePage> {
+    checkPersonalInput(request);
     const { after = '' } = request;
-    const page = await this.#pageOf(await this.#keysOf(request), after);
+    const page = await this.#pageOf(await announce(await this.#keysOf(request), before), after);
     const hasFound = page.values.length > 0 || page.next !== null || after !== '';
     return { ...page, ...(await this.#checkMissing(hasFound)) };
   }
@@ -128,11 +143,11 @@ export class PersonalData {
   /** Sets when the selected data is erased, from now. Null keeps it. It returns the purposes that it changed. */
   async setRetention(
     request: SubjectSelector & { readonly retainSeconds: number | null },
-    before?: BeforeChange,
+    before?: BeforeUse,
   ): Promise<Retention[]> {
-    checkInput(request);
+    checkPersonalInput(request);
     const changes = (await this.#keysOf(request)).map((key) => this.#retained(key, request.retainSeconds));
-    await before?.(changes.map(({ id }) => id));
+    await announce(changes, before);
     const keys = await this.#keysOf(request, changes);
     if (keys.length === 0) await this.#checkMissing(false);
     const retentions = new Map(keys.map(({ purpose, expiresAt }) => [purpose, { purpose, expiresAt }]));
@@ -140,12 +155,11 @@ export class PersonalData {
   }
 
   /** Destroys the keys of the selected data on all members. It is safe to repeat. */
-  async erase(selector: SubjectSelector, before?: BeforeChange): Promise<Erasure> {
-    checkInput(selector);
+  async erase(selector: SubjectSelector, before?: BeforeUse): Promise<Erasure> {
+    checkPersonalInput(selector);
     const subjectHash = hashSubject(selector.subject);
     const found = await this.#deps.replica.settle(subjectHash, [], 'all');
-    const keyIds = forPurpose(found.keys, selector).map(({ id }) => id);
-    await before?.(keyIds);
+    const keyIds = (await announce(select(found.keys, selector), before)).map(({ id }) => id);
     const { unconfirmed } = keyIds.length === 0 ? found : await this.#destroy(subjectHash, keyIds, 'all');
     // An erasure needs no store, so it also works without a quorum or a total order. It then has only the last count.
     const { missing } = this.#deps;
@@ -171,7 +185,7 @@ export class PersonalData {
   }
 
   async #keysOf(selector: SubjectSelector, changes?: readonly KeyEntry[]): Promise<readonly DataKey[]> {
-    return forPurpose(await this.syncAndExpireKeys(hashSubject(selector.subject), changes), selector);
+    return select(await this.syncAndExpireKeys(hashSubject(selector.subject), changes), selector);
   }
 
   async #checkMissing(hasFound: boolean): Promise<PossiblyIncomplete> {
@@ -214,7 +228,9 @@ export class PersonalData {
     return settled;
   }
 
-  #newKey({ subject, purpose, retainSeconds }: ValueAddress & { retainSeconds?: number | undefined }): DataKey {
+  /** @param shared A shared key of the subject and purpose, whose retention period the new key takes over. */
+  #newKey(request: ValueAddress & { retainSeconds?: number | undefined }, shared: DataKey | undefined): DataKey {
+    const { tenant, subject, purpose, retainSeconds } = request;
     const { table } = this.#deps;
     const subjectHash = hashSubject(subject);
     const { live, destroyed } = table.counts;
@@ -223,14 +239,17 @@ export class PersonalData {
         codes.limitExceeded,
         `The cluster has reached its limit of ${LIMITS.dataKeys} data keys.`,
       );
-    if (table.keysOf(subjectHash).length >= LIMITS.purposesPerSubject)
+    const known = table.keysOf(subjectHash);
+    const own = known.filter((key) => ownerTagOf(key) === ownerTagFor(tenant));
+    if (own.length >= LIMITS.purposesPerSubject || known.length >= LIMITS.keysPerSubjectId)
       throw new HyperSyncError(
         codes.limitExceeded,
-        `A subject may have at most ${LIMITS.purposesPerSubject} purposes.`,
+        `A subject may have at most ${LIMITS.purposesPerSubject} purposes, and the subjects of all tenants with one ID at most ${LIMITS.keysPerSubjectId}.`,
       );
-    const [id, secret] = [randomBytes(16).toString('hex'), randomBytes(32)];
-    const key = { state: 'live', id, subjectHash, purpose, secret, expiresAt: null, updatedAt: 0 } as const;
-    return this.#retained(key, retainSeconds ?? null);
+    const material = createKeyMaterial(tenant);
+    const key = { state: 'live', ...material, subjectHash, purpose, expiresAt: null, updatedAt: 0 } as const;
+    const retained = this.#retained(key, retainSeconds ?? null);
+    return shared === undefined ? retained : { ...retained, expiresAt: shared.expiresAt };
   }
 
   /** Returns the keys that `seconds` would keep for longer, with that change. */
@@ -261,8 +280,18 @@ function reportMissing(missingValues: number, hasFound: boolean): PossiblyIncomp
   );
 }
 
-function forPurpose(keys: readonly DataKey[], { purpose }: SubjectSelector): readonly DataKey[] {
-  return keys.filter((key) => purpose === undefined || key.purpose === purpose);
+function select(keys: readonly DataKey[], selector: SubjectSelector): readonly DataKey[] {
+  const { purpose } = selector;
+  return selectByOwner(keys, selector).filter((key) => purpose === undefined || key.purpose === purpose);
+}
+
+async function announce(keys: readonly DataKey[], before: BeforeUse | undefined): Promise<readonly DataKey[]> {
+  const purposes = new Set(keys.map(({ purpose }) => purpose));
+  await before?.(
+    keys.map(({ id }) => id),
+    [...purposes].sort(),
+  );
+  return keys;
 }
 
 function valueOf(key: DataKey, record: StoredRecord): PersonalValue {

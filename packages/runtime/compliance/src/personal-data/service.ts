@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorFrom, systemClock, type Clock, type HyperSyncError } from '@hypersync/base';
+import type { PersonalDataRequest, PersonalDataResult } from '@hypersync/kv-model';
+import { ClientRequest, type PersonalDataCaller } from './client-request.ts';
 import { prefixOf, STORE_PREFIX } from './envelope.ts';
 import { KeyBackups, type BackupStatus } from './key-backups.ts';
 import { KeyReplica, type Members } from './key-replica.ts';
@@ -95,6 +97,11 @@ export class PersonalDataService {
 
   get isClosed(): boolean {
     return this.#closed.signal.aborted;
+  }
+
+  /** Carries out a client's request if the client may make it, and records it in the audit log. */
+  async perform(request: PersonalDataRequest, caller: PersonalDataCaller): Promise<PersonalDataResult> {
+    return new ClientRequest(request, caller).perform(this.data, this.backups);
   }
 
   /** Returns the status, and asks the cluster for the rest. It also answers without a quorum. */

@@ -10,10 +10,15 @@ type EventEntry = readonly [
 const REFUSALS = 'one per error code, with count, last and from';
 const KEY_ACCESS = 'address, operation, keys, ends, leases, revisions, encoding';
 const MIGRATION = 'from, to, epoch, members, governance, unattended, security';
+const PERSONAL = 'operation, tenant, purposes, keyIds';
 
 export const AUDIT_EVENTS = {
   'access.read': ['access', 'The node reloaded its certificates and tokens.', 'access'],
-  'access.denied': ['access', 'The access policy denied a request.', 'role, address, action, key, end, reason, rule'],
+  'access.denied': [
+    'access',
+    'The access policy denied a request.',
+    'role, address, action, key, end, tenant, purpose, reason, rule',
+  ],
   'access.denials-counted': ['access', 'A client had further denials, which were only counted.', 'count'],
   'access.policy-loaded': ['access', 'An access policy came into force.', 'file, sha256'],
   'access.policy-refused': ['access', 'A changed policy file was unusable, and the old policy stays.', 'file, code'],
@@ -109,11 +114,15 @@ export const AUDIT_EVENTS = {
   'node.failed': ['cluster', 'The mechanism failed.', 'code'],
   'node.restarted': ['cluster', 'The mechanism was restarted.', ''],
 
-  'personal-data.erasure-asked': ['personal-data', 'The erasure of a data subject was requested.', 'keyIds'],
-  'personal-data.erased': ['personal-data', 'The keys of a data subject were destroyed.', 'keyIds, unconfirmed'],
+  'personal-data.read': ['personal-data', 'A personal value was asked for.', PERSONAL],
+  'personal-data.listed': ['personal-data', 'The values of a data subject were listed.', PERSONAL],
+  'personal-data.written': ['personal-data', 'A personal value is being written.', PERSONAL],
+  'personal-data.deleted': ['personal-data', 'A personal value is being deleted.', PERSONAL],
+  'personal-data.erasure-asked': ['personal-data', 'The erasure of a data subject was requested.', PERSONAL],
+  'personal-data.erased': ['personal-data', 'The keys of a data subject were destroyed.', `${PERSONAL}, unconfirmed`],
   'personal-data.expired': ['personal-data', 'Data keys were destroyed at the end of their retention.', 'keyIds'],
-  'personal-data.exported': ['personal-data', 'The values of a data subject were exported.', 'values'],
-  'personal-data.retention-set': ['personal-data', 'The retention of data was changed.', 'keyIds, retainSeconds'],
+  'personal-data.exported': ['personal-data', 'The values of a data subject were exported.', `${PERSONAL}, values`],
+  'personal-data.retention-set': ['personal-data', 'The retention of data was changed.', `${PERSONAL}, retainSeconds`],
   'personal-data.keys-read': ['personal-data', 'A page of the data keys was read for a backup.', 'from, entries'],
   'personal-data.keys-restored': [
     'personal-data',

@@ -8,7 +8,8 @@ import type {
   ResumePosition,
   ProposeRequest,
 } from '@hypersync/network';
-import type { KeyWatchBatch } from '@hypersync/kv-model';
+import type { AccessGuard } from '@hypersync/network/access';
+import type { KeyWatchBatch, PersonalDataRequest, PersonalDataResult } from '@hypersync/kv-model';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
 import type { StoreOptions } from '../node/node-store.ts';
@@ -25,8 +26,25 @@ import { withoutReserved } from './reserved-decisions.ts';
 import { SessionBinder } from './session-binder.ts';
 import { watchNode } from './watch.ts';
 
-/** Adapts a node to the handler interface of `openClientService`. Administrative actions are recorded in `audit`. */
-export function clientHandler(node: Node, audit: AuditLog | null = null): ClientHandler {
+/** The service of `openPersonalData`, as the client service uses it. */
+interface PersonalDataSource {
+  readonly isClosed: boolean;
+  perform(
+    request: PersonalDataRequest,
+    caller: { readonly name: string; readonly guard: AccessGuard; readonly audit: AuditLog | null },
+  ): Promise<PersonalDataResult>;
+}
+
+/**
+ * Adapts a node to the handler interface of `openClientService`. Administrative actions are recorded in `audit`.
+ *
+ * @param personalData Returns null while personal data is not offered.
+ */
+export function clientHandler(
+  node: Node,
+  audit: AuditLog | null = null,
+  personalData: () => PersonalDataSource | null = () => null,
+): ClientHandler {
   const watchdog = new QuorumWatchdog(node);
   const sessions = new SessionBinder(node);
   const bound = <Options extends ExecuteOptions>(options: Options, client: string, request: object): Options =>
@@ -52,6 +70,11 @@ export function clientHandler(node: Node, audit: AuditLog | null = null): Client
         executeFor({ by, audit }, node, request, bound({ ...options, actor, readmit }, by, request) as StoreOptions),
       ),
     watchKeys: (request) => whileInQuorum(node.store.watch(request), watchdog),
+    async personalData(request, { name }, guard) {
+      const source = personalData();
+      if (source !== null && !source.isClosed) return watchdog.guard(source.perform(request, { name, guard, audit }));
+      throw await node.personalData.disabledError();
+    },
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
     isReady: () => node.isMember && node.health.ready,

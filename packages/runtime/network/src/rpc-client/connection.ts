@@ -12,9 +12,17 @@ import type {
   ReadRequest,
   ValuesAnswer,
 } from '../rpc/messages.ts';
+import { personalDataAsk, personalResult } from '../rpc/personal-data.ts';
 import { executeAsk, watchKeysAsk } from '../rpc/store-requests.ts';
 import { keyWatchBatch, storeResponse } from '../rpc/store-responses.ts';
-import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
+import type {
+  KeyWatchBatch,
+  KeyWatchRequest,
+  PersonalDataRequest,
+  PersonalDataResult,
+  StoreRequest,
+  StoreResponse,
+} from '@hypersync/kv-model';
 import { ClientWatch, sizeOfBatch, sizeOfEvent } from './watch.ts';
 import type { Answer, Rejected } from '../generated/client_pb.ts';
 import { tlsOptions, type ClientCredentials } from '../tls/credentials.ts';
@@ -61,6 +69,8 @@ export interface ClientConnection {
 export interface StoreConnection extends ClientConnection {
   execute(request: StoreRequest, options?: ExecuteOptions): Promise<StoreResponse>;
   watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch>;
+  /** Validate the request first, with `checkPersonalInput`. A node before version 0.3 rejects it with HS-2019. */
+  personalData(request: PersonalDataRequest): Promise<PersonalDataResult>;
 }
 
 /** A client connection that also reports which node it has authenticated. */
@@ -138,6 +148,14 @@ function storeRejectionOf(rejected: Rejected): HyperSyncError {
   });
 }
 
+function personalRejectionOf(rejected: Rejected): HyperSyncError {
+  if (rejected.code !== codes.protocolViolation) return codec.rejectionOf(rejected);
+  return new HyperSyncError(codes.unsupportedOperation, 'The node offers personal data only over its REST API.', {
+    hint: 'Upgrade every member.',
+    details: { retryable: false },
+  });
+}
+
 class Connection implements NodeConnection, StoreConnection {
   readonly #link: ClientLink;
   readonly #pending = new PendingCalls<ReplyHandler>();
@@ -211,6 +229,10 @@ class Connection implements NodeConnection, StoreConnection {
 
   watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
     return this.#watch(watchKeysAsk(request), keyWatchBatch, sizeOfBatch, storeRejectionOf);
+  }
+
+  personalData(request: PersonalDataRequest): Promise<PersonalDataResult> {
+    return this.#request(encoderOf(personalDataAsk(request)), personalResult, personalRejectionOf);
   }
 
   leave(): void {

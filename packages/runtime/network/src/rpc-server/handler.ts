@@ -9,8 +9,16 @@ import type {
   ReadRequest,
   ValuesAnswer,
 } from '../rpc/messages.ts';
-import type { KeyWatchBatch, KeyWatchRequest, LeaseActor, StoreRequest, StoreResponse } from '@hypersync/kv-model';
-import type { ClientIdentity } from '@hypersync/access';
+import type {
+  KeyWatchBatch,
+  KeyWatchRequest,
+  PersonalDataRequest,
+  PersonalDataResult,
+  LeaseActor,
+  StoreRequest,
+  StoreResponse,
+} from '@hypersync/kv-model';
+import type { AccessGuard, ClientIdentity } from '@hypersync/access';
 
 /**
  * The node behind the client service. A thrown error reaches the client with its code and message. `details.retryable`,
@@ -41,6 +49,8 @@ export interface ClientHandler {
   ): Promise<StoreResponse>;
   /** Streams the changes to a range of keys. It ends like `watch`, and may be absent like `execute`. */
   watchKeys?(request: KeyWatchRequest, client: ClientIdentity): AsyncIterable<KeyWatchBatch>;
+  /** Checks the client's right with the guard, and carries the request out. If absent, it fails with HS-2660. */
+  personalData?(request: PersonalDataRequest, client: ClientIdentity, guard: AccessGuard): Promise<PersonalDataResult>;
   status(client: ClientIdentity): Promise<JsonValue>;
   admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
   /** Whether the node can serve requests, for the gRPC health service. If absent, it always can. */

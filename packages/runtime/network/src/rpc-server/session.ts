@@ -24,6 +24,7 @@ import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc
 import { executedOutcome, keyChangesOutcome } from '../rpc/store-responses.ts';
 import { isStoreQuery, type StoreResponse } from '@hypersync/kv-model';
 import type { ClientHandler } from './handler.ts';
+import { servePersonalData } from './personal-data.ts';
 import type { Reader, Quota, QuotaLimits } from './quota.ts';
 import type { Execute, Request } from '../generated/client_pb.ts';
 import { plainView } from '../grpc/frame-writer.ts';
@@ -202,6 +203,10 @@ export class ClientSession implements Reader {
         const request = decodeKeyWatch(ask.value);
         const open = () => handler.watchKeys?.(request, client) ?? noStore();
         return this.#watch(id, bytes, permissionsFor('keys:watch', request), open, keyChangesOutcome);
+      }
+      case 'personalData': {
+        const outcome = servePersonalData(ask.value, this.#deps, () => this.#admitProposal());
+        return this.#reply(id, bytes, outcome, encodeAnswer);
       }
       case 'status':
         guard.require(STATUS);

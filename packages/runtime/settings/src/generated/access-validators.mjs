@@ -3,11 +3,12 @@
 // oxfmt-ignore
 export const ACCESS_VALIDATORS = (() => {
 
-const schema36 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/access-policy.schema.json","title":"access-policy","description":"The roles, principals and rules that decide what clients may do.","type":"object","required":["version"],"properties":{"version":{"const":1,"description":"1, the version of the format"},"unlisted":{"enum":["credential-role","deny"],"default":"credential-role","description":"credential-role or deny: what applies to a client that is not among the principals"},"roles":{"type":"object","default":{},"maxProperties":256,"propertyNames":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"additionalProperties":{"type":"object","description":"a mapping, which may be empty: {}","properties":{"inherits":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":8,"description":"a list of up to 8 roles whose rules also apply to this role"}},"additionalProperties":false}},"principals":{"type":"object","default":{},"maxProperties":4096,"propertyNames":{"type":"string","minLength":1,"maxLength":128,"description":"the name of a token or certificate"},"additionalProperties":{"type":"object","description":"a mapping, which may be empty: {}","properties":{"tenant":{"type":"string","pattern":"^[a-z0-9][a-z0-9_-]{0,63}$","description":"a name of 1 to 64 lower-case letters, digits, dashes or underscores"},"roles":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":0,"maxItems":32,"description":"a list of up to 32 roles, which replace the role of the token or certificate"}},"additionalProperties":false}},"rules":{"type":"array","default":[],"maxItems":256,"items":{"type":"object","required":["name","effect","actions"],"properties":{"name":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"effect":{"enum":["allow","deny"]},"actions":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 actions, such as keys:read, keys:* or *"},"roles":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 roles"},"principals":{"type":"array","items":{"type":"string","minLength":1,"maxLength":128,"description":"the name of a token or certificate"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 principals"},"tenants":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 tenants, or * for any tenant"},"prefixes":{"type":"array","items":{"type":"string","minLength":1,"maxLength":1024},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 key prefixes, which may contain ${tenant}"},"networks":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 networks, one of which must contain the source address"},"except_networks":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 networks, none of which may contain the source address"},"time":{"type":"object","properties":{"days":{"type":"array","items":{"enum":["mon","tue","wed","thu","fri","sat","sun"]},"minItems":1,"maxItems":7,"description":"a list of days, such as [mon, tue]"},"from":{"type":"string","pattern":"^([01][0-9]|2[0-3]):[0-5][0-9]$","description":"a time of day from 00:00 to 23:59"},"to":{"type":"string","pattern":"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$","description":"a time of day from 00:00 to 24:00"},"zone":{"type":"string","minLength":1,"maxLength":64,"default":"UTC","description":"an IANA time zone"},"not_before":{"type":"string","maxLength":64,"description":"a time such as 2030-01-31T17:00:00Z"},"not_after":{"type":"string","maxLength":64,"description":"a time such as 2030-01-31T17:00:00Z"}},"additionalProperties":false}},"additionalProperties":false}}},"additionalProperties":false};
+const schema36 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/access-policy.schema.json","title":"access-policy","description":"The roles, principals and rules that decide what clients may do.","type":"object","required":["version"],"properties":{"version":{"const":1,"description":"1, the version of the format"},"unlisted":{"enum":["credential-role","deny"],"default":"credential-role","description":"credential-role or deny: what applies to a client that is not among the principals"},"roles":{"type":"object","default":{},"maxProperties":256,"propertyNames":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"additionalProperties":{"type":"object","description":"a mapping, which may be empty: {}","properties":{"inherits":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":8,"description":"a list of up to 8 roles whose rules also apply to this role"}},"additionalProperties":false}},"principals":{"type":"object","default":{},"maxProperties":4096,"propertyNames":{"type":"string","minLength":1,"maxLength":128,"description":"the name of a token or certificate"},"additionalProperties":{"type":"object","description":"a mapping, which may be empty: {}","properties":{"tenant":{"type":"string","pattern":"^[a-z0-9][a-z0-9_-]{0,63}$","description":"a name of 1 to 64 lower-case letters, digits, dashes or underscores"},"roles":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":0,"maxItems":32,"description":"a list of up to 32 roles, which replace the role of the token or certificate"}},"additionalProperties":false}},"rules":{"type":"array","default":[],"maxItems":256,"items":{"type":"object","required":["name","effect","actions"],"properties":{"name":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"effect":{"enum":["allow","deny"]},"actions":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 actions, such as keys:read, keys:* or *"},"roles":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 roles"},"principals":{"type":"array","items":{"type":"string","minLength":1,"maxLength":128,"description":"the name of a token or certificate"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 principals"},"tenants":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 tenants, or * for any tenant"},"prefixes":{"type":"array","items":{"type":"string","minLength":1,"maxLength":1024},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 key prefixes, which may contain ${tenant}"},"owners":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 tenants, * for any tenant, or _shared for personal data of no tenant"},"purposes":{"type":"array","items":{"type":"string","pattern":"^[a-z0-9][a-z0-9._-]{0,39}$","description":"a purpose of 1 to 40 lower-case letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 purposes of personal data"},"networks":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 networks, one of which must contain the source address"},"except_networks":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 networks, none of which may contain the source address"},"time":{"type":"object","properties":{"days":{"type":"array","items":{"enum":["mon","tue","wed","thu","fri","sat","sun"]},"minItems":1,"maxItems":7,"description":"a list of days, such as [mon, tue]"},"from":{"type":"string","pattern":"^([01][0-9]|2[0-3]):[0-5][0-9]$","description":"a time of day from 00:00 to 23:59"},"to":{"type":"string","pattern":"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$","description":"a time of day from 00:00 to 24:00"},"zone":{"type":"string","minLength":1,"maxLength":64,"default":"UTC","description":"an IANA time zone"},"not_before":{"type":"string","maxLength":64,"description":"a time such as 2030-01-31T17:00:00Z"},"not_after":{"type":"string","maxLength":64,"description":"a time such as 2030-01-31T17:00:00Z"}},"additionalProperties":false}},"additionalProperties":false}}},"additionalProperties":false};
 const pattern70 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", "u");
 const pattern72 = new RegExp("^[a-z0-9][a-z0-9_-]{0,63}$", "u");
-const pattern76 = new RegExp("^([01][0-9]|2[0-3]):[0-5][0-9]$", "u");
-const pattern77 = new RegExp("^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$", "u");
+const pattern76 = new RegExp("^[a-z0-9][a-z0-9._-]{0,39}$", "u");
+const pattern77 = new RegExp("^([01][0-9]|2[0-3]):[0-5][0-9]$", "u");
+const pattern78 = new RegExp("^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$", "u");
 const func1 = Object.prototype.hasOwnProperty;
 
 function validate88(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
@@ -719,18 +720,18 @@ else {
 var valid10 = true;
 }
 if(valid10){
-if(data12.networks !== undefined){
-let data25 = data12.networks;
+if(data12.owners !== undefined){
+let data25 = data12.owners;
 const _errs58 = errors;
 if(errors === _errs58){
 if(Array.isArray(data25)){
 if(data25.length > 32){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.networks,data:data25}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/owners",schemaPath:"#/properties/rules/items/properties/owners/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.owners,data:data25}];
 return false;
 }
 else {
 if(data25.length < 1){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.networks,data:data25}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/owners",schemaPath:"#/properties/rules/items/properties/owners/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.owners,data:data25}];
 return false;
 }
 else {
@@ -742,18 +743,18 @@ const _errs60 = errors;
 if(errors === _errs60){
 if(typeof data26 === "string"){
 if(data26.length > 64){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i8,schemaPath:"#/properties/rules/items/properties/networks/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.networks.items,data:data26}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/owners/" + i8,schemaPath:"#/properties/rules/items/properties/owners/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.owners.items,data:data26}];
 return false;
 }
 else {
 if(data26.length < 1){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i8,schemaPath:"#/properties/rules/items/properties/networks/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.networks.items,data:data26}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/owners/" + i8,schemaPath:"#/properties/rules/items/properties/owners/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.owners.items,data:data26}];
 return false;
 }
 }
 }
 else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i8,schemaPath:"#/properties/rules/items/properties/networks/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.networks.items.type,parentSchema:schema36.properties.rules.items.properties.networks.items,data:data26}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/owners/" + i8,schemaPath:"#/properties/rules/items/properties/owners/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.owners.items.type,parentSchema:schema36.properties.rules.items.properties.owners.items,data:data26}];
 return false;
 }
 }
@@ -766,7 +767,7 @@ break;
 }
 }
 else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.networks.type,parentSchema:schema36.properties.rules.items.properties.networks,data:data25}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/owners",schemaPath:"#/properties/rules/items/properties/owners/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.owners.type,parentSchema:schema36.properties.rules.items.properties.owners,data:data25}];
 return false;
 }
 }
@@ -776,18 +777,18 @@ else {
 var valid10 = true;
 }
 if(valid10){
-if(data12.except_networks !== undefined){
-let data27 = data12.except_networks;
+if(data12.purposes !== undefined){
+let data27 = data12.purposes;
 const _errs62 = errors;
 if(errors === _errs62){
 if(Array.isArray(data27)){
 if(data27.length > 32){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.except_networks,data:data27}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/purposes",schemaPath:"#/properties/rules/items/properties/purposes/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.purposes,data:data27}];
 return false;
 }
 else {
 if(data27.length < 1){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.except_networks,data:data27}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/purposes",schemaPath:"#/properties/rules/items/properties/purposes/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.purposes,data:data27}];
 return false;
 }
 else {
@@ -798,19 +799,13 @@ let data28 = data27[i9];
 const _errs64 = errors;
 if(errors === _errs64){
 if(typeof data28 === "string"){
-if(data28.length > 64){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i9,schemaPath:"#/properties/rules/items/properties/except_networks/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.except_networks.items,data:data28}];
-return false;
-}
-else {
-if(data28.length < 1){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i9,schemaPath:"#/properties/rules/items/properties/except_networks/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.except_networks.items,data:data28}];
+if(!pattern76.test(data28)){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/purposes/" + i9,schemaPath:"#/properties/rules/items/properties/purposes/items/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9][a-z0-9._-]{0,39}$"},message:"must match pattern \""+"^[a-z0-9][a-z0-9._-]{0,39}$"+"\"",schema:"^[a-z0-9][a-z0-9._-]{0,39}$",parentSchema:schema36.properties.rules.items.properties.purposes.items,data:data28}];
 return false;
 }
 }
-}
 else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i9,schemaPath:"#/properties/rules/items/properties/except_networks/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.except_networks.items.type,parentSchema:schema36.properties.rules.items.properties.except_networks.items,data:data28}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/purposes/" + i9,schemaPath:"#/properties/rules/items/properties/purposes/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.purposes.items.type,parentSchema:schema36.properties.rules.items.properties.purposes.items,data:data28}];
 return false;
 }
 }
@@ -823,7 +818,7 @@ break;
 }
 }
 else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.except_networks.type,parentSchema:schema36.properties.rules.items.properties.except_networks,data:data27}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/purposes",schemaPath:"#/properties/rules/items/properties/purposes/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.purposes.type,parentSchema:schema36.properties.rules.items.properties.purposes,data:data27}];
 return false;
 }
 }
@@ -833,48 +828,102 @@ else {
 var valid10 = true;
 }
 if(valid10){
-if(data12.time !== undefined){
-let data29 = data12.time;
+if(data12.networks !== undefined){
+let data29 = data12.networks;
 const _errs66 = errors;
 if(errors === _errs66){
-if(data29 && typeof data29 == "object" && !Array.isArray(data29)){
-if(data29.zone === undefined){
-data29.zone = "UTC";
-}
-const _errs68 = errors;
-for(const key8 in data29){
-if(!((((((key8 === "days") || (key8 === "from")) || (key8 === "to")) || (key8 === "zone")) || (key8 === "not_before")) || (key8 === "not_after"))){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time",schemaPath:"#/properties/rules/items/properties/time/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key8},message:"must NOT have additional properties",schema:false,parentSchema:schema36.properties.rules.items.properties.time,data:data29}];
+if(Array.isArray(data29)){
+if(data29.length > 32){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.networks,data:data29}];
 return false;
-break;
 }
+else {
+if(data29.length < 1){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.networks,data:data29}];
+return false;
 }
-if(_errs68 === errors){
-if(data29.days !== undefined){
-let data30 = data29.days;
-const _errs69 = errors;
-if(errors === _errs69){
-if(Array.isArray(data30)){
-if(data30.length > 7){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/maxItems",keyword:"maxItems",params:{limit: 7},message:"must NOT have more than 7 items",schema:7,parentSchema:schema36.properties.rules.items.properties.time.properties.days,data:data30}];
+else {
+var valid18 = true;
+const len10 = data29.length;
+for(let i10=0; i10<len10; i10++){
+let data30 = data29[i10];
+const _errs68 = errors;
+if(errors === _errs68){
+if(typeof data30 === "string"){
+if(data30.length > 64){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i10,schemaPath:"#/properties/rules/items/properties/networks/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.networks.items,data:data30}];
 return false;
 }
 else {
 if(data30.length < 1){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.time.properties.days,data:data30}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i10,schemaPath:"#/properties/rules/items/properties/networks/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.networks.items,data:data30}];
+return false;
+}
+}
+}
+else {
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks/" + i10,schemaPath:"#/properties/rules/items/properties/networks/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.networks.items.type,parentSchema:schema36.properties.rules.items.properties.networks.items,data:data30}];
+return false;
+}
+}
+var valid18 = _errs68 === errors;
+if(!valid18){
+break;
+}
+}
+}
+}
+}
+else {
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/networks",schemaPath:"#/properties/rules/items/properties/networks/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.networks.type,parentSchema:schema36.properties.rules.items.properties.networks,data:data29}];
+return false;
+}
+}
+var valid10 = _errs66 === errors;
+}
+else {
+var valid10 = true;
+}
+if(valid10){
+if(data12.except_networks !== undefined){
+let data31 = data12.except_networks;
+const _errs70 = errors;
+if(errors === _errs70){
+if(Array.isArray(data31)){
+if(data31.length > 32){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema36.properties.rules.items.properties.except_networks,data:data31}];
+return false;
+}
+else {
+if(data31.length < 1){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.except_networks,data:data31}];
 return false;
 }
 else {
 var valid19 = true;
-const len10 = data30.length;
-for(let i10=0; i10<len10; i10++){
-let data31 = data30[i10];
-const _errs71 = errors;
-if(!(((((((data31 === "mon") || (data31 === "tue")) || (data31 === "wed")) || (data31 === "thu")) || (data31 === "fri")) || (data31 === "sat")) || (data31 === "sun"))){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days/" + i10,schemaPath:"#/properties/rules/items/properties/time/properties/days/items/enum",keyword:"enum",params:{allowedValues: schema36.properties.rules.items.properties.time.properties.days.items.enum},message:"must be equal to one of the allowed values",schema:schema36.properties.rules.items.properties.time.properties.days.items.enum,parentSchema:schema36.properties.rules.items.properties.time.properties.days.items,data:data31}];
+const len11 = data31.length;
+for(let i11=0; i11<len11; i11++){
+let data32 = data31[i11];
+const _errs72 = errors;
+if(errors === _errs72){
+if(typeof data32 === "string"){
+if(data32.length > 64){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i11,schemaPath:"#/properties/rules/items/properties/except_networks/items/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.except_networks.items,data:data32}];
 return false;
 }
-var valid19 = _errs71 === errors;
+else {
+if(data32.length < 1){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i11,schemaPath:"#/properties/rules/items/properties/except_networks/items/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.except_networks.items,data:data32}];
+return false;
+}
+}
+}
+else {
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks/" + i11,schemaPath:"#/properties/rules/items/properties/except_networks/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.except_networks.items.type,parentSchema:schema36.properties.rules.items.properties.except_networks.items,data:data32}];
+return false;
+}
+}
+var valid19 = _errs72 === errors;
 if(!valid19){
 break;
 }
@@ -883,137 +932,199 @@ break;
 }
 }
 else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.time.properties.days.type,parentSchema:schema36.properties.rules.items.properties.time.properties.days,data:data30}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/except_networks",schemaPath:"#/properties/rules/items/properties/except_networks/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.except_networks.type,parentSchema:schema36.properties.rules.items.properties.except_networks,data:data31}];
 return false;
 }
 }
-var valid18 = _errs69 === errors;
+var valid10 = _errs70 === errors;
 }
 else {
-var valid18 = true;
+var valid10 = true;
 }
-if(valid18){
-if(data29.from !== undefined){
-let data32 = data29.from;
-const _errs72 = errors;
-if(errors === _errs72){
-if(typeof data32 === "string"){
-if(!pattern76.test(data32)){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/from",schemaPath:"#/properties/rules/items/properties/time/properties/from/pattern",keyword:"pattern",params:{pattern: "^([01][0-9]|2[0-3]):[0-5][0-9]$"},message:"must match pattern \""+"^([01][0-9]|2[0-3]):[0-5][0-9]$"+"\"",schema:"^([01][0-9]|2[0-3]):[0-5][0-9]$",parentSchema:schema36.properties.rules.items.properties.time.properties.from,data:data32}];
-return false;
-}
-}
-else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/from",schemaPath:"#/properties/rules/items/properties/time/properties/from/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.from.type,parentSchema:schema36.properties.rules.items.properties.time.properties.from,data:data32}];
-return false;
-}
-}
-var valid18 = _errs72 === errors;
-}
-else {
-var valid18 = true;
-}
-if(valid18){
-if(data29.to !== undefined){
-let data33 = data29.to;
+if(valid10){
+if(data12.time !== undefined){
+let data33 = data12.time;
 const _errs74 = errors;
 if(errors === _errs74){
-if(typeof data33 === "string"){
-if(!pattern77.test(data33)){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/to",schemaPath:"#/properties/rules/items/properties/time/properties/to/pattern",keyword:"pattern",params:{pattern: "^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$"},message:"must match pattern \""+"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$"+"\"",schema:"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$",parentSchema:schema36.properties.rules.items.properties.time.properties.to,data:data33}];
-return false;
+if(data33 && typeof data33 == "object" && !Array.isArray(data33)){
+if(data33.zone === undefined){
+data33.zone = "UTC";
 }
-}
-else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/to",schemaPath:"#/properties/rules/items/properties/time/properties/to/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.to.type,parentSchema:schema36.properties.rules.items.properties.time.properties.to,data:data33}];
-return false;
-}
-}
-var valid18 = _errs74 === errors;
-}
-else {
-var valid18 = true;
-}
-if(valid18){
-let data34 = data29.zone;
 const _errs76 = errors;
-if(errors === _errs76){
-if(typeof data34 === "string"){
-if(data34.length > 64){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.time.properties.zone,data:data34}];
+for(const key8 in data33){
+if(!((((((key8 === "days") || (key8 === "from")) || (key8 === "to")) || (key8 === "zone")) || (key8 === "not_before")) || (key8 === "not_after"))){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time",schemaPath:"#/properties/rules/items/properties/time/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key8},message:"must NOT have additional properties",schema:false,parentSchema:schema36.properties.rules.items.properties.time,data:data33}];
+return false;
+break;
+}
+}
+if(_errs76 === errors){
+if(data33.days !== undefined){
+let data34 = data33.days;
+const _errs77 = errors;
+if(errors === _errs77){
+if(Array.isArray(data34)){
+if(data34.length > 7){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/maxItems",keyword:"maxItems",params:{limit: 7},message:"must NOT have more than 7 items",schema:7,parentSchema:schema36.properties.rules.items.properties.time.properties.days,data:data34}];
 return false;
 }
 else {
 if(data34.length < 1){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.time.properties.zone,data:data34}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/minItems",keyword:"minItems",params:{limit: 1},message:"must NOT have fewer than 1 items",schema:1,parentSchema:schema36.properties.rules.items.properties.time.properties.days,data:data34}];
 return false;
+}
+else {
+var valid21 = true;
+const len12 = data34.length;
+for(let i12=0; i12<len12; i12++){
+let data35 = data34[i12];
+const _errs79 = errors;
+if(!(((((((data35 === "mon") || (data35 === "tue")) || (data35 === "wed")) || (data35 === "thu")) || (data35 === "fri")) || (data35 === "sat")) || (data35 === "sun"))){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days/" + i12,schemaPath:"#/properties/rules/items/properties/time/properties/days/items/enum",keyword:"enum",params:{allowedValues: schema36.properties.rules.items.properties.time.properties.days.items.enum},message:"must be equal to one of the allowed values",schema:schema36.properties.rules.items.properties.time.properties.days.items.enum,parentSchema:schema36.properties.rules.items.properties.time.properties.days.items,data:data35}];
+return false;
+}
+var valid21 = _errs79 === errors;
+if(!valid21){
+break;
+}
+}
 }
 }
 }
 else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.zone.type,parentSchema:schema36.properties.rules.items.properties.time.properties.zone,data:data34}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/days",schemaPath:"#/properties/rules/items/properties/time/properties/days/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema36.properties.rules.items.properties.time.properties.days.type,parentSchema:schema36.properties.rules.items.properties.time.properties.days,data:data34}];
 return false;
 }
 }
-var valid18 = _errs76 === errors;
-if(valid18){
-if(data29.not_before !== undefined){
-let data35 = data29.not_before;
-const _errs78 = errors;
-if(errors === _errs78){
-if(typeof data35 === "string"){
-if(data35.length > 64){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_before",schemaPath:"#/properties/rules/items/properties/time/properties/not_before/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.time.properties.not_before,data:data35}];
-return false;
-}
+var valid20 = _errs77 === errors;
 }
 else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_before",schemaPath:"#/properties/rules/items/properties/time/properties/not_before/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.not_before.type,parentSchema:schema36.properties.rules.items.properties.time.properties.not_before,data:data35}];
-return false;
+var valid20 = true;
 }
-}
-var valid18 = _errs78 === errors;
-}
-else {
-var valid18 = true;
-}
-if(valid18){
-if(data29.not_after !== undefined){
-let data36 = data29.not_after;
+if(valid20){
+if(data33.from !== undefined){
+let data36 = data33.from;
 const _errs80 = errors;
 if(errors === _errs80){
 if(typeof data36 === "string"){
-if(data36.length > 64){
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_after",schemaPath:"#/properties/rules/items/properties/time/properties/not_after/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.time.properties.not_after,data:data36}];
+if(!pattern77.test(data36)){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/from",schemaPath:"#/properties/rules/items/properties/time/properties/from/pattern",keyword:"pattern",params:{pattern: "^([01][0-9]|2[0-3]):[0-5][0-9]$"},message:"must match pattern \""+"^([01][0-9]|2[0-3]):[0-5][0-9]$"+"\"",schema:"^([01][0-9]|2[0-3]):[0-5][0-9]$",parentSchema:schema36.properties.rules.items.properties.time.properties.from,data:data36}];
 return false;
 }
 }
 else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_after",schemaPath:"#/properties/rules/items/properties/time/properties/not_after/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.not_after.type,parentSchema:schema36.properties.rules.items.properties.time.properties.not_after,data:data36}];
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/from",schemaPath:"#/properties/rules/items/properties/time/properties/from/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.from.type,parentSchema:schema36.properties.rules.items.properties.time.properties.from,data:data36}];
 return false;
 }
 }
-var valid18 = _errs80 === errors;
+var valid20 = _errs80 === errors;
 }
 else {
-var valid18 = true;
+var valid20 = true;
 }
-}
-}
-}
-}
-}
-}
-}
-else {
-validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time",schemaPath:"#/properties/rules/items/properties/time/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema36.properties.rules.items.properties.time.type,parentSchema:schema36.properties.rules.items.properties.time,data:data29}];
+if(valid20){
+if(data33.to !== undefined){
+let data37 = data33.to;
+const _errs82 = errors;
+if(errors === _errs82){
+if(typeof data37 === "string"){
+if(!pattern78.test(data37)){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/to",schemaPath:"#/properties/rules/items/properties/time/properties/to/pattern",keyword:"pattern",params:{pattern: "^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$"},message:"must match pattern \""+"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$"+"\"",schema:"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$",parentSchema:schema36.properties.rules.items.properties.time.properties.to,data:data37}];
 return false;
 }
 }
-var valid10 = _errs66 === errors;
+else {
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/to",schemaPath:"#/properties/rules/items/properties/time/properties/to/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.to.type,parentSchema:schema36.properties.rules.items.properties.time.properties.to,data:data37}];
+return false;
+}
+}
+var valid20 = _errs82 === errors;
+}
+else {
+var valid20 = true;
+}
+if(valid20){
+let data38 = data33.zone;
+const _errs84 = errors;
+if(errors === _errs84){
+if(typeof data38 === "string"){
+if(data38.length > 64){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.time.properties.zone,data:data38}];
+return false;
+}
+else {
+if(data38.length < 1){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema36.properties.rules.items.properties.time.properties.zone,data:data38}];
+return false;
+}
+}
+}
+else {
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/zone",schemaPath:"#/properties/rules/items/properties/time/properties/zone/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.zone.type,parentSchema:schema36.properties.rules.items.properties.time.properties.zone,data:data38}];
+return false;
+}
+}
+var valid20 = _errs84 === errors;
+if(valid20){
+if(data33.not_before !== undefined){
+let data39 = data33.not_before;
+const _errs86 = errors;
+if(errors === _errs86){
+if(typeof data39 === "string"){
+if(data39.length > 64){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_before",schemaPath:"#/properties/rules/items/properties/time/properties/not_before/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.time.properties.not_before,data:data39}];
+return false;
+}
+}
+else {
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_before",schemaPath:"#/properties/rules/items/properties/time/properties/not_before/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.not_before.type,parentSchema:schema36.properties.rules.items.properties.time.properties.not_before,data:data39}];
+return false;
+}
+}
+var valid20 = _errs86 === errors;
+}
+else {
+var valid20 = true;
+}
+if(valid20){
+if(data33.not_after !== undefined){
+let data40 = data33.not_after;
+const _errs88 = errors;
+if(errors === _errs88){
+if(typeof data40 === "string"){
+if(data40.length > 64){
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_after",schemaPath:"#/properties/rules/items/properties/time/properties/not_after/maxLength",keyword:"maxLength",params:{limit: 64},message:"must NOT have more than 64 characters",schema:64,parentSchema:schema36.properties.rules.items.properties.time.properties.not_after,data:data40}];
+return false;
+}
+}
+else {
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/not_after",schemaPath:"#/properties/rules/items/properties/time/properties/not_after/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema36.properties.rules.items.properties.time.properties.not_after.type,parentSchema:schema36.properties.rules.items.properties.time.properties.not_after,data:data40}];
+return false;
+}
+}
+var valid20 = _errs88 === errors;
+}
+else {
+var valid20 = true;
+}
+}
+}
+}
+}
+}
+}
+}
+else {
+validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time",schemaPath:"#/properties/rules/items/properties/time/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema36.properties.rules.items.properties.time.type,parentSchema:schema36.properties.rules.items.properties.time,data:data33}];
+return false;
+}
+}
+var valid10 = _errs74 === errors;
 }
 else {
 var valid10 = true;
+}
+}
 }
 }
 }

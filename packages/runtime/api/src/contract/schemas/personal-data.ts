@@ -4,6 +4,9 @@ import { count, flag, list, moment, object, orNull, ref, text } from '../schema.
 import { proposedValue } from './values.ts';
 
 const subject = text(`The application's ID of the data subject, of at most ${LIMITS.personalNameBytes} bytes.`);
+const tenant = text(
+  "The tenant whose subject it is, or `_shared` for data that belongs to none. The default is the client's tenant.",
+);
 const purpose = text('Why the data is held: 1 to 40 lowercase letters, digits, dots, hyphens and underscores.');
 const name = text(
   `The name of the value within its subject and purpose, of at most ${LIMITS.personalNameBytes} bytes.`,
@@ -24,28 +27,32 @@ const BACKUP_RECORD = {
 
 /** Schemas for personal data. */
 export const PERSONAL_DATA_SCHEMAS: Readonly<Record<string, Schema>> = {
-  SubjectSelector: object('A subject, and optionally one of its purposes.', { subject, purpose }, ['purpose']),
-  PersonalAddress: object('Identifies one personal value.', { subject, purpose, name }),
+  SubjectSelector: object('A subject, and optionally one of its purposes.', { subject, tenant, purpose }, [
+    'tenant',
+    'purpose',
+  ]),
+  PersonalAddress: object('Identifies one personal value.', { subject, tenant, purpose, name }, ['tenant']),
   PersonalWrite: object(
     'A personal value to write.',
     {
       subject,
+      tenant,
       purpose,
       name,
       value: proposedValue('The value.'),
       retainSeconds: count('Starts or extends the retention period, from now. It never shortens it.'),
     },
-    ['retainSeconds'],
+    ['tenant', 'retainSeconds'],
   ),
   PersonalQuery: object(
     'Selects a page of the values of a subject.',
-    { subject, purpose, after: { ...text('The `next` of the previous page.'), maxLength: 128 } },
-    ['purpose', 'after'],
+    { subject, tenant, purpose, after: { ...text('The `next` of the previous page.'), maxLength: 128 } },
+    ['tenant', 'purpose', 'after'],
   ),
   RetentionRequest: object(
     'The retention period of existing data. Null keeps it until it is erased.',
-    { subject, purpose, retainSeconds: orNull(retainSeconds) },
-    ['purpose'],
+    { subject, tenant, purpose, retainSeconds: orNull(retainSeconds) },
+    ['tenant', 'purpose'],
   ),
   PersonalValue: object(
     'A personal value. A list leaves out `value`.',

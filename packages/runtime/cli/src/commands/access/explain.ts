@@ -1,8 +1,16 @@
 import { isIP } from 'node:net';
 import { isHyperSyncError, parseInstant, systemClock, toUtf8 } from '@hypersync/base';
 import { describeVerdict, Policy } from '@hypersync/compliance/access';
-import { ACTIONS, isKeyAction, permissionsFor, type Action, type Role } from '@hypersync/access';
-import { isReserved, prefixRange, RESERVED_PREFIX } from '@hypersync/kv-model';
+import {
+  ACTIONS,
+  isKeyAction,
+  isPersonalAction,
+  permissionsFor,
+  type Action,
+  type PersonalScope,
+  type Role,
+} from '@hypersync/access';
+import { isDataOwner, isPurpose, isReserved, prefixRange, RESERVED_PREFIX, SHARED_DATA } from '@hypersync/kv-model';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { ownNode, remoteOf } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
@@ -15,6 +23,8 @@ export interface ExplainFlags {
   readonly role: Role;
   readonly key?: string;
   readonly prefix?: string;
+  readonly tenant?: string;
+  readonly purpose?: string;
   readonly address?: string;
   readonly at?: string;
 }
@@ -40,15 +50,19 @@ export async function explain(
   const keys = keysOf(action, flags);
   const namesReserved = keys !== undefined && isReserved(keys);
   const changesReserved = namesReserved && (action === 'keys:write' || action === 'keys:delete');
-  const permissions = [
+  const forKeys = [
     ...permissionsFor(action, keys),
     ...(namesReserved && !changesReserved ? permissionsFor('backup:read') : []),
   ];
+  const scope = scopeOf(action, flags);
   const now = flags.at === undefined ? systemClock.now() : parseInstant(flags.at);
   if (now === null) throw usageError('--at must be a time such as 2030-01-31T17:00:00Z.');
   if (address !== undefined && isIP(address) === 0) throw usageError('--address must be an IP address.');
   const { file, policy } = await findPolicy(context, flags);
   const verdicts = policy.verdictsFor({ name: name!, role, address }, policy.closedAt(now));
+  const tenant = policy.ruleSet.principals.get(name!)?.tenant ?? null;
+  const personal = scope && { ...scope, tenant: scope.tenant ?? tenant ?? SHARED_DATA };
+  const permissions = personal === null ? forKeys : [{ action, personal }];
   const checks = permissions.map((permission) => {
     if (changesReserved) return { action: permission.action, ...RESERVED };
     const verdict = verdicts.of(permission);
@@ -57,7 +71,6 @@ export async function explain(
     return { action: permission.action, allowed, reason, ...named, text: describeVerdict(verdict) };
   });
   const allowed = checks.every((check) => check.allowed);
-  const tenant = policy.ruleSet.principals.get(name!)?.tenant ?? null;
   const lines = checks.map((one) => `  ${one.action}: ${one.text}${one.origin === null ? '' : ` (${one.origin})`}`);
   const head = `${allowed ? 'Allowed' : 'Denied'} for client "${name}"${tenant === null ? '' : ` of tenant "${tenant}"`}:`;
   const result = { schemaVersion: 1, kind: 'access-decision', file, client: name, tenant, allowed, checks } as const;
@@ -69,6 +82,16 @@ function actionOf(text: string): Action {
   if (Object.hasOwn(ACTIONS, text)) return text as Action;
   const hint = `The actions are ${Object.keys(ACTIONS).join(', ')}.`;
   throw usageError(`There is no action ${JSON.stringify(text.slice(0, 40))}.`, hint);
+}
+
+/** Returns null unless the action is one on personal data. */
+function scopeOf(action: Action, { tenant, purpose }: ExplainFlags): PersonalScope | null {
+  if (tenant !== undefined && !isDataOwner(tenant)) throw usageError(`--tenant must be a tenant or ${SHARED_DATA}.`);
+  if (purpose !== undefined && !isPurpose(purpose))
+    throw usageError('--purpose must have 1 to 40 lowercase letters, digits, dots, hyphens and underscores.');
+  if (isPersonalAction(action)) return { tenant, purpose };
+  if (tenant === undefined && purpose === undefined) return null;
+  throw usageError(`The action ${action} takes neither --tenant nor --purpose.`);
 }
 
 function keysOf(action: Action, { key, prefix }: ExplainFlags) {

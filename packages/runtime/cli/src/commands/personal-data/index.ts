@@ -10,6 +10,7 @@ import { missingValuesText } from './missing-values.ts';
 import { backupLines, post, print, secondsIn } from './shared.ts';
 
 export interface PersonalDataFlags extends NodeFlags {
+  readonly tenant?: string;
   readonly purpose?: string;
   readonly retain?: string;
   readonly yes?: boolean;
@@ -37,7 +38,7 @@ async function allValues(context: Context, flags: PersonalDataFlags, action: str
   const values: Value[] = [];
   let missingValues: number | undefined;
   for (let after: string | null = ''; after !== null;) {
-    const query = { subject, purpose: flags.purpose, after };
+    const query = { subject, tenant: flags.tenant, purpose: flags.purpose, after };
     const page: { values: Value[]; next: string | null; missingValues?: number } = await post(
       context,
       flags,
@@ -58,19 +59,31 @@ export const put: Command = async (context, flags, [subject, purpose, name, give
   const retainSeconds = flags.retain === undefined ? undefined : secondsIn(flags.retain);
   const { stdin } = context.environment;
   const value = given === '-' ? bytesToJson(await allOf(stdin(), LIMITS.personalValueBytes, 'Standard input')) : given;
-  const retention = await post<Retention>(context, flags, 'put', { subject, purpose, name, value, retainSeconds });
+  const retention = await post<Retention>(context, flags, 'put', {
+    subject,
+    tenant: flags.tenant,
+    purpose,
+    name,
+    value,
+    retainSeconds,
+  });
   return print(context, { purposes: [retention] }, `The value is stored, and is ${until(retention)}.`);
 };
 
 export const get: Command = async (context, flags, [subject, purpose, name]) => {
-  const found = await post<Required<Value>>(context, flags, 'get', { subject, purpose, name });
+  const found = await post<Required<Value>>(context, flags, 'get', { subject, tenant: flags.tenant, purpose, name });
   const { value } = found;
   const bytes = typeof value === 'string' ? Buffer.from(value) : Buffer.from(value.base64, 'base64');
   return print(context, { values: [found] }, context.environment.stdout.isTTY === true ? forTerminal(bytes) : bytes);
 };
 
 export const remove: Command = async (context, flags, [subject, purpose, name]) => {
-  const { deleted } = await post<{ deleted: boolean }>(context, flags, 'delete', { subject, purpose, name });
+  const { deleted } = await post<{ deleted: boolean }>(context, flags, 'delete', {
+    subject,
+    tenant: flags.tenant,
+    purpose,
+    name,
+  });
   return print(context, { deleted }, deleted ? 'The value is deleted.' : 'There is no such value.');
 };
 
@@ -88,7 +101,12 @@ export const exportValues: Command = async (context, flags, [subject]) => {
 };
 
 export const retention: Command = async (context, flags, [subject, period]) => {
-  const request = { subject, purpose: flags.purpose, retainSeconds: period === 'none' ? null : secondsIn(period!) };
+  const request = {
+    subject,
+    tenant: flags.tenant,
+    purpose: flags.purpose,
+    retainSeconds: period === 'none' ? null : secondsIn(period!),
+  };
   const { purposes } = await post<{ purposes: Retention[] }>(context, flags, 'retention', request);
   return print(context, { purposes }, purposes.map((one) => `${one.purpose}: ${until(one)}`).join('\n') || NOTHING);
 };

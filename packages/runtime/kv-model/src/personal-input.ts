@@ -5,10 +5,17 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 
 const PURPOSE_PATTERN = /^[a-z0-9][a-z0-9._-]{0,39}$/;
+const TENANT_PATTERN = /^[a-z0-9][a-z0-9_-]{0,63}$/;
 
 export const isPurpose = (text: string): boolean => PURPOSE_PATTERN.test(text);
 
-export interface Input {
+/** Stands for a tenant where the data is meant that belongs to none. No tenant can have this name. */
+export const SHARED_DATA = '_shared';
+
+export const isDataOwner = (text: string): boolean => text === SHARED_DATA || TENANT_PATTERN.test(text);
+
+interface Input {
+  readonly tenant?: string | undefined;
   readonly subject: string;
   readonly purpose?: string | undefined;
   readonly name?: string | undefined;
@@ -17,8 +24,12 @@ export interface Input {
 }
 
 /** @throws HS-2661 if a field is outside its limits. */
-export function checkInput({ subject, purpose, name, value, retainSeconds }: Input): void {
+export function checkPersonalInput({ tenant, subject, purpose, name, value, retainSeconds }: Input): void {
   checkText('subject', subject);
+  if (tenant !== undefined && !isDataOwner(tenant))
+    throw invalid(
+      `The tenant must be ${SHARED_DATA}, or have 1 to 64 lowercase letters, digits, hyphens and underscores.`,
+    );
   if (name !== undefined) checkText('name', name);
   if (purpose !== undefined && !isPurpose(purpose))
     throw invalid('The purpose must have 1 to 40 lowercase letters, digits, dots, hyphens and underscores.');
@@ -30,7 +41,12 @@ export function checkInput({ subject, purpose, name, value, retainSeconds }: Inp
 }
 
 function checkText(field: string, text: string): void {
-  if (text === '' || !text.isWellFormed() || Buffer.byteLength(text) > LIMITS.personalNameBytes)
+  if (
+    typeof text !== 'string' ||
+    text === '' ||
+    !text.isWellFormed() ||
+    Buffer.byteLength(text) > LIMITS.personalNameBytes
+  )
     throw invalid(`The ${field} must be valid Unicode text of 1 to ${LIMITS.personalNameBytes} bytes.`);
 }
 

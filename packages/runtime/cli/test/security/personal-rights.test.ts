@@ -1,0 +1,154 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { codes, LIMITS, sha256Hex, toUtf8 } from '@hypersync/base';
+import { connect, type PersonalData } from '@hypersync/client';
+import { Policy } from '@hypersync/compliance/access';
+import type { PersonalDataService } from '@hypersync/compliance/personal-data';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { startRunning } from '../../../api/test/running.ts';
+import { openPersonalData } from '../../src/commands/personal-data/service.ts';
+import { serveNode, type NodeServices } from '../../src/node/serve-node.ts';
+import { program } from '../program.ts';
+
+const manual = readFileSync(new URL('../../../../docs/applications/personal-data.md', import.meta.url), 'utf8');
+const STRICT = /```yaml\n(version: 1.*?)```/s.exec(manual)![1]!;
+/** Without its last rule, which keeps tenants from shared data. */
+const POLICY = STRICT.replace(/.*nothing-shared.*\n/, '');
+const NAMES = ['acme-shop', 'acme-mailer', 'globex-shop', 'support', 'ops'] as const;
+const FORBIDDEN = { code: codes.clientForbidden };
+
+const folder = mkdtempSync(join(tmpdir(), 'hypersync rights '));
+const opened = new AsyncDisposableStack();
+let services: NodeServices;
+let service: PersonalDataService;
+let as: Record<(typeof NAMES)[number], PersonalData>;
+
+beforeAll(async () => {
+  const { host, nodes } = opened.use(await startRunning({ nodes: 1 }));
+  service = await openPersonalData(nodes[0]!, { directory: join(folder, 'keys') });
+  opened.defer(() => service.close());
+  await service.maintain();
+  const tokens = NAMES.map((name) => ({ name, role: 'admin', sha256: sha256Hex(toUtf8(name)) }) as const);
+  const listeners = { clientAddress: '127.0.0.1:0', apiAddress: '127.0.0.1:0', credentials: null };
+  const security = { tokens, policy: POLICY, auditDir: join(folder, 'audit'), personalData: service };
+  services = await serveNode(nodes[0]!, { host, ...listeners, ...security });
+  opened.defer(() => services.close());
+  const clients = NAMES.map((token) => connect({ addresses: [services.clientAddress!], insecure: true, token }));
+  opened.defer(() => clients.forEach((client) => client.close()));
+  as = Object.fromEntries(NAMES.map((name, i) => [name, clients[i]!.personalData])) as typeof as;
+});
+afterAll(async () => {
+  await opened.disposeAsync();
+  rmSync(folder, { recursive: true });
+});
+
+const addressOf = (subject: string, purpose = 'billing') => ({ subject, purpose, name: 'street' });
+const textOf = async (found: ReturnType<PersonalData['get']>) => (await found)?.value.text();
+
+function rest(token: string, action: string, body: object): Promise<Response> {
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+  return fetch(`${services.apiUrl}/v1/personal-data/${action}`, {
+    method: 'POST',
+    headers,
+    body: JSON.stringify(body),
+  });
+}
+
+it('keeps the subjects of tenants apart, and lets an administrator act for one', async () => {
+  const address = addressOf('same-id');
+  const ofAcme = { ...address, tenant: 'acme' };
+  await as['acme-shop'].put(address, 'Quay 12');
+  expect(await as['globex-shop'].export(address)).toEqual({ values: [], missingValues: 0 });
+  expect(await as['globex-shop'].erase(address)).toMatchObject({ keyIds: [] });
+  await expect(as['globex-shop'].get(ofAcme)).rejects.toMatchObject(FORBIDDEN);
+  expect((await rest('globex-shop', 'erase', { subject: 'same-id', tenant: 'acme' })).status).toBe(403);
+  expect(await textOf(as.ops.get(address))).toBe('Quay 12');
+
+  await as['globex-shop'].put(address, 'Pier 3');
+  await expect(as.ops.erase(address)).rejects.toThrow('Several tenants');
+  expect(await textOf(as.support.get(ofAcme))).toBe('Quay 12');
+  await expect(as.support.get({ ...address, tenant: 'globex' })).rejects.toMatchObject(FORBIDDEN);
+  expect((await as.ops.erase(ofAcme)).keyIds).toHaveLength(1);
+  expect(await as['acme-shop'].get(address)).toBeUndefined();
+  expect(await (await rest('globex-shop', 'get', address)).json()).toMatchObject({ value: 'Pier 3' });
+});
+
+it('limits rights by purpose', async () => {
+  for (const purpose of ['billing', 'newsletter']) await as['acme-shop'].put(addressOf('limited', purpose), purpose);
+  const mailer = as['acme-mailer'];
+  expect(await textOf(mailer.get(addressOf('limited', 'newsletter')))).toBe('newsletter');
+  await expect(mailer.get(addressOf('limited'))).rejects.toMatchObject(FORBIDDEN);
+  await expect(mailer.export({ subject: 'limited' })).rejects.toMatchObject(FORBIDDEN);
+  await expect(mailer.put(addressOf('limited', 'newsletter'), '')).rejects.toMatchObject(FORBIDDEN);
+  expect((await rest('acme-mailer', 'list', { subject: 'limited' })).status).toBe(403);
+  expect((await rest('acme-mailer', 'list', { subject: 'limited', purpose: 'newsletter' })).status).toBe(200);
+});
+
+it('leaves data without a tenant to all of them until a rule denies it, but does not share what they write', async () => {
+  const [address, other] = [addressOf('old'), addressOf('old', 'support')];
+  const { expiresAt } = await service.data.put({ ...address, value: toUtf8('old'), retainSeconds: 1000 });
+  await service.data.put({ ...other, value: toUtf8('old') });
+  expect(await textOf(as['acme-shop'].get(address))).toBe('old');
+  expect(await as['acme-shop'].put(address, 'new')).toMatchObject({ expiresAt });
+  expect([await textOf(as.ops.get(address)), await textOf(as['globex-shop'].get(address))]).toEqual(['new', undefined]);
+  onTestFinished(() => services.changePolicy(POLICY));
+  await services.changePolicy(STRICT);
+  expect(await as['acme-shop'].get(other)).toBeUndefined();
+  await as['acme-shop'].erase({ subject: 'old' });
+  expect(await textOf(as.ops.get(other))).toBe('old');
+});
+
+it('gives the data keys only to a client that may read all personal data', async () => {
+  onTestFinished(() => services.changePolicy(POLICY));
+  await services.changePolicy(`${POLICY}  - { name: keys, effect: allow, actions: ["data-keys:*"] }\n`);
+  const answers = await Promise.all(NAMES.map((name) => rest(name, 'keys/read', { from: 0 })));
+  expect(answers.map(({ status }) => status)).toEqual([403, 403, 403, 403, 200]);
+});
+
+it('audits every operation with its client, purpose and key, and without the subject, name or value', async () => {
+  const address = addressOf('secret-subject', 'audited');
+  const shop = as['acme-shop'];
+  await shop.put(address, 'secret-value');
+  await shop.get(address);
+  await rest('acme-shop', 'get', address);
+  expect((await shop.list({ subject: address.subject })).values).toMatchObject([{ name: 'street', bytes: 12 }]);
+  await shop.export(address);
+  expect(await shop.setRetention(address, 60)).toMatchObject([{ expiresAt: expect.any(Number) }]);
+  expect(await shop.delete(address)).toBe(true);
+  const { keyIds } = await shop.erase(address);
+  const files = readdirSync(join(folder, 'audit')).filter((name) => name.endsWith('.ndjson'));
+  const log = files.map((name) => readFileSync(join(folder, 'audit', name), 'utf8')).join('');
+  expect(log).not.toMatch(/secret-|street/);
+  const entries = log.split('\n').flatMap((line) => (line.includes('"audited"') ? [JSON.parse(line)] : []));
+  const operations = ['put', 'get', 'get', 'list', 'export', 'retention', 'delete', 'erase'];
+  expect(entries.slice(0, operations.length)).toMatchObject(
+    operations.map((operation) => ({ by: 'acme-shop', facts: { operation, tenant: 'acme', keyIds } })),
+  );
+});
+
+it('exports more than one page, and refuses bad input before it is sent', async () => {
+  const value = new Uint8Array(LIMITS.personalValueBytes);
+  for (const name of 'abcde') await as.ops.put({ ...addressOf('large'), name }, value);
+  expect((await as.ops.export({ subject: 'large' })).values).toHaveLength(5);
+  for (const bad of [{ subject: '\ud800' }, { tenant: 'No Such' }, { purpose: '' }])
+    await expect(as.ops.get({ ...addressOf('x'), ...bad })).rejects.toMatchObject({ code: 'HS-2661' });
+});
+
+it.each([
+  ['acme-mailer personal-data:read --purpose newsletter', 'the rule "mailer" allows it'],
+  ['acme-mailer personal-data:read', 'no rule allows all of it'],
+  ['acme-shop personal-data:erase --tenant globex', 'cannot reach the personal data of other tenants'],
+  ['acme-shop personal-data:read --tenant _shared', 'the rule "nothing-shared" denies it'],
+])('explains %s', async (line, reason) => {
+  const policy = join(folder, 'policy.yaml');
+  writeFileSync(policy, STRICT);
+  expect((await program(null, 'access', 'explain', ...line.split(' '), '--policy', policy)).out).toContain(reason);
+});
+
+it.each([
+  ['actions: ["*"], purposes: [billing]', 'is not limited to personal data'],
+  ['actions: ["personal-data:*"], owners: [acne]', 'unknown tenant "acne"'],
+])('refuses a rule with %s', async (fields, message) => {
+  await expect(Policy.parse(`${POLICY}  - { name: bad, effect: deny, ${fields} }`, 'policy')).rejects.toThrow(message);
+});

@@ -1,0 +1,143 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { checkPersonalInput } from '@hypersync/kv-model';
+import type { PersonalDataRequest, PersonalDataResult, PersonalEntry, PersonalRetention } from '@hypersync/kv-model';
+import type { Retrier } from './retry.ts';
+import { bytesOf, Value, type Writable } from './value.ts';
+
+/** Selects the data of a subject: for one purpose, or for all. */
+export interface PersonalSubject {
+  readonly subject: string;
+  readonly purpose?: string | undefined;
+  /** The tenant for which a client without one acts, or `_shared` for the data that belongs to no tenant. */
+  readonly tenant?: string | undefined;
+}
+
+/** Identifies one personal value. */
+export interface PersonalAddress extends PersonalSubject {
+  readonly purpose: string;
+  readonly name: string;
+}
+
+/** What is known about a personal value without reading it. Times are in Unix ms. */
+export type PersonalValueInfo = Omit<PersonalEntry, 'value'>;
+
+export interface PersonalValue extends PersonalValueInfo {
+  readonly value: Value;
+}
+
+export interface PersonalValues<T> {
+  readonly values: readonly T[];
+  /** The values in the cluster whose key is missing. Unless it is 0, the subject may have more data. */
+  readonly missingValues: number;
+}
+
+export type PersonalErasure = Pick<PersonalDataResult, 'keyIds' | 'unconfirmed' | 'outdatedBackups' | 'missingValues'>;
+
+interface CallOptions {
+  readonly timeoutMs?: number;
+}
+
+type Send = (request: PersonalDataRequest) => Promise<PersonalDataResult>;
+
+/**
+ * Values that are encrypted per data subject and purpose, so that they can be erased from every copy. Each method
+ * throws HS-2660 if personal data is off, HS-2661 for invalid input, and HS-2666 if it finds nothing while the cluster
+ * has values whose key is missing.
+ */
+export class PersonalData {
+  readonly #send: Send;
+  readonly #retrier: Retrier;
+
+  /** @internal */
+  constructor(send: Send, retrier: Retrier) {
+    this.#send = send;
+    this.#retrier = retrier;
+  }
+
+  /**
+   * Writes a value. `retainSeconds` starts or extends the retention period of its purpose, and never shortens it.
+   * @throws HS-2058 if it may have taken effect. It is not retried, because that could undo a later change.
+   */
+  async put(
+    address: PersonalAddress,
+    value: Writable,
+    options: CallOptions & { readonly retainSeconds?: number } = {},
+  ): Promise<PersonalRetention> {
+    const change = { operation: 'put', value: bytesOf(value), retainSeconds: options.retainSeconds } as const;
+    return (await this.#ask({ ...address, ...change }, options)).purposes[0]!;
+  }
+
+  /** Returns a value, or undefined if there is none. */
+  async get(address: PersonalAddress, options: CallOptions = {}): Promise<PersonalValue | undefined> {
+    return (await this.#ask({ ...address, operation: 'get' }, options)).values.map(withValue)[0];
+  }
+
+  /**
+   * Deletes a value, and returns whether it existed. Its old copies stay readable until the subject is erased.
+   * @throws HS-2058 if it may have taken effect.
+   */
+  async delete(address: PersonalAddress, options: CallOptions = {}): Promise<boolean> {
+    return (await this.#ask({ ...address, operation: 'delete' }, options)).deleted;
+  }
+
+  /** Lists what is stored about a subject, without the values. The timeout applies to each page. */
+  list(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalValues<PersonalValueInfo>> {
+    return this.#allPages({ ...selected(selector), operation: 'list' }, options, ({ value: _, ...info }) => info);
+  }
+
+  /** Returns all values of a subject. The timeout applies to each page. */
+  export(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalValues<PersonalValue>> {
+    return this.#allPages({ ...selected(selector), operation: 'export' }, options, withValue);
+  }
+
+  /** Sets when the data is erased, in seconds from now. Null keeps it. Returns the purposes that it changed. */
+  async setRetention(
+    selector: PersonalSubject,
+    retainSeconds: number | null,
+    options: CallOptions = {},
+  ): Promise<readonly PersonalRetention[]> {
+    const change = { operation: 'retention', retainSeconds: retainSeconds ?? undefined } as const;
+    return (await this.#ask({ ...selected(selector), ...change }, options)).purposes;
+  }
+
+  /** Destroys the keys of the selected data, which cannot be undone. It is safe to repeat. */
+  async erase(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalErasure> {
+    const result = await this.#ask({ ...selected(selector), operation: 'erase' }, options);
+    const { keyIds, unconfirmed, outdatedBackups, missingValues } = result;
+    return { keyIds, unconfirmed, outdatedBackups, missingValues };
+  }
+
+  async #allPages<T>(
+    request: PersonalDataRequest,
+    options: CallOptions,
+    convert: (entry: PersonalEntry) => T,
+  ): Promise<PersonalValues<T>> {
+    const values: T[] = [];
+    for (let after = ''; ;) {
+      const { next, missingValues, ...page } = await this.#ask({ ...request, after }, options);
+      for (const entry of page.values) values.push(convert(entry));
+      if (next === null) return { values, missingValues };
+      after = next;
+    }
+  }
+
+  async #ask(request: PersonalDataRequest, { timeoutMs }: CallOptions): Promise<PersonalDataResult> {
+    checkPersonalInput(request);
+    const { operation } = request;
+    return this.#retrier.run(timeoutMs, async (repeats) => {
+      if (repeats === 0 || (operation !== 'put' && operation !== 'delete')) return this.#send(request);
+      throw new HyperSyncError(
+        codes.writeOutcomeUnknown,
+        `The ${operation} of a personal value may have taken effect.`,
+        {
+          hint: 'Read the value, and repeat the request if it is still wanted.',
+        },
+      );
+    });
+  }
+}
+
+/** Drops the name of an address that is passed as a selector. */
+const selected = ({ subject, purpose, tenant }: PersonalSubject): PersonalSubject => ({ subject, purpose, tenant });
+
+const withValue = (entry: PersonalEntry): PersonalValue => ({ ...entry, value: new Value(entry.value) });

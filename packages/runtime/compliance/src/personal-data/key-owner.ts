@@ -1,0 +1,63 @@
+/**
+ * @file Which tenant a data key belongs to. The ID of a tenant's key is the first 10 bytes of an HMAC under the key
+ * itself, followed by the first 6 bytes of the SHA-256 of the tenant's name. The ID of a shared key is random, as that
+ * of every key of release 0.2.0 is. Entries thus keep their format, and a key backup keeps their owners.
+ */
+import { createHmac, hash, randomBytes } from 'node:crypto';
+import { codes, HyperSyncError } from '@hypersync/base';
+import { SHARED_DATA } from '@hypersync/kv-model';
+import type { DataKey } from './key-entry.ts';
+
+const MARK_DIGITS = 20;
+const TAG_DIGITS = 12;
+
+/** Selects among the keys of one subject ID. */
+export interface OwnerSelector {
+  /**
+   * A tenant, whose own and shared keys are meant, or `_shared` for only the shared ones. By default all keys are meant,
+   * unless several tenants have a subject with this ID.
+   */
+  readonly tenant?: string | undefined;
+  /** Leaves out the shared keys for a tenant. */
+  readonly withoutShared?: boolean | undefined;
+}
+
+const markOf = (secret: Uint8Array): string =>
+  createHmac('sha256', secret).update('hypersync personal data owner').digest('hex').slice(0, MARK_DIGITS);
+
+/** Returns what identifies an owner in the ID of a key; null for shared data. */
+export function ownerTagFor(tenant = SHARED_DATA): string | null {
+  return tenant === SHARED_DATA ? null : hash('sha256', tenant).slice(0, TAG_DIGITS);
+}
+
+export function ownerTagOf({ id, secret }: DataKey): string | null {
+  return id.startsWith(markOf(secret)) ? id.slice(MARK_DIGITS) : null;
+}
+
+export function createKeyMaterial(tenant: string | undefined): Pick<DataKey, 'id' | 'secret'> {
+  const secret = randomBytes(32);
+  const tag = ownerTagFor(tenant);
+  return { id: tag === null ? randomBytes(16).toString('hex') : markOf(secret) + tag, secret };
+}
+
+/** @throws HS-2661 if no tenant is named, and the keys belong to several. */
+export function selectByOwner(keys: readonly DataKey[], { tenant, withoutShared }: OwnerSelector): readonly DataKey[] {
+  const tags = keys.map(ownerTagOf);
+  if (tenant !== undefined) {
+    const wanted = ownerTagFor(tenant);
+    return keys.filter((_, i) => tags[i] === wanted || (tags[i] === null && withoutShared !== true));
+  }
+  if (new Set(tags.filter((tag) => tag !== null)).size <= 1) return keys;
+  throw new HyperSyncError(codes.invalidPersonalDataRequest, 'Several tenants have a subject with this ID.', {
+    hint: `Name one with --tenant or the field "tenant". ${SHARED_DATA} selects the data that belongs to no tenant.`,
+  });
+}
+
+/**
+ * Returns the key under which a value is written, among the selected keys of one purpose. A tenant never writes under a
+ * shared key, which other tenants could read. Two members can create a key at once, so writers agree on the first one.
+ */
+export function keyForWriting(keys: readonly DataKey[], { tenant }: OwnerSelector): DataKey | undefined {
+  if (tenant === undefined) return keys.find((key) => ownerTagOf(key) !== null) ?? keys[0];
+  return keys.find((key) => ownerTagOf(key) === ownerTagFor(tenant));
+}

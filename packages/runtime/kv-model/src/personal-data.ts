@@ -1,0 +1,55 @@
+/** @file Requests for personal data and their results, as every protocol carries them. Times are in Unix ms. */
+
+export type PersonalOperation = 'put' | 'get' | 'delete' | 'list' | 'export' | 'retention' | 'erase';
+
+export interface PersonalDataRequest {
+  readonly operation: PersonalOperation;
+  readonly subject: string;
+  /** Whose subject it is. The default is the tenant of the client. */
+  readonly tenant?: string | undefined;
+  /** Required for `put`, `get` and `delete`. Otherwise the default is all purposes. */
+  readonly purpose?: string | undefined;
+  /** For `put`, `get` and `delete`. */
+  readonly name?: string | undefined;
+  /** For `put`. */
+  readonly value?: Uint8Array | undefined;
+  /** For `put`, it starts or extends the retention period. For `retention`, it sets it, and none keeps the data. */
+  readonly retainSeconds?: number | undefined;
+  /** For `list` and `export`: the `next` of the previous page. */
+  readonly after?: string | undefined;
+}
+
+export interface PersonalRetention {
+  readonly purpose: string;
+  /** When the data of the subject and purpose is erased; null if it is kept. */
+  readonly expiresAt: number | null;
+}
+
+export interface PersonalEntry extends PersonalRetention {
+  readonly name: string;
+  /** Empty in the result of `list`. */
+  readonly value: Uint8Array;
+  /** The size of the value. */
+  readonly bytes: number;
+  readonly writtenAt: number;
+}
+
+/** The fields that do not concern an operation are empty. */
+export interface PersonalDataResult {
+  /** For `get`, `list` and `export`. */
+  readonly values: readonly PersonalEntry[];
+  /** For `list` and `export`: null on the last page. */
+  readonly next: string | null;
+  /** For `put` and `retention`. */
+  readonly purposes: readonly PersonalRetention[];
+  /** For `delete`: whether the value existed. */
+  readonly deleted: boolean;
+  /** For `erase`: the keys that it destroyed. */
+  readonly keyIds: readonly string[];
+  /** For `erase`: the members that may still hold one of them. */
+  readonly unconfirmed: readonly string[];
+  /** For `erase`: the IDs of the key backups that may still hold a destroyed key. */
+  readonly outdatedBackups: readonly string[];
+  /** For `list`, `export` and `erase`: the values in the cluster whose key is missing. They may be the subject's. */
+  readonly missingValues: number;
+}
