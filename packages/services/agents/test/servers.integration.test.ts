@@ -53,6 +53,7 @@ describe('when NATS loses its store', { timeout: 90_000 }, () => {
     expect(errors.filter(({ code }) => code === codes.agentRegistrationLost)).toEqual([]);
     const { config } = await (await administer(second)).streams.info(subjects.presenceStream);
     expect(millis(config.max_age)).toBe(600_000);
+    await Promise.all([one.close(), two.close()]);
   });
 
   it('a gateway notices a registry that another has created again, and gives up an ID that was taken', async () => {
