@@ -54,6 +54,15 @@ describe('a release', () => {
     expect(cluster.restarts).toEqual([1, 1, 1]);
   });
 
+  it('finishes a soak that is longer than a scheduled epoch', async () => {
+    const cluster = await SimulatedCluster.boot();
+    const view = cluster.view.bind(cluster);
+    cluster.view = (host) =>
+      cluster.now % 2000 < 300 ? { ...view(host), isReady: false, isRenewing: true } : view(host);
+    cluster.start({ soakSeconds: 3 });
+    expect(await cluster.settle()).toBe('done');
+  });
+
   it.each(POSITIONS)('restarts nothing if host %i cannot prepare it', async (position) => {
     const cluster = await startWith(position, 'prepare fails');
     expect(await cluster.settle()).toBe('cancelled');

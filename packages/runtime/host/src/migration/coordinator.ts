@@ -260,7 +260,7 @@ export class Migration {
         this.#phase = 'sealing';
         await this.#seal(plan, until);
       } catch (thrown) {
-        // The end of the epoch interrupts preflight checks and requests, so such a failure says nothing about the target.
+        // The end of the epoch interrupts preflight checks and requests, whose failure then proves nothing.
         const isInterruption = isHyperSyncError(thrown) && INTERRUPTIONS.has(thrown.code);
         if (!isInterruption || !(await this.#hasEnded(member))) throw thrown;
       }

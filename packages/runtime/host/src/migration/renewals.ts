@@ -17,6 +17,8 @@ export type EpochStart = Pick<Genesis, 'epoch' | 'ledger' | 'convictions'>;
 const EPOCHS_KEPT = 64;
 /** How long members may take to become ready in a new epoch. */
 const SETTLE_MS = 3_000;
+/** A node that takes longer than this to enter a scheduled epoch is in trouble, and must not be excused. */
+const SWITCH_MS = 15_000;
 
 /** The last epochs that this process has entered. */
 export class RecentEpochs {
@@ -42,7 +44,7 @@ export class RecentEpochs {
     const current = this.#starts.at(-1);
     if (current?.epoch.governance === undefined) return;
     if (isSame(metadata, encodeEpoch(unchangedEpoch(current, nextEpoch))))
-      this.#renewingUntil = Number.POSITIVE_INFINITY;
+      this.#renewingUntil = performance.now() + SWITCH_MS;
   }
 
   /** Returns an epoch or, if this node has skipped it, the last one before it. */

@@ -59,7 +59,7 @@ export class Streams {
     return millis(this.#presence.max_age!);
   }
 
-  /** Creates the streams that do not exist, and reads the settings of those that do. Concurrent calls share the work. */
+  /** Creates the missing streams, and reads the settings of the others. Concurrent calls share the work. */
   ensure(): Promise<void> {
     return (this.#ensuring ??= this.#ensureBoth().finally(() => (this.#ensuring = null)));
   }
