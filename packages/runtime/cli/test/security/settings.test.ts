@@ -129,6 +129,18 @@ describe('when the cluster decides', () => {
     expect(await cluster.json('n1', 'access show')).toMatchObject({ source: 'files' });
   });
 
+  it('does not let a client without rights to personal data destroy it with a restore', async () => {
+    const cluster = new SecuredCluster();
+    const policy = `version: 1
+principals: { ops: {} }
+rules: [{ name: blind, effect: deny, principals: [ops], actions: ["personal-data:*"] }]`;
+    await cluster.form(['n1'], { policy });
+    await cluster.succeed(cluster.on('n1'), 'snapshot save empty');
+    expect(await cluster.as('ops', 'n1', 'snapshot restore empty --exact')).toBe(0);
+    await cluster.succeed(cluster.on('n1'), 'access set --personal-data on');
+    expect(await cluster.as('ops', 'n1', 'snapshot restore empty --exact')).toBe(DENIED);
+  });
+
   it('lets the recovery administrator of a node end a lock-out', async () => {
     const cluster = new SecuredCluster();
     await cluster.form(['n1']);

@@ -1,7 +1,14 @@
 /** @file Builds the decision point for security settings. It loads the compliance code only if they need it. */
-import { DEFAULT_POLICY, wrapDecisions, type Action, type DecisionPoint, type Requester } from '@hypersync/access';
+import {
+  DEFAULT_POLICY,
+  wrapDecisions,
+  type Action,
+  type DecisionPoint,
+  type Permission,
+  type Requester,
+} from '@hypersync/access';
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { AuditLog, AuditRequirements } from '@hypersync/host';
+import type { AuditLog, SecuritySettings } from '@hypersync/host';
 
 export interface Enforcement extends Disposable {
   readonly point: DecisionPoint;
@@ -14,6 +21,10 @@ export interface EnforcementDeps {
 
 /** What a client needs to change the policy with `hypersync access apply`. */
 export const POLICY_ADMINISTRATION: readonly Action[] = ['access:admin', 'cluster:read'];
+const ALL_PERSONAL_DATA: readonly Permission[] = [
+  { action: 'personal-data:write', personal: {} },
+  { action: 'personal-data:erase', personal: {} },
+];
 const DIAGNOSTIC: readonly Action[] = ['cluster:read', 'metrics:read'];
 
 /**
@@ -22,11 +33,12 @@ const DIAGNOSTIC: readonly Action[] = ['cluster:read', 'metrics:read'];
  */
 export async function buildEnforcement(
   policy: string | DecisionPoint,
-  { whenFull, reads, writes }: AuditRequirements,
+  { audit: { whenFull, reads, writes }, personalData }: Omit<SecuritySettings, 'policy'>,
   { audit, recoveryAdmin }: EnforcementDeps,
 ): Promise<Enforcement> {
   using opened = new DisposableStack();
   let point = typeof policy === 'string' ? await openPolicy(policy, audit, opened) : policy;
+  if (personalData) point = guardingRestores(point);
   point = withRecoveryAdmin(point, recoveryAdmin);
   if (audit !== null && whenFull !== 'continue') {
     const { refusingWhenFull } = await import('@hypersync/compliance/audit');
@@ -61,6 +73,14 @@ export function withoutPolicy({ recoveryAdmin }: EnforcementDeps): DecisionPoint
     onChange: () => () => {},
   };
   return withRecoveryAdmin(closed, recoveryAdmin);
+}
+
+/** An atomic restore can replace or delete every personal value. Without personal data, it needs no right to it. */
+function guardingRestores(policy: DecisionPoint): DecisionPoint {
+  return wrapDecisions(policy, (requester, permissions) => {
+    const restores = permissions[0]?.action === 'backup:restore';
+    return policy.decide(requester, restores ? [...permissions, ...ALL_PERSONAL_DATA] : permissions);
+  });
 }
 
 function withRecoveryAdmin(policy: DecisionPoint, client: string | undefined): DecisionPoint {

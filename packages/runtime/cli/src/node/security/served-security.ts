@@ -87,7 +87,7 @@ export class ServedSecurity implements NodeSecurity, Disposable {
   static async open(deps: SecurityDeps): Promise<ServedSecurity> {
     const { ownPolicy, ownSettings, recoveryAdmin: client, audit } = deps;
     const security = new ServedSecurity(deps);
-    security.#enforce(await buildEnforcement(ownPolicy?.controller ?? DEFAULT_POLICY, ownSettings.audit, deps));
+    security.#enforce(await buildEnforcement(ownPolicy?.controller ?? DEFAULT_POLICY, ownSettings, deps));
     if (client !== undefined) audit?.note({ by: 'local', event: 'access.recovery-admin', facts: { client } });
     return security;
   }
@@ -200,8 +200,8 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     }
   }
 
-  #build({ policy, audit }: SecuritySettings): Promise<Enforcement> {
-    return buildEnforcement(policy ?? DEFAULT_POLICY, audit, this.#deps);
+  #build(settings: SecuritySettings): Promise<Enforcement> {
+    return buildEnforcement(settings.policy ?? DEFAULT_POLICY, settings, this.#deps);
   }
 
   #enforce(enforcement: Enforcement): void {
