@@ -82,7 +82,7 @@ export class PersonalData {
 
   /** Lists what is stored about a subject, without the values. The timeout applies to each page. */
   list(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalValues<PersonalValueInfo>> {
-    return this.#allPages({ ...selected(selector), operation: 'list' }, options, ({ value: _, ...info }) => info);
+    return this.#allPages({ ...selected(selector), operation: 'list' }, options, ({ value: _value, ...info }) => info);
   }
 
   /** Returns all values of a subject. The timeout applies to each page. */

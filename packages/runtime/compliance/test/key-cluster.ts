@@ -30,7 +30,7 @@ export async function cluster(ids = ['a', 'b', 'c']) {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-personal-'));
   const store = new Records();
   const cut = new Set<string>();
-  const clocks: Record<string, number> = Object.fromEntries([...'abcde'].map((id) => [id, 1e12]));
+  const clocks: Record<string, number> = Object.fromEntries('abcde'.split('').map((id) => [id, 1e12]));
   const expired: string[] = [];
   const services: Record<string, PersonalDataService> = {};
   const file = (id: string): string => join(folder, id, 'keys');

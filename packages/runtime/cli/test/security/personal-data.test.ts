@@ -1,10 +1,14 @@
+import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fixedClock } from '@hypersync/base';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
+import { freePort } from '@hypersync/network';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { startRunning } from '../../../api/test/running.ts';
+import { publicKeyOf } from '../../../host/src/driver/key-ring.ts';
+import { startNodes } from '../../../host/test/running-nodes.ts';
 import { openPersonalData } from '../../src/commands/personal-data/service.ts';
 import type { Environment } from '../../src/environment.ts';
 import { serveNode } from '../../src/node/serve-node.ts';
@@ -41,7 +45,7 @@ async function cluster(options: Parameters<typeof startRunning>[0]) {
     return JSON.parse(out);
   };
   const metrics = async () => (await fetch(`${apis[0]!.address}/metrics`)).text();
-  return { nodes, enable, run, json, metrics };
+  return { host, nodes, enable, run, json, metrics };
 }
 
 it('brings personal data back in a new cluster, without the subjects whose erasure reached the backup', async () => {
@@ -107,4 +111,24 @@ it('refuses the changes that would lose the data keys, also if the members that 
   await json('members remove n1');
   const { data } = nodes[1]!.personalData.service as (typeof services)[number];
   expect(await data.list({ subject: 'alice' })).toMatchObject({ values: [{ name: 'address' }] });
+});
+
+it('waits for a new member to copy the keys when the old one is removed at once', async () => {
+  const [first, second] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
+  const { host, nodes, enable, json } = await cluster({ nodes: 1, node: () => ({ bindAddress: first }) });
+  await enable(0);
+  await json('personal-data put alice billing address Quay-12');
+  const { privateKey } = generateKeyPairSync('ed25519');
+  const signingKey = privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+  const peers = [{ id: 'n1', address: first, publicKey: nodes[0]!.epoch.members[0]!.publicKey }];
+  const newcomer = { nodeId: 'n2', bindAddress: second, joins: true, peers, signingKey };
+  const joining = startNodes({ host, mechanism: 'raft', nodes: 1, each: () => newcomer });
+  await json(`members add n2=${second} --public-key ${publicKeyOf(privateKey)}`);
+  await using added = await joining;
+  const service = await openPersonalData(added.nodes[0]!, { directory: mkdtempSync(join(folder, 'keys-')) });
+  await using opened = new AsyncDisposableStack();
+  opened.defer(() => service.close());
+  await json('members remove n1');
+  await added.nodes[0]!.until(() => added.nodes[0]!.epoch.members.length === 1, 20_000);
+  expect(await service.data.list({ subject: 'alice' })).toMatchObject({ values: [{ name: 'address' }] });
 });

@@ -49,9 +49,15 @@ export class KeyFile {
     }
   }
 
-  /** Writes the slots, and resolves once they are durable. */
+  /** Writes the slots, and resolves once they are durable. Consecutive ones, as of a restore, take one system call. */
   write(slots: ReadonlyMap<number, Uint8Array>): Promise<void> {
-    return this.#writeAt([...slots].map(([slot, bytes]) => [(slot + 1) * ENTRY_BYTES, bytes]));
+    const runs: { readonly first: number; readonly entries: Uint8Array[] }[] = [];
+    for (const [slot, bytes] of slots) {
+      const last = runs.at(-1);
+      if (last !== undefined && last.first + last.entries.length === slot) last.entries.push(bytes);
+      else runs.push({ first: slot, entries: [bytes] });
+    }
+    return this.#writeAt(runs.map(({ first, entries }) => [(first + 1) * ENTRY_BYTES, Buffer.concat(entries)]));
   }
 
   setComplete(isComplete: boolean): Promise<void> {

@@ -14,8 +14,8 @@ const TAG_DIGITS = 12;
 /** Selects among the keys of one subject ID. */
 export interface OwnerSelector {
   /**
-   * A tenant, whose own and shared keys are meant, or `_shared` for only the shared ones. By default all keys are meant,
-   * unless several tenants have a subject with this ID.
+   * A tenant, whose own and shared keys are meant, or `_shared` for only the shared ones. By default all keys are
+   * meant, unless several tenants have a subject with this ID.
    */
   readonly tenant?: string | undefined;
   /** Leaves out the shared keys for a tenant. */

@@ -62,7 +62,7 @@ export class PersonalDataService {
   readonly #cleanUp = new DisposableStack();
   readonly #closed = new AbortController();
   #running: Promise<void> | undefined;
-  #counting: Promise<void> | undefined;
+  #isCounting = false;
   #unsynchronized: readonly string[] | null = null;
   #sweptUpTo = '';
   #outdatedBackups: number | null = null;
@@ -172,13 +172,14 @@ export class PersonalDataService {
   async #updateGauges(): Promise<void> {
     this.#outdatedBackups = (await this.backups.outdated({ local: true })).length;
     // A count can wait long for a quorum, which must not hold up the copying of keys.
-    this.#counting ??= this.#countMissing();
+    if (!this.#isCounting) void this.#countMissing();
   }
 
   async #countMissing(): Promise<void> {
+    this.#isCounting = true;
     // After a failure the gauge is absent, and the next round counts again.
     await this.#missing.update().catch(() => {});
-    this.#counting = undefined;
+    this.#isCounting = false;
   }
 
   /**
