@@ -27,7 +27,7 @@ export interface ApiContext {
   readonly streams: Streams;
 }
 
-export type PersonalDataSource = Pick<PersonalDataService, 'perform' | 'backups' | 'report' | 'isClosed'>;
+export type PersonalDataSource = Pick<PersonalDataService, 'data' | 'status'>;
 
 /** The mechanism that a new cluster will start with. */
 export interface Selection {
