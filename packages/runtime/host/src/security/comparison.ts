@@ -23,6 +23,9 @@ const TOPIC = 'security settings';
 const INTERVAL_MS = 10_000;
 const MAX_SUMMARY_BYTES = 1024;
 
+const JOINER_ADVICE =
+  'Run hypersync access adopt, so that it gets the settings from the cluster, or give it the same files and restart it.';
+
 const LABELS: Readonly<Record<SettingName, string>> = {
   policy: 'the access policy',
   audit: 'the audit requirements',
@@ -118,10 +121,8 @@ export class SettingsComparison implements Disposable {
     for (const [i, summary] of summaries.entries()) {
       const differing = this.#differing(summary);
       if (differing.length === 0) continue;
-      throw new HyperSyncError(
-        codes.securitySettingsDiffer,
-        `Its files and those of node "${peers[i]}" differ in ${describeSettings(differing)}. Run hypersync access adopt, so that new members get the settings from the cluster, or give the new member the same files and restart it.`,
-      );
+      const problem = `Its files and those of node "${peers[i]}" differ in ${describeSettings(differing)}.`;
+      throw new HyperSyncError(codes.securitySettingsDiffer, node.isMember ? problem : `${problem} ${JOINER_ADVICE}`);
     }
   }
 }
