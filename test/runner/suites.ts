@@ -20,6 +20,8 @@ const GENERATED = 'packages/**/test/generated.test.ts';
 
 /** Upgrades real clusters for two minutes and kills their processes, so it belongs to `chaos`. */
 const UPGRADES = 'test/e2e/upgrades/cluster.test.ts';
+/** Kills members too. */
+const LIFE = 'test/e2e/life/life.test.ts';
 /** These take several minutes each, so only the scheduled run has them. */
 const LONG_UPGRADES = 'test/e2e/upgrades/*.long.test.ts';
 
@@ -37,14 +39,14 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'e2e',
     include: ['test/{e2e,clients}/**/*.test.ts'],
-    exclude: [UPGRADES, LONG_UPGRADES],
+    exclude: [UPGRADES, LIFE, LONG_UPGRADES],
     timeoutSeconds: 240,
     isDefault: true,
   },
   { name: 'crash', include: ['test/crash/*.test.ts'], timeoutSeconds: 400, isDefault: false },
   {
     name: 'chaos',
-    include: ['test/chaos/*.test.ts', UPGRADES, ...(IS_LONG ? [LONG_UPGRADES] : [])],
+    include: ['test/chaos/*.test.ts', UPGRADES, LIFE, ...(IS_LONG ? [LONG_UPGRADES] : [])],
     timeoutSeconds: 240,
     isDefault: false,
   },

@@ -1,5 +1,6 @@
 /** @file Hosts with an installation, a node and an updater each, all as real processes. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { getPriority, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { connect, type Client } from '@hypersync/client';
 import { publicKeyOf } from '../../../packages/runtime/cli/src/signing-key.ts';
@@ -15,6 +16,7 @@ flock 8
 flock -n 9 || { kill -s "$2" "$(cat node.pid)"; flock 9; }
 [ "$1" = restart ] || exit 0
 [ ! -e clock ] || export NODE_OPTIONS='--require ./clock.cjs'
+[ ! -e throughput ] || export HYPERSYNC_OPTIMIZE=throughput
 CRASH_AFTER_MS=$(cat crash 2>/dev/null) root/bin/hypersync serve --config "$(cat config)" >>node.log 2>&1 8>&- &
 echo $! >node.pid
 `;
@@ -54,6 +56,11 @@ export class Host {
     return existsSync(path) ? readFileSync(path, 'utf8') : '';
   }
 
+  /** The process ID of the node that was started last. */
+  get nodePid(): number {
+    return Number(readFileSync(join(this.folder, 'node.pid'), 'utf8'));
+  }
+
   get updaterLog(): string {
     return this.#updaterLog + (this.#updater?.output() ?? '');
   }
@@ -61,6 +68,11 @@ export class Host {
   /** Makes the fragile release crash on this host, after the given time or never. */
   crashAfter(ms: number | null): void {
     writeFileSync(join(this.folder, 'crash'), String(ms ?? ''));
+  }
+
+  /** Lets the node use more memory and less CPU time, from its next start on. */
+  optimizeForThroughput(): void {
+    writeFileSync(join(this.folder, 'throughput'), '');
   }
 
   /** Sets the node's clock ahead of the real time. The first call takes effect when the node next starts. */
@@ -71,7 +83,7 @@ export class Host {
 
   /** Makes every write of a running process to a file fail, as on a full disk, or lets it succeed again. */
   async setDiskFull(process: 'node' | 'updater', isFull: boolean): Promise<void> {
-    const pid = process === 'node' ? readFileSync(join(this.folder, 'node.pid'), 'utf8') : this.#updater?.child.pid;
+    const pid = process === 'node' ? this.nodePid : this.#updater?.child.pid;
     const { code, stderr } = await run('prlimit', [`--pid=${Number(pid)}`, `--fsize=${isFull ? 0 : 'unlimited'}:`]);
     if (code !== 0) throw new Error(stderr);
   }
@@ -88,13 +100,15 @@ export class Host {
     await run(join(this.folder, 'service'), ['restart', 'TERM']);
   }
 
-  async killNode(): Promise<void> {
-    await run(join(this.folder, 'service'), ['stop', 'KILL']);
+  async killNode(signal: 'KILL' | 'TERM' = 'KILL'): Promise<void> {
+    await run(join(this.folder, 'service'), ['stop', signal]);
   }
 
-  startUpdater(): void {
+  /** @param niceness Keeps the updater's self-tests from starving the nodes, which share this machine's cores. */
+  startUpdater(niceness = 0): void {
     const flags = ['--node', this.config, '--restart', './service restart TERM', ...this.source];
     this.#updater = new BackgroundProcess(this.#program('hyper-install'), ['updater', ...flags], { cwd: this.folder });
+    if (niceness > 0) setPriority(this.#updater.child.pid!, Math.min(19, getPriority() + niceness));
   }
 
   async killUpdater(): Promise<void> {

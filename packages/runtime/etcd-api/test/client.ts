@@ -10,6 +10,12 @@ export const text = (value: Uint8Array | undefined): string => Buffer.from(value
 /** The keys that start with `name/`. */
 export const under = (name: string) => ({ key: bytes(`${name}/`), rangeEnd: bytes(`${name}0`) });
 
+/** Returns a channel with TLS, and with a client certificate if one is given. All arguments are PEM texts. */
+export function tlsChannel(pem: { readonly ca: string; readonly certificate?: string; readonly key?: string }) {
+  const buffer = (part: string | undefined) => (part === undefined ? null : Buffer.from(part));
+  return credentials.createSsl(buffer(pem.ca), buffer(pem.key), buffer(pem.certificate));
+}
+
 /** A minimal client of the etcd API. */
 export class TestClient implements Disposable {
   readonly #client: Client;

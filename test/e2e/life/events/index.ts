@@ -1,0 +1,36 @@
+import type { LifeEvent } from '../life.ts';
+import { backup } from './backup.ts';
+import { clockStep } from './clock-step.ts';
+import { damagedDisk } from './damaged-disk.ts';
+import { fullDisk } from './full-disk.ts';
+import { leaderChange } from './leader-change.ts';
+import { MIGRATIONS } from './migrations.ts';
+import { newCluster } from './new-cluster.ts';
+import { newEpoch } from './new-epoch.ts';
+import { partition } from './partition.ts';
+import { policyChange } from './policy-change.ts';
+import { raiseFeatureVersion } from './raise-feature-version.ts';
+import { RENEWALS } from './renewals.ts';
+import { MEMBER_CHANGES } from './replace-members.ts';
+import { RESTARTS } from './restarts.ts';
+import { restore } from './restore.ts';
+import { UPGRADES } from './upgrades.ts';
+
+export const EVENTS: readonly LifeEvent[] = [
+  ...RESTARTS,
+  leaderChange,
+  newEpoch,
+  ...MIGRATIONS,
+  ...MEMBER_CHANGES,
+  backup,
+  restore,
+  newCluster,
+  ...UPGRADES,
+  raiseFeatureVersion,
+  fullDisk,
+  damagedDisk,
+  partition,
+  clockStep,
+  ...RENEWALS,
+  policyChange,
+];

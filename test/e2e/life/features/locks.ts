@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { op, type Lock } from '@hypersync/client';
+import { ACME } from '../identities.ts';
+import type { Feature, Life } from '../life.ts';
+import { forAll, until } from '../wait.ts';
+
+const CONTENDED = `${ACME.prefix}locks/contended`;
+const HELD = `${ACME.prefix}locks/held`;
+/** A contender that an event has cut off blocks the others for this long. */
+const CONTENDED_TTL_SECONDS = 20;
+/** Longer than any outage. */
+const HELD_TTL_SECONDS = 600;
+
+/** A lock has one holder, each holder has a greater fencing token, and a lock is held through an event. */
+export function locks(life: Life): Feature {
+  const client = () => life.cluster.client(ACME.client);
+  const holders = new Set<Lock>();
+  const highestTokens = new Map<string, number>();
+  let held: Lock | null = null;
+
+  async function acquire(name: string, ttlSeconds: number): Promise<Lock> {
+    const lock = await client().lock(name, { ttlSeconds });
+    const highest = highestTokens.get(name) ?? 0;
+    assert.ok(lock.fencingToken > highest, `${name} has the token ${lock.fencingToken} after ${highest}.`);
+    highestTokens.set(name, lock.fencingToken);
+    return lock;
+  }
+
+  async function writeUnder(lock: Lock): Promise<boolean> {
+    const write = op.put(`${ACME.prefix}locks/guarded`, lock.fencingToken);
+    return (await client().kv.txn().if(lock.isHeld).success(write).commit()).succeeded;
+  }
+
+  async function contend(): Promise<void> {
+    const lock = await acquire(CONTENDED, CONTENDED_TTL_SECONDS);
+    try {
+      const rivals = [...holders].filter(({ signal }) => !signal.aborted);
+      assert.equal(rivals.length, 0, `${CONTENDED} has two holders.`);
+      holders.add(lock);
+      assert.ok((await writeUnder(lock)) || lock.signal.aborted, `${CONTENDED} was lost without notice.`);
+    } finally {
+      holders.delete(lock);
+      await lock.release();
+    }
+  }
+
+  return {
+    name: 'locks',
+    async start() {
+      // The holder has exited, and its successor does not wait for the TTL.
+      if (held !== null) await client().leases.revoke(held.lease.id);
+      held = await acquire(HELD, HELD_TTL_SECONDS);
+    },
+    async use() {
+      await forAll(life.workloadRandom.chance(1, 4) ? [1, 2] : [1], contend);
+    },
+    async check() {
+      const before = held!;
+      assert.ok(!before.signal.aborted && (await writeUnder(before)), `${HELD} was lost.`);
+      const next = acquire(HELD, HELD_TTL_SECONDS).then((lock) => {
+        assert.ok(before.signal.aborted, `${HELD} has two holders.`);
+        held = lock;
+      });
+      const handOver = async (): Promise<void> => {
+        await until('a rival waits', async () => (await client().kv.count({ prefix: `${HELD}/` })).count === 2);
+        await before.release();
+      };
+      await Promise.all([next, handOver()]);
+      assert.equal(await writeUnder(before), false, `A former holder of ${HELD} could write.`);
+    },
+    remember() {
+      const saved = new Map(highestTokens);
+      return (into) => {
+        // A new cluster issues the tokens from after the backup again.
+        if (into === 'new cluster') for (const [name, token] of saved) highestTokens.set(name, token);
+      };
+    },
+  };
+}
