@@ -1,3 +1,4 @@
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { PersonalDataService } from '@hypersync/compliance/personal-data';
 import type { ApiContext } from './call.ts';
 
@@ -5,10 +6,11 @@ import type { ApiContext } from './call.ts';
  * Returns the service that `openPersonalData` has started on the node. The source that was attached to the API only
  * says that it is offered, because a program of release 0.2.0 may pass just a part of the service.
  *
- * @throws HS-2660 unless the service runs and is offered.
+ * @throws HS-2660 unless the service is offered, and HS-2020 if a node that is stopping has closed it.
  */
 export async function personalDataOf({ node, personalData }: ApiContext): Promise<PersonalDataService> {
   const { personalData: link } = node();
-  if (personalData() !== null && link.service !== null) return link.service as PersonalDataService;
-  throw await link.disabledError();
+  if (personalData() === null) throw await link.disabledError();
+  if (link.service === null) throw new HyperSyncError(codes.nodeNotRunning, 'The node is stopping.');
+  return link.service as PersonalDataService;
 }

@@ -93,6 +93,14 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   expect((await fresh.json('personal-data export carol')).values).toEqual([]);
 });
 
+it('answers that the node is stopping, and not that keys are missing, once the service has closed', async () => {
+  const { enable, run, json } = await cluster({ nodes: 1 });
+  const service = await enable(0);
+  await json('personal-data put alice billing address Quay-12');
+  await service.close();
+  expect((await run('personal-data export alice')).err).toMatch(/HS-2020.*is stopping/s);
+});
+
 it('refuses the changes that would lose the data keys, also if the members that stay do not run the service', async () => {
   const { nodes, enable, run, json } = await cluster({ mechanisms: ['raft', 'gossip'] });
   const services = [await enable(0), await enable(1), await enable(2)];
