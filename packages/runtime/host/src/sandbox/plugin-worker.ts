@@ -24,8 +24,8 @@ export interface PluginLimits {
    */
   readonly stepTimeoutMs: number;
   /**
-   * Timeout for starting the worker and evaluating the plugin, and for creating its mechanism from the disk's contents,
-   * in ms.
+   * Timeout for starting the worker and evaluating the plugin, for its warm-up, and for creating its mechanism from the
+   * disk's contents, in ms.
    *
    * @default 20000
    */
@@ -153,7 +153,8 @@ export class PluginWorker {
     const { stepTimeoutMs, loadTimeoutMs } = this.#limits;
     this.#largestRequest = Math.max(this.#largestRequest, bytes.length);
     const copyMs = Math.ceil(this.#largestRequest / BYTES_PER_MS);
-    const limitMs = (operation === 'create' ? loadTimeoutMs : stepTimeoutMs) + copyMs;
+    const isLoading = operation === 'create' || operation === 'rehearse';
+    const limitMs = (isLoading ? loadTimeoutMs : stepTimeoutMs) + copyMs;
     if (fastReply === 'closed') {
       const own = transfer ? bytes : new Uint8Array(bytes);
       this.#post({ t: 'call', ...call, bytes: own }, own);

@@ -36,3 +36,12 @@ it('a sandbox can create its mechanism after the warm-up', async () => {
   expect(await realm.call('rehearse', request.written())).toHaveLength(0);
   expect(await realm.call('create', request.written())).not.toHaveLength(0);
 });
+
+it('a warm-up, which takes hundreds of steps, is not held to the time limit of one', async () => {
+  const worker = new PluginWorker(await runtimeParts(), { ...DEFAULT_LIMITS, stepTimeoutMs: 1 });
+  onTestFinished(() => worker.terminate(new HyperSyncError(codes.clusterStopped, 'The test has ended.')));
+  const realm = await worker.open('pbft', toUtf8((await realMechanism('pbft')).source));
+  const request = new AbiWriter(64 * 1024);
+  encodeInit(request, initFor('pbft'), new Map());
+  expect(await realm.call('rehearse', request.written())).toHaveLength(0);
+});
