@@ -67,7 +67,8 @@ export const COMPLIANCE_ERRORS = {
   },
   'HS-2628': {
     title: 'Security settings changed meanwhile',
-    cause: 'Someone else changed the security settings after this change was planned. Nothing has changed.',
+    cause:
+      'Someone else changed the security settings, the members or the mechanism after this change was planned, so it was not made.',
     hint: 'Repeat the command, and review the difference that it shows.',
     exit: 75,
     http: 409,

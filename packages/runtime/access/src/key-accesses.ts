@@ -6,7 +6,7 @@ export type KeyOperation = 'read' | 'watch' | 'put' | 'delete';
 
 /** One thing that a client did. The keys of a revoked lease are known only to the store. */
 export type KeyAccess =
-  | { readonly operation: KeyOperation; readonly keys: KeyRange | string }
+  | { readonly operation: KeyOperation; readonly keys: KeyRange | string; readonly lease?: number }
   | { readonly operation: 'revoke'; readonly lease: number };
 
 /** The revision of a request that succeeded, if it is known, or the error of one that may have taken effect. */
@@ -58,7 +58,8 @@ function keyAccessesOf(request: KeyRequest, response: KeyResult | undefined): re
   if (request.type === 'range') return [{ operation: 'read', keys: request }];
   if (request.type !== 'txn') {
     const keys = request.type === 'put' ? { key: request.key } : request;
-    const change: KeyAccess = { operation: request.type, keys };
+    const lease = request.type === 'put' && typeof request.lease === 'number' ? request.lease : 0;
+    const change: KeyAccess = lease === 0 ? { operation: request.type, keys } : { operation: 'put', keys, lease };
     return request.previous === true ? [{ operation: 'read', keys }, change] : [change];
   }
   const { compare, success, failure } = request;

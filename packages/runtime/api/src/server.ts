@@ -82,7 +82,10 @@ export function createServer(deps: ServerDeps): FastifyInstance {
   );
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_request: unknown, body: Buffer) =>
-    parseJson(body, { maxBytes: LIMITS.requestBytes, maxDepth: 16, source: 'The request body' }),
+    // Some clients name a content type on every request, also on a DELETE without a body.
+    body.length === 0
+      ? undefined
+      : parseJson(body, { maxBytes: LIMITS.requestBytes, maxDepth: 16, source: 'The request body' }),
   );
   limitPipelining(app, authenticator.refusals);
   app.addHook('onRequest', async (request, reply) => {

@@ -82,7 +82,9 @@ describe('keys over REST', () => {
     await put('leased', { value: '2', keepLease: true });
     expect(await send('POST', `${path}/keep-alive`)).toMatchObject({ lease, ttlSeconds: 60 });
     expect(await get(`${path}?keys=true`)).toMatchObject({ keys: ['leased'] });
-    expect(await send('DELETE', path)).toMatchObject({ deleted: 1 });
+    expect(await send('DELETE', path, { headers: { 'content-type': 'application/json' } })).toMatchObject({
+      deleted: 1,
+    });
     expect(await get('/v1/values/leased')).toMatchObject({ values: [] });
     expect(await put('leased', { value: '3', lease })).toMatchObject({ status: 404, code: 'HS-2403' });
   });

@@ -24,6 +24,11 @@ describe('the warnings about a policy', () => {
   const sealed = { name: 'sealed', effect: 'deny', actions: ['keys:*'], prefixes: ['sealed/'] };
   const named = { ...OWN_KEYS, roles: undefined, principals: ['shop'], prefixes: ['shop/'] };
   it.each<[string, object, RegExp]>([
+    ...['t/${tenant}/sealed/*', 't/$tenant/', 't/{{ tenant }}/'].map((prefix): [string, object, RegExp] => [
+      `the prefix ${prefix}`,
+      { principals: { shop: CONFINED }, rules: [OWN_KEYS, { ...sealed, prefixes: [prefix] }] },
+      /of the rule "sealed" is taken literally/,
+    ]),
     [
       'a missing principal',
       { principals: { billing: CONFINED } },

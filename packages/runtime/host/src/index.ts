@@ -26,7 +26,7 @@ export { FINDING_KINDS, type Finding, type FindingKind } from './epoch/finding.t
 export type { ClusterCheck, MemberCheck } from './integrity/cluster-check.ts';
 export type { Integrity, IntegrityReport } from './integrity/integrity.ts';
 export type { MigrationReadiness } from './health/health-monitor.ts';
-export { reportOf, type MemberReport, type NodeReport } from './node/report.ts';
+export { awaitScheduledEpoch, reportOf, type MemberReport, type NodeReport } from './node/report.ts';
 export type { CallOptions, Committed, ProposeOptions, ReadAnswer, ReadOptions } from './requests/calls.ts';
 export type { Node } from './node/node.ts';
 export type { EpochCertificate, EpochSignature } from './epoch/certifier.ts';
@@ -122,4 +122,4 @@ export { quorumOf } from './epoch/quorum.ts';
 export type * from './upgrade/api.ts';
 export { UpdaterLink } from './upgrade/updater-link.ts';
 export { startUpgrades } from './node/start-upgrades.ts';
-export { checkDataDirectory } from './node/check-data.ts';
+export { checkDataDirectory, hasAdoptedSecurity } from './node/check-data.ts';

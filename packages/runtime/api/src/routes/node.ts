@@ -1,5 +1,5 @@
 import { codes, describeError, HyperSyncError } from '@hypersync/base';
-import { runningQuarantines, type Host } from '@hypersync/host';
+import { awaitScheduledEpoch, runningQuarantines, type Host } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 import { RawResponse } from '../raw-response.ts';
 import { openApi30 } from '../contract/document-30.ts';
@@ -17,6 +17,7 @@ export const startupz: Handler = async (_call, { node }) => {
 export const readyz: Handler = async (_call, { node }) => {
   const { id, isMember } = node();
   if (!isMember) throw new HyperSyncError(codes.nodeNotReady, `Node "${id}" is waiting to be added to the cluster.`);
+  await awaitScheduledEpoch(node());
   const { reason } = node().health;
   if (reason !== null) throw new HyperSyncError(codes.nodeNotReady, reason.message);
   return OK;

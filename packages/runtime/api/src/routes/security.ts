@@ -1,4 +1,4 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { migrateFor, securityDigest, type Node, type NodeSecurity, type SecurityChange } from '@hypersync/host';
 import type { Call, Handler } from '../call.ts';
 
@@ -7,6 +7,8 @@ interface ChangeBody {
   readonly replaces?: string | null;
   readonly override?: boolean;
 }
+
+const CONFLICTS: ReadonlySet<ErrorCode> = new Set([codes.migrationSuperseded, codes.staleEpoch]);
 
 export const getSecuritySettings: Handler = async (_call, { node }) => {
   const security = requireSecurity(node());
@@ -36,7 +38,13 @@ export const changeSecuritySettings: Handler = async (call, context) => {
   if (decidedDigest(security) !== replaces)
     throw new HyperSyncError(codes.securitySettingsChanged, 'The security settings have changed since the plan.');
   const target = { mechanism: node.epoch.mechanism, security: after };
-  await migrateFor({ by: call.caller.name, audit: context.audit }, node, target, { fromEpoch: node.epoch.number });
+  try {
+    await migrateFor({ by: call.caller.name, audit: context.audit }, node, target, { fromEpoch: node.epoch.number });
+  } catch (cause) {
+    if (!isHyperSyncError(cause) || !CONFLICTS.has(cause.code)) throw cause;
+    const message = 'Another change of the cluster came first, and this one was not made.';
+    throw new HyperSyncError(codes.securitySettingsChanged, message, { cause });
+  }
   return result('migrated');
 };
 

@@ -20,9 +20,11 @@ export function addAccess(addGroup: AddGroup): void {
     .option('--policy <file>', 'policy file (default: the policy of the configured node)')
     .option('--config <file>', 'configuration file of the node')
     .addOption(
-      new Option('--role <role>', 'role of the token or certificate')
-        .choices(['read', 'write', 'admin'])
-        .default('read'),
+      new Option('--role <role>', 'role of the token or certificate (default: from the token file, or read)').choices([
+        'read',
+        'write',
+        'admin',
+      ]),
     )
     .option('--key <key>', 'ask about one key (default: all keys)')
     .option('--prefix <prefix>', 'ask about all keys that start with this')
@@ -73,6 +75,7 @@ function changing(command: Command): Command {
     command
       .option('--dry-run', 'check the change and show the difference, but change nothing')
       .option('--override', "take the other settings from this node's files, although other members differ")
+      .option('--replaces <digest>', 'refuse the change unless the settings still have this digest from access show')
       .option('--yes', 'do not ask on a terminal')
       .option('--partial', PARTIAL),
   );

@@ -1,6 +1,7 @@
 import { codes, isHyperSyncError } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { checkMechanism } from '../node/check-mechanism.ts';
+import { withoutUnusedPolicy } from '../node/security/unused-policy.ts';
 import { findConfiguration, offerOf, offerOfVendor, readConfiguration } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
 import { dataDirOf } from '../data-directory.ts';
@@ -20,7 +21,8 @@ export async function validate(context: Context, file: string | undefined): Prom
     throw usageError(
       'No configuration file was given, none exists in the default locations, and CONSENSUS_NODE_ID is not set.',
     );
-  const { configuration, askedPlugin } = await examine(context, flags);
+  const { configuration: written, askedPlugin } = await examine(context, flags);
+  const configuration = await withoutUnusedPolicy(context, written);
   // Imported lazily, because it pulls in the REST API, which no other command in this chunk needs.
   const { checkStart, checkHandshake, checkCompliance } = await import('../node/check-start.ts');
   checkStart(configuration);

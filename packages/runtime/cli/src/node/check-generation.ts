@@ -6,6 +6,7 @@ import type { Context } from '../context.ts';
 import { dataDirOf } from '../data-directory.ts';
 import { withInstallation } from '../installation.ts';
 import { checkCompliance, checkHandshake, checkStart } from './check-start.ts';
+import { withoutUnusedPolicy } from './security/unused-policy.ts';
 
 /** Reads a node's configuration, and checks it and the files that it names against an installation. */
 export async function checkedConfiguration(
@@ -13,7 +14,7 @@ export async function checkedConfiguration(
   flags: ConfigurationFlags,
   host: Host,
 ): Promise<NodeConfiguration> {
-  const configuration = readConfiguration(context, flags, offerOf(host, context));
+  const configuration = await withoutUnusedPolicy(context, readConfiguration(context, flags, offerOf(host, context)));
   checkStart(configuration);
   await checkHandshake(configuration);
   await checkCompliance(configuration);

@@ -49,9 +49,8 @@ export async function checkHandshake(
   if (configuration.tls !== null && credentials !== null) await tryHandshake(credentials, configuration.tls);
 }
 
-/** Checks the access policy and the key for audit checkpoints. Their code is loaded only if they are configured. */
-export async function checkCompliance({ accessPolicy, audit }: NodeConfiguration): Promise<void> {
-  if (accessPolicy !== undefined) await (await import('../commands/access/policy-file.ts')).readPolicy(accessPolicy);
+/** Checks the key for audit checkpoints. Its code is loaded only if the audit log is configured. */
+export async function checkCompliance({ audit }: NodeConfiguration): Promise<void> {
   if (audit !== undefined) (await import('../commands/audit/keeper.ts')).readCheckpointKey(audit);
 }
 

@@ -1,8 +1,9 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { reportOf, type NodeReport } from '@hypersync/host';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it } from 'vitest';
-import { hostWith } from '../../../api/test/running.ts';
+import { hostWith, startRunning } from '../../../api/test/running.ts';
 import { Workspace } from '../served-nodes.ts';
 
 const IDS = ['a', 'b', 'c', 'd'];
@@ -32,6 +33,21 @@ it('validate warns of a member that is a quorum alone, and refuses governance wh
   expect((await validate(1, enabled, 'raft')).err).toMatch(/HS-2601[^]*"raft" is not/);
   expect((await validate(1, { ...enabled, CONSENSUS_FEATURE_VERSION: '1' })).err).toMatch(/needs feature version 2/);
   expect((await validate(1, { ...enabled, CONSENSUS_GOVERNANCE_SLASH_PERCENT: '100' })).code).toBe(78);
+});
+
+it('reports a healthy cluster as ready while scheduled epochs begin', { tags: ['slow'], timeout: 90_000 }, async () => {
+  await using running = await startRunning({
+    mechanisms: ['pbft'],
+    nodes: 4,
+    node: () => ({ governance: { epochSeconds: 5 } }),
+  });
+  const [node] = running.nodes;
+  await node!.until(() => node!.health.ready && node!.health.mayStillFail === 1, 30_000);
+  const reports: Promise<NodeReport>[] = [];
+  for (const one of running.nodes)
+    one.onLifecycle(({ type }) => void (type === 'epoch' && reports.push(reportOf(one))));
+  await expect.poll(() => reports.length, { timeout: 60_000 }).toBeGreaterThanOrEqual(4);
+  expect((await Promise.all(reports)).map(({ health }) => health?.reason)).toEqual(reports.map(() => null));
 });
 
 it(

@@ -20,22 +20,29 @@ it('records reads and writes under the chosen prefixes with their client, and on
   await shop.read('pay/plain');
   await shop.execute({ type: 'delete', key: toUtf8('a'), end: toUtf8('pay/a') });
   await cluster.connect('rival', 'n1').read('pay/card/1');
+  await shop.execute({ type: 'grant', lease: 7, ttlSeconds: 60 });
+  await shop.execute({ ...put('pay/leased'), lease: 7 });
+  await shop.execute({ type: 'revoke', lease: 7 });
   await cluster.start('n1');
 
   const { entries } = await cluster.json('n1', 'audit query --event keys.*');
   const summary = entries.map(({ by, facts }: AuditEntry) =>
-    [by, facts['operation'], facts['keys'], facts['ends'] ?? []].flat().map(String).join(' '),
+    [by, facts['operation'], facts['keys'] ?? facts['leases'], facts['ends'] ?? []].flat().map(String).join(' '),
   );
   expect(summary.sort()).toEqual([
     'rival read pay/card/1',
     'shop delete a pay/a',
     'shop put pay/card/1',
+    'shop put pay/leased',
     'shop put pay/plain',
     'shop read pay/card/1',
+    'shop revoke 7',
   ]);
   expect(JSON.stringify(entries)).not.toContain('the value');
   const selected = await cluster.json('n1', 'audit query --event keys.written --prefix pay/card/');
   expect(selected.entries).toMatchObject([{ facts: { address: '127.0.0.1', revisions: [2] } }]);
+  const leased = await cluster.json('n1', 'audit query --prefix pay/leased');
+  expect(leased.entries).toMatchObject([{ facts: { leases: [7] } }, { facts: { operation: 'revoke' } }]);
 });
 
 it('keeps every key of a large batch, also the longest and those that are not text', async () => {
@@ -135,5 +142,6 @@ describe('the inventory of the audit log', () => {
     expect((await cluster.succeed(cluster.on('n1'), 'status --wait 60')).out).toContain('It was removed.');
     expect((await cluster.run(cluster.on('n1'), 'audit verify')).err).toContain('HS-2081');
     await cluster.succeed(cluster.on('n1'), 'audit verify --archived');
+    expect((await cluster.succeed(cluster.on('n1'), 'audit query')).err).toMatch(/Entries 1 to \d+ are missing/);
   });
 });

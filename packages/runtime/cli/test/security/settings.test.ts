@@ -38,6 +38,9 @@ describe('while files decide', () => {
     expect(await cluster.json('n1', 'access adopt --override')).toMatchObject({ effect: 'applied' });
     expect(await cluster.as('shop', 'n2', 'propose acme/a 1')).toBe(0);
     expect(await reportOn('n2')).toMatchObject({ differences: [], problems: [{ kind: 'policy-ignored' }] });
+    cluster.write('n2.policy', '');
+    await cluster.start('n2');
+    expect(await cluster.as('rival', 'n2', 'propose acme/a 1')).toBe(DENIED);
   });
 
   it('keeps the files at feature version 2', async () => {
@@ -75,8 +78,11 @@ describe('when the cluster decides', () => {
     await cluster.succeed(cluster.on('n2'), 'status --wait 60');
     await expectInForce();
 
+    await cluster.succeed(cluster.on('n2'), 'access explain ops keys:write');
     cluster.write('policy.yaml', FROZEN);
-    const { out } = await cluster.succeed(cluster.on('n1'), 'access apply policy.yaml');
+    const applyOver = `access apply policy.yaml --replaces ${(await cluster.json('n1', 'access show')).sha256}`;
+    const { out } = await cluster.succeed(cluster.on('n1'), applyOver);
+    expect((await cluster.run(cluster.on('n1'), applyOver)).err).toContain('HS-2628');
     expect(out).toContain('+   - { name: frozen');
     expect(out).not.toContain('version: 1');
     expect(await cluster.as('shop', 'n2', 'propose acme/card 2')).toBe(DENIED);

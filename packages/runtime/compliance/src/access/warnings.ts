@@ -2,7 +2,7 @@
 import type { Action, ClientIdentity } from '@hypersync/access';
 import { nearestOf } from '@hypersync/settings/access-policy-file';
 import type { Policy } from './policy.ts';
-import type { Principal } from './rules.ts';
+import { TENANT, type Principal } from './rules.ts';
 
 /** The clients that can authenticate, as far as a node can tell. */
 export interface KnownClients {
@@ -33,8 +33,18 @@ export function policyWarnings(policy: Policy, { clients, acceptsCertificates }:
       return aboutPrincipal(policy, { name, role }, principal);
     }),
     acceptsCertificates ? aboutCertificates(policy) : null,
+    ...policy.ruleSet.rules.flatMap(({ name, prefixes = [] }) => prefixes.map((prefix) => aboutPrefix(name, prefix))),
   ];
   return warnings.filter((warning) => warning !== null);
+}
+
+/** A prefix that was meant as a pattern matches no key, which silently disables a deny rule. */
+function aboutPrefix(rule: string, prefix: string): string | null {
+  if (!/\*|\$tenant|\{\s*tenant\s*\}/i.test(prefix.replaceAll(TENANT, ''))) return null;
+  return (
+    `The prefix ${JSON.stringify(prefix)} of the rule "${rule}" is taken literally, so it probably matches no key. ` +
+    `A prefix has no wildcards, and its only variable is ${TENANT}.`
+  );
 }
 
 function aboutUnlisted(policy: Policy, client: ClientIdentity, unmatched: readonly string[]): string | null {

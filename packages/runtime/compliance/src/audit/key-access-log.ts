@@ -1,8 +1,7 @@
 /** @file Records reads and writes under chosen prefixes with their client. */
 import { isUtf8 } from 'node:buffer';
-import type { AccessOutcome, AccessRecorder, KeyAccess, KeyOperation, Requester } from '@hypersync/access';
+import type { AccessOutcome, AccessRecorder, KeyAccess, Requester } from '@hypersync/access';
 import { LIMITS, type JsonValue } from '@hypersync/base';
-import type { KeyRange } from '@hypersync/kv-model';
 import { endOf, pointOf, spanOfPrefix, type Span } from '../access/key-space.ts';
 
 type Facts = Readonly<Record<string, JsonValue>>;
@@ -51,8 +50,11 @@ export class KeyAccessLog implements AccessRecorder {
 
   record(requester: Requester, accesses: readonly KeyAccess[], outcome: AccessOutcome): void {
     for (const access of accesses) {
-      if (access.operation !== 'revoke') this.#recordKeys(requester, access.operation, access.keys, outcome);
+      if (access.operation !== 'revoke') this.#recordKeys(requester, access, outcome);
       else if (this.#writes.length > 0) {
+        // The puts that attached the lease's keys come first in the log.
+        for (const open of this.#batches.values())
+          if (open.keys.length > 0 && open.leases.length > 0) this.#write(open);
         const batch = this.#batchFor(requester, 'revoke', outcome, '');
         batch.leases.push(access.lease);
         this.#grow(batch, outcome, 0);
@@ -67,7 +69,8 @@ export class KeyAccessLog implements AccessRecorder {
     this.#batches.clear();
   }
 
-  #recordKeys(requester: Requester, operation: KeyOperation, keys: KeyRange | string, outcome: AccessOutcome): void {
+  #recordKeys(requester: Requester, access: Extract<KeyAccess, { keys: unknown }>, outcome: AccessOutcome): void {
+    const { operation, keys, lease } = access;
     const isRead = operation === 'read' || operation === 'watch';
     // A read that failed has revealed nothing.
     const spans = isRead ? this.#reads : this.#writes;
@@ -79,9 +82,10 @@ export class KeyAccessLog implements AccessRecorder {
     const bounds = (last === undefined ? [first] : [first, pointOf(last)]).map(shortened);
     const isText = bounds.every(isPlainText);
     const [key = '', shownEnd] = bounds.map(isText ? toText : toBase64);
-    const batch = this.#batchFor(requester, operation, outcome, `${bounds.length}${isText}`);
+    const batch = this.#batchFor(requester, operation, outcome, `${bounds.length}${isText}${lease === undefined}`);
     if (!isText) batch.facts['encoding'] = 'base64';
     batch.keys.push(key);
+    if (lease !== undefined) batch.leases.push(lease);
     if (shownEnd !== undefined) batch.ends.push(shownEnd);
     this.#grow(batch, outcome, Math.max(key.length, first.length) + (last?.length ?? 0));
   }
@@ -133,10 +137,20 @@ const isPlainText = (point: string): boolean =>
 const toText = (point: string): string => (PRINTABLE_ASCII.test(point) ? point : bytesOf(point).toString());
 const toBase64 = (point: string): string => bytesOf(point).toString('base64');
 
-/** Whether an entry of {@link KeyAccessLog} names a key with this prefix, or a range that overlaps it. */
-export function recordsPrefix({ keys, ends, encoding }: Facts, prefix: string): boolean {
+/**
+ * Returns a filter for the entries of {@link KeyAccessLog}, which must see all of them in order. It selects those with a
+ * key or range that overlaps the prefix, and the revocations of the leases to which such keys were attached.
+ */
+export function prefixFilter(prefix: string): (facts: Facts) => boolean {
   const span = spanOfPrefix(prefix);
-  const decode = (text: string): Buffer => Buffer.from(text, encoding === 'base64' ? 'base64' : 'utf8');
-  const endAt = (i: number): string | undefined => (Array.isArray(ends) ? endOf(decode(ends[i])) : undefined);
-  return Array.isArray(keys) && keys.some((key, i) => overlaps(span, pointOf(decode(key)), endAt(i)));
+  const attached = new Set<unknown>();
+  return ({ operation, keys, ends, leases, encoding }) => {
+    const ids: readonly unknown[] = Array.isArray(leases) ? leases : [];
+    if (operation === 'revoke') return ids.some((id) => attached.has(id));
+    const decode = (text: string): Buffer => Buffer.from(text, encoding === 'base64' ? 'base64' : 'utf8');
+    const endAt = (i: number): string | undefined => (Array.isArray(ends) ? endOf(decode(ends[i])) : undefined);
+    const matches = Array.isArray(keys) ? keys.map((key, i) => overlaps(span, pointOf(decode(key)), endAt(i))) : [];
+    for (const [i, id] of ids.entries()) if (matches[i] === true) attached.add(id);
+    return matches.includes(true);
+  };
 }

@@ -6,6 +6,11 @@ import { validateMechanismConfig } from '../plugins/config.ts';
 import type { Host } from '../plugins/host.ts';
 import { admission } from './bootstrap.ts';
 
+/** Whether the cluster of a data directory decides the security settings. The node may be running. */
+export async function hasAdoptedSecurity(dataDir: string, self: NodeId): Promise<boolean> {
+  return (await readStoredEpoch(dataDir, self))?.security !== undefined;
+}
+
 /**
  * Checks that an installation can resume a data directory: its feature version, its mechanism with its settings, and
  * its members under the license. It writes nothing, so the node may be running.

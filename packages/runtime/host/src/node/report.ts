@@ -53,8 +53,26 @@ export interface NodeReport {
   readonly integrity?: IntegrityReport;
 }
 
+/** How long a question about health waits for a scheduled epoch to begin on all members. */
+const RENEWAL_WAIT_MS = 2000;
+
+/**
+ * Waits briefly while members are on their way into a scheduled epoch. That recurs by itself and needs no operator, so
+ * it should not be reported as a loss of the quorum.
+ */
+export async function awaitScheduledEpoch(node: Node): Promise<void> {
+  const isSettled = (): boolean => {
+    if (!node.isMember || node.epoch.governance === undefined) return true;
+    const { reason, members } = node.health;
+    if (!node.migration.isRenewing) return reason?.kind !== 'behind';
+    return reason?.kind !== 'waiting' && !members.some(({ state }) => state === 'behind');
+  };
+  if (!isSettled()) await node.until(isSettled, RENEWAL_WAIT_MS);
+}
+
 /** Builds a node's status report. It also works for a node whose mechanism has failed. */
 export async function reportOf(node: Node): Promise<Required<NodeReport>> {
+  await awaitScheduledEpoch(node);
   // If the mechanism fails during this call, the report shows that as `fault`.
   const status = (node.ended ?? node.fault) === null ? await node.status().catch(() => null) : null;
   const state = (node.ended ?? node.fault) === null ? await stateUsageOf(node.member) : null;

@@ -52,9 +52,7 @@ export const SECURITY = {
       codes.storageFailed,
       codes.nodeNotInCluster,
       codes.migrationNotPossible,
-      codes.migrationSuperseded,
       codes.migrationCancelled,
-      codes.staleEpoch,
     ],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

@@ -15,6 +15,7 @@ const PATH = '/v1/cluster/security';
 export interface ChangeFlags extends AuthorizerFlags {
   readonly dryRun?: boolean;
   readonly override?: boolean;
+  readonly replaces?: string;
   readonly yes?: boolean;
 }
 
@@ -60,6 +61,14 @@ export async function changeSettings(
 ): Promise<number> {
   const { environment, report } = context;
   const { source, before, after, warnings } = plan;
+  if (flags.replaces !== undefined && flags.replaces !== plan.replaces)
+    throw new HyperSyncError(
+      codes.securitySettingsChanged,
+      'The security settings do not have the digest in --replaces.',
+      {
+        hint: 'Run hypersync access show --policy, and make your change again on the current policy.',
+      },
+    );
   const difference = differenceLines(before, after);
   const finish = (effect: string, text: string, { epoch, revision }: Partial<Changed> = {}): number => {
     const position = { epoch: epoch ?? null, revision: revision ?? null };

@@ -11,7 +11,9 @@ import {
   type Role,
 } from '@hypersync/access';
 import { isDataOwner, isPurpose, isReserved, prefixRange, RESERVED_PREFIX, SHARED_DATA } from '@hypersync/kv-model';
+import type { NodeConfiguration } from '@hypersync/settings';
 import { absolute, usageError, type Context } from '../../context.ts';
+import { readTokens } from '../../node/check-start.ts';
 import { ownNode, remoteOf } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
 import { readSecurity, type SecurityState } from './change.ts';
@@ -20,7 +22,7 @@ import { readPolicy } from './policy-file.ts';
 export interface ExplainFlags {
   readonly policy?: string;
   readonly config?: string;
-  readonly role: Role;
+  readonly role?: Role;
   readonly key?: string;
   readonly prefix?: string;
   readonly tenant?: string;
@@ -45,7 +47,7 @@ export async function explain(
   flags: ExplainFlags,
   [name, wanted]: readonly string[],
 ): Promise<number> {
-  const { role, address } = flags;
+  const { address } = flags;
   const action = actionOf(wanted!);
   const keys = keysOf(action, flags);
   const namesReserved = keys !== undefined && isReserved(keys);
@@ -59,6 +61,7 @@ export async function explain(
   if (now === null) throw usageError('--at must be a time such as 2030-01-31T17:00:00Z.');
   if (address !== undefined && isIP(address) === 0) throw usageError('--address must be an IP address.');
   const { file, policy } = await findPolicy(context, flags);
+  const role = flags.role ?? findRole(context, flags, name!, policy);
   const verdicts = policy.verdictsFor({ name: name!, role, address }, policy.closedAt(now));
   const tenant = policy.ruleSet.principals.get(name!)?.tenant ?? null;
   const personal = scope && { ...scope, tenant: scope.tenant ?? tenant ?? SHARED_DATA };
@@ -76,6 +79,31 @@ export async function explain(
   const result = { schemaVersion: 1, kind: 'access-decision', file, client: name, tenant, allowed, checks } as const;
   context.report.result(result, plain([head, ...lines].join('\n')));
   return allowed ? 0 : EXIT_DENIED;
+}
+
+/** Returns the role of the client's token on the configured node. Otherwise it assumes the lowest, and says so. */
+function findRole(context: Context, { config, policy: file }: ExplainFlags, name: string, policy: Policy): Role {
+  const isAboutNode = config !== undefined || file === undefined;
+  const configuration = isAboutNode ? ownNode(context, config === undefined ? {} : { config }) : null;
+  const role = (configuration && tokensIfReadable(configuration))?.find((token) => token.name === name)?.role;
+  if (role !== undefined && role !== 'none') return role;
+  if (policy.ruleSet.principals.get(name)?.roles === undefined)
+    context.report.note(
+      plain(
+        `The policy gives "${name}" no roles, so that of its token or certificate applies. This assumes read; pass --role for another.`,
+      ),
+    );
+  return 'read';
+}
+
+/** Whoever examines a policy may lack the permission to read the token file. */
+function tokensIfReadable(configuration: NodeConfiguration): ReturnType<typeof readTokens> {
+  try {
+    return readTokens(configuration);
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return null;
+    throw thrown;
+  }
 }
 
 function actionOf(text: string): Action {

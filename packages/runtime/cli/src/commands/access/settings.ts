@@ -34,7 +34,9 @@ export async function show(context: Context, flags: ShowFlags): Promise<number> 
     throw usageError('No access policy is in force.', 'Apply one with hypersync access apply FILE.');
   const policy = settings.policy === null ? 'none; roles decide' : 'in force; --policy prints it';
   const overview = [
-    source === 'cluster' ? 'The cluster decides these settings.' : "Each member's files decide. These are this node's.",
+    source === 'cluster'
+      ? `The cluster decides these settings. Their digest is ${state.sha256}.`
+      : "Each member's files decide. These are this node's.",
     plain(table([['policy', policy], ...settingRows(settings)])),
     ...findingLines(state),
   ].join('\n');

@@ -1,25 +1,25 @@
 import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { cannotWrite, canonicalJson, isHyperSyncError, parseInstant, type JsonValue } from '@hypersync/base';
-import { recordsPrefix } from '@hypersync/compliance/audit';
-import { verifyAudit, type AuditEntry } from '@hypersync/host';
+import { ChainEvidence, prefixFilter } from '@hypersync/compliance/audit';
+import { verifyAudit, type AuditEntry, type AuditSummary } from '@hypersync/host';
 import { AUDIT_EVENTS } from '@hypersync/host/audit-events';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
 import { plain } from '../../report.ts';
 import { required, type AuditFlags } from './flags.ts';
 
 /** Prints the oldest entries that match. The whole log is verified first. */
-export async function query({ report }: Context, flags: AuditFlags, directory: string): Promise<void> {
+export async function query(context: Context, flags: AuditFlags, directory: string): Promise<void> {
   const [matches, limit] = [filterOf(flags), integerFlag(flags.limit ?? '1000', '--limit')];
   const entries: AuditEntry[] = [];
   let matched = 0;
-  await verifyAudit(directory, { entry: (entry) => void (matches(entry) && matched++ < limit && entries.push(entry)) });
+  await readLog(context, directory, (entry) => void (matches(entry) && matched++ < limit && entries.push(entry)));
   const lines = entries.map(({ number, at, by, event, facts }) =>
     plain([number, at, JSON.stringify(by), event, JSON.stringify(facts)].join(' ')),
   );
   if (matched > limit)
     lines.push(`${matched - limit} more entries match. Continue with --after ${entries.at(-1)!.number}.`);
   const text = matched === 0 ? 'No entry matches.' : lines.join('\n');
-  report.result({ schemaVersion: 1, kind: 'audit-entries', directory, matched, entries }, text);
+  context.report.result({ schemaVersion: 1, kind: 'audit-entries', directory, matched, entries }, text);
 }
 
 /** Writes the entries that match as JSON Lines. The file appears only if the whole log passes verification. */
@@ -35,7 +35,7 @@ export async function exportEntries(context: Context, flags: AuditFlags, directo
   };
   try {
     handle = openSync(partial, 'wx', 0o600);
-    const { head } = await verifyAudit(directory, { entry: write });
+    const { head } = await readLog(context, directory, write);
     fsyncSync(handle);
     renameSync(partial, file);
     const text = `Wrote ${entries} entries to ${file}. The log ends at entry ${head.number}.`;
@@ -48,14 +48,35 @@ export async function exportEntries(context: Context, flags: AuditFlags, directo
   }
 }
 
+/** Verifies the chain, and warns if entries are missing before it, because a result would then be incomplete. */
+async function readLog(
+  { report }: Context,
+  directory: string,
+  visit: (entry: AuditEntry) => void,
+): Promise<AuditSummary> {
+  const evidence = new ChainEvidence([]);
+  const entry = (one: AuditEntry): void => {
+    evidence.add(one);
+    visit(one);
+  };
+  const summary = await verifyAudit(directory, { entry });
+  const { first, events } = summary;
+  if (first > 1 && evidence.prunedBy === null)
+    report.note(`Warning: Entries 1 to ${first - 1} are missing, and retention did not remove them.`);
+  if (events['audit.damaged'] !== undefined)
+    report.note('Warning: The log records damaged or lost files. Query the event audit.damaged for them.');
+  return summary;
+}
+
 function filterOf(flags: AuditFlags): (entry: AuditEntry) => boolean {
   const events = flags.event === undefined ? null : new Set(flags.event.flatMap(eventsNamed));
   const since = timeOf(flags.since, '--since') ?? Number.NEGATIVE_INFINITY;
   const until = timeOf(flags.until, '--until') ?? Number.POSITIVE_INFINITY;
   if (since >= until) throw usageError('--until must be later than --since.');
   const after = integerFlag(flags.after ?? '0', '--after', { least: 0, most: Number.MAX_SAFE_INTEGER });
+  const concernsPrefix = flags.prefix === undefined ? null : prefixFilter(flags.prefix);
   return ({ number, event, by, at, facts }) => {
-    if (flags.prefix !== undefined && !(event.startsWith('keys.') && recordsPrefix(facts, flags.prefix))) return false;
+    if (concernsPrefix !== null && !(event.startsWith('keys.') && concernsPrefix(facts))) return false;
     const time = Date.parse(at);
     return number > after && events?.has(event) !== false && by === (flags.by ?? by) && time >= since && time < until;
   };

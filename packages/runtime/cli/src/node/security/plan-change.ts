@@ -18,6 +18,16 @@ export function applyChange(settings: SecuritySettings, change: SecurityChange):
   return { ...settings, ...change, audit: { ...audit, reads: sorted(audit.reads), writes: sorted(audit.writes) } };
 }
 
+/** Returns a warning for each new audit prefix that looks like a pattern or a list. */
+export function prefixWarnings({ audit: { reads = [], writes = [] } = {} }: SecurityChange): readonly string[] {
+  return [...new Set([...reads, ...writes])]
+    .filter((prefix) => /[*,]|\$\{/.test(prefix))
+    .map(
+      (prefix) =>
+        `The audit prefix ${JSON.stringify(prefix)} is taken literally. It has no wildcards or variables, and several prefixes are separated by spaces.`,
+    );
+}
+
 /**
  * Checks that the cluster does not adopt this node's files in a setting in which other members differ.
  *

@@ -20,7 +20,7 @@ import {
 } from '@hypersync/host';
 import { quotedList } from '../../report.ts';
 import { buildEnforcement, withoutPolicy, type Enforcement, type EnforcementDeps } from './enforcement.ts';
-import { applyChange, checkPolicy, requireAgreement } from './plan-change.ts';
+import { applyChange, checkPolicy, prefixWarnings, requireAgreement } from './plan-change.ts';
 import { SwitchedPolicy } from './switched-policy.ts';
 
 /** The policy that a member has from its file, or from the application that embeds it. */
@@ -148,6 +148,7 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     const policy = await checkPolicy(after.policy, author);
     const isNew = after.policy !== null && (source === 'files' || after.policy !== before.policy);
     const warnings = isNew ? [...((await this.#deps.warningsAbout?.(policy)) ?? [])] : [];
+    warnings.push(...prefixWarnings(change));
     if (silent.length > 0) warnings.push(`The files of ${quotedList(silent)} could not be compared.`);
     return { source, before, after, warnings };
   }
@@ -242,7 +243,8 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     if (this.#failure !== null) yield { kind: 'setting-unmet', message: this.#failure };
     if (this.#decided === null && ownPolicy?.refusal != null)
       yield { kind: 'policy-refused', message: ownPolicy.refusal };
-    if (this.#decided !== null && ownPolicy !== null && ownPolicy.text !== this.#decided.settings.policy)
+    const isUsable = ownPolicy?.refusal === null;
+    if (this.#decided !== null && ownPolicy !== null && !(isUsable && ownPolicy.text === this.#decided.settings.policy))
       yield {
         kind: 'policy-ignored',
         message:
