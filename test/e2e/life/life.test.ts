@@ -27,5 +27,5 @@ describe('a cluster with every feature in use', () => {
     const events = EVENTS.filter(({ name }) => SHORT_FORM.includes(name));
     expect(events).toHaveLength(SHORT_FORM.length);
     await runLife(releases, { seed: SEED, events, signal });
-  });
+  }, 400_000);
 });

@@ -56,7 +56,11 @@ export function certificates(life: Life): Feature {
       await member.grpc(ACME.client).read(KEY);
       const { periods } = await member.hypersync('governance', 'epochs');
       const all = [...receipts.values()];
-      for (const receipt of new Set([...all.slice(0, 1), ...life.workloadRandom.shuffle(all).slice(0, 2), ...all.slice(-1)])) {
+      for (const receipt of new Set([
+        ...all.slice(0, 1),
+        ...life.workloadRandom.shuffle(all).slice(0, 2),
+        ...all.slice(-1),
+      ])) {
         assert.ok(await isProven(periods, receipt), `The certificate from epoch ${receipt.epoch} does not verify.`);
         assert.ok(!(await isProven(periods, { ...receipt, value: 'another' })), 'A certificate proves another value.');
       }

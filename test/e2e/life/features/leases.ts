@@ -35,7 +35,10 @@ export function leases(life: Life): Feature {
     assert.ok(remaining >= LONG_TTL_SECONDS - life.seconds - 1, `Lease ${lease} has only ${remaining} s left.`);
     const found = await life.anyStore(tenant.client).list(`${tenant.prefix}leased/`);
     assert.ok(found.has(key), `The key of lease ${lease} is gone.`);
-    assert.deepEqual([...found.keys()].filter((key) => revokedKeys.has(key)), []);
+    assert.deepEqual(
+      [...found.keys()].filter((key) => revokedKeys.has(key)),
+      [],
+    );
   }
 
   async function assertProtected({ tenant, lease, featureVersion }: Lasting): Promise<void> {
@@ -65,7 +68,10 @@ export function leases(life: Life): Feature {
     if (expiring !== null) {
       const { tenant, lease } = expiring;
       const client = life.cluster.client(tenant.client);
-      await until(`lease ${lease} has expired`, async () => !(await client.leases.list()).some((one) => one.lease === lease));
+      await until(
+        `lease ${lease} has expired`,
+        async () => !(await client.leases.list()).some((one) => one.lease === lease),
+      );
     }
     const tenant = random.pick(TENANTS);
     expiring = { tenant, lease: await life.anyStore(tenant.client).grant(SHORT_TTL_SECONDS) };

@@ -3,7 +3,7 @@ import type { Value } from '@hypersync/client';
 import { ACME, GLOBEX } from '../identities.ts';
 import type { Feature, Life } from '../life.ts';
 import type { Member } from '../member.ts';
-import { forAll } from '../wait.ts';
+import { forAll, until } from '../wait.ts';
 
 const PURPOSE = 'billing';
 /** The subject whose key is as old as the cluster. */
@@ -13,7 +13,7 @@ const KEPT_SUBJECTS = 4;
 /** The number of the latest erased subjects, and of the earlier ones, that a check asks for. */
 const ERASED_SAMPLE = 3;
 
-/** A personal value is readable on every member, for its tenant alone, until its subject is erased, and never afterwards. */
+/** A personal value is readable on every member, for its tenant alone, until its subject is erased. */
 export function personalData(life: Life): Feature {
   /** The address of each subject, from the oldest to the newest. */
   let stored = new Map<string, string>();
@@ -60,7 +60,12 @@ export function personalData(life: Life): Feature {
     rules: [{ name: 'personal-data', effect: 'allow', tenants: ['*'], actions: ['personal-data:*'] }],
     configure: () => (life.cluster.ownsSettings ? '' : '  personal_data: { enabled: true }\n'),
     async start() {
-      if (!stored.has(FIRST_SUBJECT)) await put(FIRST_SUBJECT);
+      if (stored.has(FIRST_SUBJECT)) return;
+      // A new member counts only once it has compared its keys with the others, which may be after it is ready.
+      await forAll(life.cluster.members, (member) =>
+        until(`"${member.id}" has its data keys`, async () => (await member.get('/v1/personal-data')).complete),
+      );
+      await put(FIRST_SUBJECT);
     },
     async use() {
       await put(`customer-${++count}@example.com`);
