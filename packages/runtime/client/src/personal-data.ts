@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { checkPersonalInput } from '@hypersync/kv-model';
+import { checkPersonalFields, checkPersonalInput } from '@hypersync/kv-model';
 import type { PersonalDataRequest, PersonalDataResult, PersonalEntry, PersonalRetention } from '@hypersync/kv-model';
 import type { Retrier } from './retry.ts';
 import { bytesOf, Value, type Writable } from './value.ts';
@@ -37,12 +37,14 @@ interface CallOptions {
   readonly timeoutMs?: number;
 }
 
+const SELECTOR_FIELDS = ['subject', 'purpose', 'tenant'];
+
 type Send = (request: PersonalDataRequest) => Promise<PersonalDataResult>;
 
 /**
  * Values that are encrypted per data subject and purpose, so that they can be erased from every copy. Each method
- * throws HS-2660 if personal data is off, HS-2661 for invalid input, and HS-2666 if it finds nothing while the cluster
- * has values whose key is missing.
+ * throws HS-2660 if personal data is off, HS-2661 for invalid input or an unknown field, and HS-2666 if it finds
+ * nothing while the cluster has values whose key is missing.
  */
 export class PersonalData {
   readonly #send: Send;
@@ -63,13 +65,18 @@ export class PersonalData {
     value: Writable,
     options: CallOptions & { readonly retainSeconds?: number } = {},
   ): Promise<PersonalRetention> {
-    const change = { operation: 'put', value: bytesOf(value), retainSeconds: options.retainSeconds } as const;
-    return (await this.#ask({ ...address, ...change }, options)).purposes[0]!;
+    checkPersonalFields(options, ['timeoutMs', 'retainSeconds'], 'The options');
+    const { retainSeconds, ...callOptions } = options;
+    if (retainSeconds === null) throw invalid('The retention period of a put must be a number of seconds.');
+    if (['undefined', 'function', 'symbol', 'bigint'].includes(typeof value))
+      throw invalid('The value must be text, bytes or JSON.');
+    const change = { operation: 'put', value: bytesOf(value), retainSeconds } as const;
+    return (await this.#ask({ ...checkedAddress(address), ...change }, callOptions)).purposes[0]!;
   }
 
   /** Returns a value, or undefined if there is none. */
   async get(address: PersonalAddress, options: CallOptions = {}): Promise<PersonalValue | undefined> {
-    return (await this.#ask({ ...address, operation: 'get' }, options)).values.map(withValue)[0];
+    return (await this.#ask({ ...checkedAddress(address), operation: 'get' }, options)).values.map(withValue)[0];
   }
 
   /**
@@ -77,17 +84,21 @@ export class PersonalData {
    * @throws HS-2058 if it may have taken effect.
    */
   async delete(address: PersonalAddress, options: CallOptions = {}): Promise<boolean> {
-    return (await this.#ask({ ...address, operation: 'delete' }, options)).deleted;
+    return (await this.#ask({ ...checkedAddress(address), operation: 'delete' }, options)).deleted;
   }
 
   /** Lists what is stored about a subject, without the values. The timeout applies to each page. */
-  list(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalValues<PersonalValueInfo>> {
-    return this.#allPages({ ...selected(selector), operation: 'list' }, options, ({ value: _value, ...info }) => info);
+  async list(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalValues<PersonalValueInfo>> {
+    return this.#allPages(
+      { ...checkedSelector(selector), operation: 'list' },
+      options,
+      ({ value: _value, ...info }) => info,
+    );
   }
 
   /** Returns all values of a subject. The timeout applies to each page. */
-  export(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalValues<PersonalValue>> {
-    return this.#allPages({ ...selected(selector), operation: 'export' }, options, withValue);
+  async export(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalValues<PersonalValue>> {
+    return this.#allPages({ ...checkedSelector(selector), operation: 'export' }, options, withValue);
   }
 
   /** Sets when the data is erased, in seconds from now. Null keeps it. Returns the purposes that it changed. */
@@ -96,13 +107,14 @@ export class PersonalData {
     retainSeconds: number | null,
     options: CallOptions = {},
   ): Promise<readonly PersonalRetention[]> {
+    if (retainSeconds === undefined) throw invalid('The retention period must be a number of seconds, or null.');
     const change = { operation: 'retention', retainSeconds: retainSeconds ?? undefined } as const;
-    return (await this.#ask({ ...selected(selector), ...change }, options)).purposes;
+    return (await this.#ask({ ...checkedSelector(selector), ...change }, options)).purposes;
   }
 
   /** Destroys the keys of the selected data, which cannot be undone. It is safe to repeat. */
   async erase(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalErasure> {
-    const result = await this.#ask({ ...selected(selector), operation: 'erase' }, options);
+    const result = await this.#ask({ ...checkedSelector(selector), operation: 'erase' }, options);
     const { keyIds, unconfirmed, outdatedBackups, missingValues } = result;
     return { keyIds, unconfirmed, outdatedBackups, missingValues };
   }
@@ -121,7 +133,10 @@ export class PersonalData {
     }
   }
 
-  async #ask(request: PersonalDataRequest, { timeoutMs }: CallOptions): Promise<PersonalDataResult> {
+  async #ask(request: PersonalDataRequest, options: CallOptions): Promise<PersonalDataResult> {
+    checkPersonalFields(options, ['timeoutMs'], 'The options');
+    const { timeoutMs } = options;
+    if (timeoutMs !== undefined && typeof timeoutMs !== 'number') throw invalid('timeoutMs must be a number.');
     checkPersonalInput(request);
     const { operation } = request;
     return this.#retrier.run(timeoutMs, async (repeats) => {
@@ -137,7 +152,19 @@ export class PersonalData {
   }
 }
 
-/** Drops the name of an address that is passed as a selector. */
-const selected = ({ subject, purpose, tenant }: PersonalSubject): PersonalSubject => ({ subject, purpose, tenant });
+function checkedSelector(selector: PersonalSubject): PersonalSubject {
+  checkPersonalFields(selector, SELECTOR_FIELDS, 'The selector');
+  const { subject, purpose, tenant } = selector;
+  return { subject, purpose, tenant };
+}
+
+function checkedAddress(address: PersonalAddress): PersonalAddress {
+  checkPersonalFields(address, [...SELECTOR_FIELDS, 'name'], 'The address');
+  const { subject, purpose, tenant, name } = address;
+  if (purpose === undefined || name === undefined) throw invalid('The address needs a purpose and a name.');
+  return { subject, purpose, tenant, name };
+}
+
+const invalid = (message: string): HyperSyncError => new HyperSyncError(codes.invalidPersonalDataRequest, message);
 
 const withValue = (entry: PersonalEntry): PersonalValue => ({ ...entry, value: new Value(entry.value) });

@@ -10,4 +10,4 @@ export type {
   PersonalOperation,
   PersonalRetention,
 } from './personal-data.ts';
-export { checkPersonalInput, isDataOwner, isPurpose, SHARED_DATA } from './personal-input.ts';
+export { checkPersonalFields, checkPersonalInput, isDataOwner, isPurpose, SHARED_DATA } from './personal-input.ts';

@@ -7,12 +7,13 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 const PURPOSE_PATTERN = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 const TENANT_PATTERN = /^[a-z0-9][a-z0-9_-]{0,63}$/;
 
-export const isPurpose = (text: string): boolean => PURPOSE_PATTERN.test(text);
+export const isPurpose = (text: string): boolean => typeof text === 'string' && PURPOSE_PATTERN.test(text);
 
 /** Stands for a tenant where the data is meant that belongs to none. No tenant can have this name. */
 export const SHARED_DATA = '_shared';
 
-export const isDataOwner = (text: string): boolean => text === SHARED_DATA || TENANT_PATTERN.test(text);
+export const isDataOwner = (text: string): boolean =>
+  text === SHARED_DATA || (typeof text === 'string' && TENANT_PATTERN.test(text));
 
 interface Input {
   readonly tenant?: string | undefined;
@@ -33,11 +34,25 @@ export function checkPersonalInput({ tenant, subject, purpose, name, value, reta
   if (name !== undefined) checkText('name', name);
   if (purpose !== undefined && !isPurpose(purpose))
     throw invalid('The purpose must have 1 to 40 lowercase letters, digits, dots, hyphens and underscores.');
+  if (value !== undefined && !ArrayBuffer.isView(value)) throw invalid('The value must be a Uint8Array.');
   if (value !== undefined && value.length > LIMITS.personalValueBytes)
     throw invalid(`The value has ${value.length} bytes, but the limit is ${LIMITS.personalValueBytes}.`);
   const most = LIMITS.retentionSeconds;
   if (retainSeconds != null && !(Number.isInteger(retainSeconds) && retainSeconds >= 1 && retainSeconds <= most))
     throw invalid(`The retention period must be a whole number of seconds from 1 to ${most}.`);
+}
+
+/**
+ * Refuses unknown fields, because a request without its misspelled `purpose` or `tenant` would reach more data.
+ *
+ * @param what Names the argument in an error.
+ * @throws HS-2661 unless `given` is an object that has only these fields.
+ */
+export function checkPersonalFields(given: unknown, fields: readonly string[], what: string): void {
+  if (typeof given !== 'object' || given === null || Array.isArray(given)) throw invalid(`${what} must be an object.`);
+  const unknown = Object.keys(given).find((field) => !fields.includes(field));
+  if (unknown === undefined) return;
+  throw invalid(`${what} may have the fields ${fields.join(', ')}, but not ${JSON.stringify(unknown.slice(0, 40))}.`);
 }
 
 function checkText(field: string, text: string): void {

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { survives } from '@hypersync/manifest';
 import { activeCatalog } from '../catalog.ts';
 import type { AuthorizerFlags, EpochChange } from '../remote/authorizers.ts';
@@ -62,7 +62,24 @@ export async function members(context: Context, flags: MembersFlags, args: reado
   const { publicKey, weight, allowWeaker } = flags;
   const change = { words: ['members', action, who], flags: { publicKey, weight, allowWeaker }, removes: who };
   warnIfFragile(context, mechanism, next.length);
-  return migrateTo(context, flags, change, target);
+  // The node that is asked may be the one that leaves, so it is asked first.
+  const leavesKeys = action === 'remove' && (await hasPersonalData(remote));
+  const exitCode = await migrateTo(context, flags, change, target);
+  if (leavesKeys)
+    context.report.note(
+      `Node "${who}" keeps its data keys of personal data, and no later erasure reaches them. Stop it and destroy its key directory: personal-data in its data directory, or personal_data.key_dir.`,
+    );
+  return exitCode;
+}
+
+async function hasPersonalData(remote: Remote): Promise<boolean> {
+  try {
+    await remote.request('GET', '/v1/personal-data');
+    return true;
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return false;
+    throw thrown;
+  }
 }
 
 function warnIfFragile(context: Context, id: string, size: number): void {

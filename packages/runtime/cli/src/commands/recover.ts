@@ -1,6 +1,8 @@
 import { existsSync, statSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { recoverNode } from '@hypersync/host';
+import { nodeAuditPaths, recoverNode } from '@hypersync/host';
 import { bootstrapMembersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
 import { dataDirOf, hasEpochs } from '../data-directory.ts';
@@ -14,6 +16,9 @@ export interface RecoverFlags extends ConfigurationFlags {
 
 const KEYS_ADVICE =
   'This member keeps its data keys of personal data, but may have missed the latest keys and erasures. Once all members run, check hypersync personal-data status, restore the newest key backup, and repeat recent erasures.';
+
+const REMOVED_WARNING =
+  'Warning: the audit log of this node says that it was removed from the cluster. It lacks every later write and erasure, so it would serve subjects of personal data that have been erased since. Prefer a node that was a member until the end, or a backup. Otherwise restore the newest key backup and repeat the later erasures before clients connect.';
 
 /**
  * Recovers from the permanent loss of a majority by making this member's local state the initial state of a later
@@ -37,6 +42,7 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     const bootstrap = bootstrapMembersOf(withStoredPeerNames(configuration, dataDir));
     using acting = new DisposableStack();
     acting.defer(actAsOwnerOf(dataDir));
+    if (await wasRemoved(dataDir)) context.report.note(REMOVED_WARNING);
     context.report.note('Reading the state of this member. Its data directory is not changed until that succeeds.');
     const { epoch, kept } = await recoverNode({ ...bootstrap, host, dataDir });
     const ids = epoch.members.map(({ id }) => id);
@@ -59,6 +65,20 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     );
     return 0;
   });
+}
+
+/** Returns whether the audit log records the node's removal, and no later epoch. An unreadable log records nothing. */
+async function wasRemoved(dataDir: string): Promise<boolean> {
+  const { directory } = nodeAuditPaths(dataDir);
+  const names = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith('.ndjson'));
+  for (const name of names.sort().reverse()) {
+    const lines = (await readFile(join(directory, name), 'utf8').catch(() => '')).split('\n');
+    for (const line of lines.reverse()) {
+      if (line.includes('"event":"node.failed"') && line.includes(`"code":"${codes.nodeNotInCluster}"`)) return true;
+      if (/"event":"(epoch\.began|cluster\.recovered)"/.test(line)) return false;
+    }
+  }
+  return false;
 }
 
 /**

@@ -2,8 +2,9 @@
 import { createHash } from 'node:crypto';
 import { open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { cannotWrite, codes, errorFrom, HyperSyncError, systemClock, type ErrorCode } from '@hypersync/base';
+import { isKeyBackup } from '@hypersync/compliance/personal-data';
 import { SnapshotReader } from '@hypersync/host';
-import type { Context } from '../context.ts';
+import { usageError, type Context } from '../context.ts';
 import type { Remote } from '../remote/remote.ts';
 import { keysText, linesIn, progressOf, summaryOf, type SnapshotSummary } from './file.ts';
 
@@ -24,9 +25,18 @@ const UNRESUMABLE: ReadonlySet<ErrorCode> = new Set([
 /** Saves a snapshot. It continues the partial file of an interrupted run if the cluster still has its revision. */
 export async function saveSnapshot(context: Context, remote: Remote, file: string): Promise<SnapshotSummary> {
   const partial = `${file}.partial`;
+  for (const path of [file, partial]) await refuseKeyBackup(path);
   const summary = (await resume(context, remote, partial)) ?? (await start(context, remote, partial));
   await writing(file, () => rename(partial, file));
   return summary;
+}
+
+async function refuseKeyBackup(path: string): Promise<void> {
+  if (!(await isKeyBackup(path))) return;
+  throw usageError(
+    `${path} is a backup of the data keys, which a snapshot does not contain. It was not replaced.`,
+    'Name another file for the snapshot.',
+  );
 }
 
 async function start(context: Context, remote: Remote, partial: string): Promise<SnapshotSummary> {

@@ -76,3 +76,26 @@ it('recover and serve leave the data of a custom state machine untouched', async
   expect(await programWith({ interrupted: AbortSignal.abort() }, host, ...serve)).toMatchObject(refused);
   expect(readdirSync(join(dataDir, 'epochs'))).toEqual(['1']);
 });
+
+it('recover warns on a node that was removed from the cluster', async () => {
+  const host = hostWith('raft');
+  const out = join(folder, 'removed');
+  const nodes = `a=127.0.0.1:${await freePort()},b=127.0.0.1:${await freePort()}`;
+  await programWith({ clock: systemClock }, null, 'certs', '--nodes', nodes, '--mechanism', 'raft', '--out', out);
+  const configOf = (id: string) => ['--config', join(out, id, 'node.yaml')];
+  const apis = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
+  const stop = new AbortController();
+  const serving = Object.entries(apis).map(([id, api]) =>
+    programWith({ interrupted: stop.signal }, host, 'serve', ...configOf(id), '--api-address', api),
+  );
+  try {
+    const remove = async () => (await program(host, 'members', 'remove', 'b', '--api', apis.b)).out;
+    await expect.poll(remove, { timeout: 30_000, interval: 500 }).toContain('epoch 2');
+  } finally {
+    stop.abort();
+    await Promise.all(serving);
+  }
+  const recover = async (id: string) => (await program(host, 'recover', ...configOf(id), '--force-new-cluster')).err;
+  expect(await recover('b')).toContain('it was removed from the cluster');
+  expect(await recover('a')).not.toContain('removed');
+});

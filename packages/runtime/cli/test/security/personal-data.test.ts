@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fixedClock } from '@hypersync/base';
@@ -54,8 +54,10 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   const restore = 'personal-data keys restore keys.backup --passphrase-file passphrase';
   await old.enable(0);
   for (const subject of ['alice', 'bob']) await old.json(`personal-data put ${subject} billing address Quay-12`);
-  await old.json('snapshot save values.backup');
   const { id } = (await old.json(backup)).backup;
+  await old.json('snapshot save values.backup');
+  expect((await old.run('snapshot save keys.backup')).err).toContain('is a backup of the data keys');
+  expect((await old.run(`personal-data keys forget ${id} --passphrase-stdin`)).err).toContain('applies only to');
   expect(statSync(join(folder, 'keys.backup')).mode & 0o777).toBe(0o600);
   expect(readFileSync(join(folder, 'keys.backup')).includes('billing')).toBe(false);
   expect(await old.json('personal-data erase bob --yes')).toMatchObject({ backups: [{ id, pendingErasures: 1 }] });
@@ -66,6 +68,8 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   expect((await fresh.run('personal-data export alice')).err).toMatch(/HS-2660.*without their data keys: 2/s);
   expect(await fresh.metrics()).toContain('hypersync_personal_values_missing_key 2');
   await fresh.enable(0);
+  expect((await fresh.run('personal-data status')).out).toContain('It is unknown whether it holds a destroyed key');
+  expect((await fresh.json('personal-data status')).keys.backups).toMatchObject([{ pendingErasures: null }]);
   expect((await fresh.run('status')).out).toContain('cannot read 2 personal values');
   expect((await fresh.run('personal-data export alice')).err).toContain('HS-2666');
   expect((await fresh.run(backup)).err).toContain('holds data keys that this cluster does not have');
@@ -83,6 +87,15 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   expect(await fresh.json(restore)).toMatchObject({ restoredKeys: { restored: 1 }, missingValues: 0 });
   expect((await fresh.json('personal-data export alice')).values).toMatchObject([{ value: 'Quay-12' }]);
   expect((await fresh.json('personal-data export bob')).values).toEqual([]);
+  copyFileSync(join(folder, 'keys.backup'), join(folder, 'copy'));
+  await fresh.json('personal-data put dave billing address Dock-1');
+  await fresh.json('personal-data erase dave --yes');
+  const copy = (await fresh.json(restore.replace('keys.backup', 'copy'))).backup.id;
+  const { backups } = await fresh.json(backup.replace('keys.backup', 'copy'));
+  expect(backups).toHaveLength(2);
+  expect(backups).toContainEqual(expect.objectContaining({ id, pendingErasures: 1 }));
+  expect(backups).toContainEqual(expect.objectContaining({ id: copy, pendingErasures: 0 }));
+  await fresh.json(`personal-data keys forget ${copy}`);
   expect(await fresh.json(`personal-data keys forget ${id}`)).toMatchObject({ deleted: true });
 
   await old.json('personal-data put carol billing address Pier-3');
@@ -115,7 +128,7 @@ it('refuses the changes that would lose the data keys, also if the members that 
   await nodes[2]!.stop({ drainMs: 0 });
   await expect.poll(() => nodes[0]!.peers.find(({ id }) => id === 'n3')?.suspected, { timeout: 20_000 }).toBe(true);
   expect((await run('members remove n3')).err).toMatch(/HS-2055.*data keys of personal data/s);
-  await json('members remove n3 --allow-weaker');
+  expect((await run('members remove n3 --allow-weaker')).err).toMatch(/"n3".*destroy its key directory/);
   await json('members remove n1');
   const { data } = nodes[1]!.personalData.service as (typeof services)[number];
   expect(await data.list({ subject: 'alice' })).toMatchObject({ values: [{ name: 'address' }] });

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { codes, LIMITS, sha256Hex, toUtf8 } from '@hypersync/base';
 import { connect, type PersonalData } from '@hypersync/client';
 import { Policy } from '@hypersync/compliance/access';
-import type { PersonalDataService } from '@hypersync/compliance/personal-data';
+import { encodeEntries, encryptBackup, type PersonalDataService } from '@hypersync/compliance/personal-data';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startRunning } from '../../../api/test/running.ts';
 import { openPersonalData } from '../../src/commands/personal-data/service.ts';
 import { serveNode, type NodeServices } from '../../src/node/serve-node.ts';
-import { program } from '../program.ts';
+import { program, programWith } from '../program.ts';
 
 const manual = readFileSync(new URL('../../../../docs/applications/personal-data.md', import.meta.url), 'utf8');
 const STRICT = /```yaml\n(version: 1.*?)```/s.exec(manual)![1]!;
@@ -59,19 +59,99 @@ it('keeps the subjects of tenants apart, and lets an administrator act for one',
   const address = addressOf('same-id');
   const ofAcme = { ...address, tenant: 'acme' };
   await as['acme-shop'].put(address, 'Quay 12');
-  expect(await as['globex-shop'].export(address)).toEqual({ values: [], missingValues: 0 });
-  expect(await as['globex-shop'].erase(address)).toMatchObject({ keyIds: [] });
+  expect(await as['globex-shop'].export({ subject: 'same-id' })).toEqual({ values: [], missingValues: 0 });
+  expect(await as['globex-shop'].erase({ subject: 'same-id' })).toMatchObject({ keyIds: [] });
   await expect(as['globex-shop'].get(ofAcme)).rejects.toMatchObject(FORBIDDEN);
   expect((await rest('globex-shop', 'erase', { subject: 'same-id', tenant: 'acme' })).status).toBe(403);
   expect(await textOf(as.ops.get(address))).toBe('Quay 12');
 
   await as['globex-shop'].put(address, 'Pier 3');
-  await expect(as.ops.erase(address)).rejects.toThrow('Several tenants');
+  await expect(as.ops.erase({ subject: 'same-id' })).rejects.toThrow('Several tenants');
   expect(await textOf(as.support.get(ofAcme))).toBe('Quay 12');
   await expect(as.support.get({ ...address, tenant: 'globex' })).rejects.toMatchObject(FORBIDDEN);
-  expect((await as.ops.erase(ofAcme)).keyIds).toHaveLength(1);
+  expect((await as.ops.erase({ subject: 'same-id', tenant: 'acme' })).keyIds).toHaveLength(1);
   expect(await as['acme-shop'].get(address)).toBeUndefined();
   expect(await (await rest('globex-shop', 'get', address)).json()).toMatchObject({ value: 'Pier 3' });
+});
+
+function run(token: string, ...words: string[]) {
+  writeFileSync(join(folder, 'token'), token);
+  return programWith(
+    { cwd: folder },
+    null,
+    'personal-data',
+    ...words,
+    '--api',
+    services.apiUrl!,
+    '--token-file',
+    'token',
+  );
+}
+
+it.each([
+  'put tom billing street x',
+  'get tom billing street',
+  'delete tom billing street',
+  'list tom',
+  'export tom',
+  'retention tom 1s',
+  'erase tom --yes',
+])('passes --tenant on in %s', async (line) => {
+  expect((await run('globex-shop', ...line.split(' '), '--tenant', 'acme')).err).toContain('other tenants');
+  expect((await run('ops', ...line.split(' '), '--tenant', '')).err).toContain('HS-2661');
+});
+
+it('never widens a request, and says what it was limited to', async () => {
+  await as['acme-shop'].put(addressOf('tom'), 'kept');
+  for (const line of ['erase tom --yes', 'retention tom 1s', 'list tom']) {
+    const outputOf = (...flags: string[]) => run('ops', ...line.split(' '), ...flags);
+    expect((await outputOf('--tenant', 'globex')).out).toContain('subject in the data of the tenant "globex".');
+    expect((await outputOf('--tenant', '_shared')).out).toContain('subject in the shared data.');
+    expect((await outputOf('--purpose', 'biling')).out).toContain('subject for the purpose "biling".');
+    expect((await outputOf('--purpose', '')).err).toContain('HS-2661');
+  }
+  const invalid = { code: 'HS-2661' };
+  const empty = [null, '', ['billing'], 0].flatMap((bad) => [{ purpose: bad }, { tenant: bad }]);
+  for (const bad of [{ purposes: ['news'] }, ...empty]) {
+    const selector = { subject: 'tom', ...bad } as never;
+    expect((await rest('ops', 'erase', selector)).status).toBe(400);
+    await expect(as.ops.erase(selector)).rejects.toMatchObject(invalid);
+    await expect(as.ops.export(selector)).rejects.toMatchObject(invalid);
+    await expect(as.ops.setRetention(selector, 1)).rejects.toMatchObject(invalid);
+    await expect(as.ops.delete({ ...addressOf('tom'), ...bad } as never)).rejects.toMatchObject(invalid);
+    await expect(service.data.erase(selector)).rejects.toMatchObject(invalid);
+  }
+  await expect(as.ops.erase(addressOf('tom'))).rejects.toMatchObject(invalid);
+  await expect(as.ops.erase({ subject: 'tom' }, { purpose: 'news' } as never)).rejects.toMatchObject(invalid);
+  await expect(as.ops.put(addressOf('tom'), '', { retain: 1 } as never)).rejects.toMatchObject(invalid);
+  await expect(as.ops.setRetention({ subject: 'tom' }, undefined as never)).rejects.toMatchObject(invalid);
+  expect(await textOf(as.ops.get(addressOf('tom')))).toBe('kept');
+});
+
+it('applies the erasures of a key backup that it renews, or refuses without the right', async () => {
+  await as.ops.put(addressOf('erin'), 'erased elsewhere');
+  const [id = ''] = await new Promise<readonly string[]>((resolve) => {
+    void service.data.get(addressOf('erin'), async (keyIds) => resolve(keyIds));
+  });
+  async function* buckets() {
+    for (let bucket = 0; bucket < 256; bucket++)
+      yield encodeEntries(bucket === parseInt(id.slice(0, 2), 16) ? [{ state: 'destroyed', id }] : []);
+  }
+  const head = { id: '5f0c9a1be2d47a63', takenAt: '2020-01-01T00:00:00.000Z', expiresAt: '2020-02-01T00:00:00.000Z' };
+  const bytes = Buffer.concat(await Array.fromAsync(encryptBackup(head, 'a long passphrase', buckets())));
+  writeFileSync(join(folder, 'keys.backup'), bytes);
+  writeFileSync(join(folder, 'passphrase'), 'a long passphrase');
+  const renew = () => run('ops', 'keys', 'backup', 'keys.backup', '--passphrase-file', 'passphrase');
+  onTestFinished(() => services.changePolicy(POLICY));
+  await services.changePolicy(`${POLICY}  - { name: no-restore, effect: deny, actions: ["data-keys:restore"] }\n`);
+  expect((await renew()).err).toMatch(/HS-2668.*had missed.*keys restore/s);
+  expect(readFileSync(join(folder, 'keys.backup'))).toEqual(bytes);
+  await services.changePolicy(POLICY);
+  expect(await renew()).toMatchObject({
+    out: expect.stringContaining('It holds no destroyed key'),
+    err: expect.stringContaining('has now applied it'),
+  });
+  expect(await as.ops.get(addressOf('erin'))).toBeUndefined();
 });
 
 it('limits rights by purpose', async () => {
@@ -109,14 +189,15 @@ it('gives the data keys only to a client that may read all personal data', async
 it('audits every operation with its client, purpose and key, and without the subject, name or value', async () => {
   const address = addressOf('secret-subject', 'audited');
   const shop = as['acme-shop'];
+  const selector = { subject: address.subject, purpose: address.purpose };
   await shop.put(address, 'secret-value');
   await shop.get(address);
   await rest('acme-shop', 'get', address);
   expect((await shop.list({ subject: address.subject })).values).toMatchObject([{ name: 'street', bytes: 12 }]);
-  await shop.export(address);
-  expect(await shop.setRetention(address, 60)).toMatchObject([{ expiresAt: expect.any(Number) }]);
+  await shop.export(selector);
+  expect(await shop.setRetention(selector, 60)).toMatchObject([{ expiresAt: expect.any(Number) }]);
   expect(await shop.delete(address)).toBe(true);
-  const { keyIds } = await shop.erase(address);
+  const { keyIds } = await shop.erase(selector);
   const files = readdirSync(join(folder, 'audit')).filter((name) => name.endsWith('.ndjson'));
   const log = files.map((name) => readFileSync(join(folder, 'audit', name), 'utf8')).join('');
   expect(log).not.toMatch(/secret-|street/);

@@ -12,7 +12,7 @@
  * and the salt, which is new each time the file is written.
  */
 import { createCipheriv, createDecipheriv, randomBytes, scrypt } from 'node:crypto';
-import type { FileHandle } from 'node:fs/promises';
+import { open, stat, type FileHandle } from 'node:fs/promises';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { ENTRY_BYTES } from './key-entry.ts';
 import { BUCKETS } from './key-table.ts';
@@ -50,6 +50,15 @@ export async function* encryptBackup(
     length.writeUInt32BE(entries.length + TAG_BYTES);
     yield Buffer.concat([length, cipher.update(entries), cipher.final(), cipher.getAuthTag()]);
   }
+}
+
+/** Returns whether a path is a readable file that begins like a key backup, of any version. */
+export async function isKeyBackup(path: string): Promise<boolean> {
+  // Opening a named pipe would block.
+  if ((await stat(path).catch(() => null))?.isFile() !== true) return false;
+  await using handle = await open(path, 'r').catch(() => null);
+  const start = await handle?.read(Buffer.alloc(MAGIC.length), 0, MAGIC.length, 0);
+  return start?.buffer.toString('latin1') === MAGIC;
 }
 
 /** Reads a backup file, one bucket at a time. */

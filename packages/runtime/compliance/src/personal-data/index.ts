@@ -1,7 +1,7 @@
 /** @file Personal data that can be erased from every copy by destroying its key. */
-export { BackupReader, encryptBackup, type BackupHead } from './backup-file.ts';
+export { BackupReader, encryptBackup, isKeyBackup, type BackupHead } from './backup-file.ts';
 export type { BackupRecord, BackupStatus, RestoreCounts } from './key-backups.ts';
-export { decodeEntries, ENTRY_BYTES } from './key-entry.ts';
+export { decodeEntries, encodeEntries, ENTRY_BYTES, type KeyEntry } from './key-entry.ts';
 export type { Members } from './key-replica.ts';
 export type {
   Erasure,

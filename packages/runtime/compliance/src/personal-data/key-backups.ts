@@ -1,4 +1,5 @@
 /** @file The cluster's part in backups of the data keys: it hands keys out, takes them in, and lists the backups. */
+import { hash } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import { isPurpose } from '@hypersync/kv-model';
 import { STORE_PREFIX } from './envelope.ts';
@@ -27,8 +28,19 @@ export interface BackupRecord {
 }
 
 export interface BackupStatus extends BackupRecord {
-  /** The number of keys that were destroyed since the file was written. It may still hold them. */
-  readonly pendingErasures: number;
+  /**
+   * The number of keys that were destroyed since the file was written. It may still hold them. Null if that is unknown,
+   * because the cluster has lost keys or erasures since.
+   */
+  readonly pendingErasures: number | null;
+}
+
+/** A record in the store. Its further fields show whether the cluster still has the keys that it had then. */
+interface StoredBackup extends BackupRecord {
+  /** The ID of any one key that the cluster had; null if it had none. */
+  readonly sampleKeyId: string | null;
+  /** The digest of the cluster's tombstones; null if the file did not know them all. */
+  readonly erasureDigest: string | null;
 }
 
 export interface KeyPage {
@@ -133,12 +145,13 @@ export class KeyBackups {
 
   /** Returns the backups on record, oldest first. */
   async list(options: { readonly local?: boolean } = {}): Promise<BackupStatus[]> {
-    const { store, table } = this.#deps;
+    const { store } = this.#deps;
     const backups: BackupStatus[] = [];
     for await (const { value } of recordsIn(store, RECORD_PREFIX, options)) {
-      const record = parseRecord(value);
-      if (record === null) continue;
-      backups.push({ ...record, pendingErasures: Math.max(0, table.counts.destroyed - record.destroyedKeys) });
+      const stored = parseRecord(value);
+      if (stored === null) continue;
+      const { id, location, takenAt, expiresAt, destroyedKeys } = stored;
+      backups.push({ id, location, takenAt, expiresAt, destroyedKeys, pendingErasures: this.#countPending(stored) });
     }
     return backups.sort((a, b) => Date.parse(a.takenAt) - Date.parse(b.takenAt));
   }
@@ -146,7 +159,7 @@ export class KeyBackups {
   /** Returns the backups that may hold a destroyed key. Without a quorum, it reads this member's copy of the store. */
   async outdated(options: { readonly local?: boolean } = {}): Promise<BackupStatus[]> {
     try {
-      return (await this.list(options)).filter(({ pendingErasures }) => pendingErasures > 0);
+      return (await this.list(options)).filter(({ pendingErasures }) => pendingErasures !== 0);
     } catch (thrown) {
       if (errorFrom(thrown).code === codes.unsupportedOperation) return [];
       if (options.local === true) throw thrown;
@@ -155,23 +168,48 @@ export class KeyBackups {
   }
 
   /**
-   * Puts a backup on record, or replaces its record.
+   * Puts a backup on record, or replaces its record. A copy at another path gets a record and an ID of its own.
    *
    * @throws HS-1008 if there are too many.
    */
   async register(record: BackupRecord): Promise<void> {
-    const others = (await this.list()).filter(({ id }) => id !== record.id);
+    const { store, table, replica } = this.#deps;
+    await replica.catchUp();
+    const known = await this.list();
+    const id = chooseId(record, known);
+    const others = known.filter((other) => other.id !== id);
     if (others.length >= LIMITS.keyBackups)
       throw new HyperSyncError(codes.limitExceeded, `At most ${LIMITS.keyBackups} key backups can be on record.`, {
         hint: 'Renew an existing file, or delete old ones and run hypersync personal-data keys forget for each.',
       });
-    await this.#deps.store.put(`${RECORD_PREFIX}${record.id}/`, Buffer.from(JSON.stringify(record)), []);
+    const erasureDigest = record.destroyedKeys === table.counts.destroyed ? table.erasureDigest : null;
+    const stored: StoredBackup = { ...record, id, sampleKeyId: table.sampleKeyId, erasureDigest };
+    await store.put(`${RECORD_PREFIX}${id}/`, Buffer.from(JSON.stringify(stored)), []);
   }
 
   /** Takes a backup off the record, and returns whether it was there. */
   async forget(id: string): Promise<boolean> {
     return (await this.#deps.store.deletePrefix(`${RECORD_PREFIX}${id}/`)) > 0;
   }
+
+  #countPending({ destroyedKeys, sampleKeyId, erasureDigest }: StoredBackup): number | null {
+    const { table } = this.#deps;
+    const pending = table.counts.destroyed - destroyedKeys;
+    if (pending < 0 || (sampleKeyId !== null && !table.has(sampleKeyId))) return null;
+    return pending > 0 || erasureDigest === table.erasureDigest ? pending : null;
+  }
+}
+
+/** The host is left out, because a scheduled job in a container has another host name at each run. */
+const pathOf = ({ location }: BackupRecord): string => location.slice(location.indexOf(':') + 1);
+
+/** Returns the ID in the file's header, unless another path has taken that. */
+function chooseId(record: BackupRecord, known: readonly BackupRecord[]): string {
+  const copyId = hash('sha256', `${record.id} ${pathOf(record)}`).slice(0, record.id.length);
+  const isCopy = known.some(
+    (other) => other.id === copyId || (other.id === record.id && pathOf(other) !== pathOf(record)),
+  );
+  return isCopy ? copyId : record.id;
 }
 
 function outcomeOf(expiresAt: number | null, known: KeyEntry | undefined, now: number): keyof RestoreCounts {
@@ -190,11 +228,14 @@ function parseEntries(bytes: Buffer): readonly KeyEntry[] {
 }
 
 /** Returns null for a value that was written directly. */
-function parseRecord(value: Uint8Array): BackupRecord | null {
+function parseRecord(value: Uint8Array): StoredBackup | null {
   try {
-    const { id, location, takenAt, expiresAt, destroyedKeys } = Object(JSON.parse(Buffer.from(value).toString()));
+    const fields = Object(JSON.parse(Buffer.from(value).toString()));
+    const { id, location, takenAt, expiresAt, destroyedKeys, sampleKeyId, erasureDigest = null } = fields;
     const isValid = [id, location, takenAt, expiresAt].every((field) => typeof field === 'string');
-    return isValid && Number.isInteger(destroyedKeys) ? { id, location, takenAt, expiresAt, destroyedKeys } : null;
+    if (!isValid || !Number.isInteger(destroyedKeys)) return null;
+    const evidence = { sampleKeyId: typeof sampleKeyId === 'string' ? sampleKeyId : null, erasureDigest };
+    return { id, location, takenAt, expiresAt, destroyedKeys, ...evidence };
   } catch {
     return null;
   }

@@ -23,6 +23,7 @@ export class KeyTable {
   /** The end of retention of each key that has one, by slot. */
   readonly #expiries = new Map<number, number>();
   readonly #digests = new BigUint64Array(BUCKETS);
+  #erasureDigest = 0n;
   #liveKeys = 0;
   #updatedAt = 0n;
   #isComplete: boolean;
@@ -83,6 +84,16 @@ export class KeyTable {
   /** For each bucket, the XOR of the checksums of its entries. */
   get digests(): readonly bigint[] {
     return [...this.#digests];
+  }
+
+  /** The XOR of the checksums of the tombstones, in hex. */
+  get erasureDigest(): string {
+    return this.#erasureDigest.toString(16);
+  }
+
+  /** The ID of any one key or tombstone; null if there is none. */
+  get sampleKeyId(): string | null {
+    return this.#slotById.keys().next().value ?? null;
   }
 
   /** The number of keys and tombstones. It never decreases. */
@@ -221,7 +232,10 @@ export class KeyTable {
     const entry = this.#entryAt(slot);
     this.#toggleDigest(slot);
     this.#slotById.set(entry.id, slot);
-    if (entry.state === 'destroyed') return;
+    if (entry.state === 'destroyed') {
+      this.#erasureDigest ^= checksumOf(this.#bytesAt(slot));
+      return;
+    }
     this.#liveKeys++;
     this.#updatedAt += BigInt(entry.updatedAt);
     this.#slotsBySubject.set(entry.subjectHash, (this.#slotsBySubject.get(entry.subjectHash) ?? []).concat(slot));

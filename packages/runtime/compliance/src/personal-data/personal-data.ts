@@ -1,5 +1,5 @@
 import { codes, errorFrom, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
-import { checkPersonalInput } from '@hypersync/kv-model';
+import { checkPersonalFields, checkPersonalInput } from '@hypersync/kv-model';
 import { decrypt, encrypt, prefixOf, storeKeyOf } from './envelope.ts';
 import { hashSubject, type DataKey, type KeyEntry } from './key-entry.ts';
 import {
@@ -133,7 +133,7 @@ export class PersonalData {
     request: SubjectSelector & { readonly after?: string | undefined },
     before?: BeforeUse,
   ): Promise<ValuePage> {
-    checkPersonalInput(request);
+    checkSelector(request);
     const { after = '' } = request;
     const page = await this.#pageOf(await announce(await this.#keysOf(request), before), after);
     const hasFound = page.values.length > 0 || page.next !== null || after !== '';
@@ -145,7 +145,7 @@ export class PersonalData {
     request: SubjectSelector & { readonly retainSeconds: number | null },
     before?: BeforeUse,
   ): Promise<Retention[]> {
-    checkPersonalInput(request);
+    checkSelector(request);
     const changes = (await this.#keysOf(request)).map((key) => this.#retained(key, request.retainSeconds));
     await announce(changes, before);
     const keys = await this.#keysOf(request, changes);
@@ -156,7 +156,7 @@ export class PersonalData {
 
   /** Destroys the keys of the selected data on all members. It is safe to repeat. */
   async erase(selector: SubjectSelector, before?: BeforeUse): Promise<Erasure> {
-    checkPersonalInput(selector);
+    checkSelector(selector);
     const subjectHash = hashSubject(selector.subject);
     const found = await this.#deps.replica.settle(subjectHash, [], 'all');
     const keyIds = (await announce(select(found.keys, selector), before)).map(({ id }) => id);
@@ -278,6 +278,13 @@ function reportMissing(missingValues: number, hasFound: boolean): PossiblyIncomp
     `The cluster cannot tell whether it holds this data, because it has ${values} whose data key is missing.`,
     { details: { missingValues } },
   );
+}
+
+/** The fields of a write are allowed, because programs of release 0.2.0 may pass one as a selector. */
+function checkSelector(selector: SubjectSelector): void {
+  const fields = ['subject', 'purpose', 'tenant', 'withoutShared', 'name', 'value', 'retainSeconds', 'after'];
+  checkPersonalFields(selector, fields, 'The selector');
+  checkPersonalInput(selector);
 }
 
 function select(keys: readonly DataKey[], selector: SubjectSelector): readonly DataKey[] {

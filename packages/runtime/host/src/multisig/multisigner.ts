@@ -8,7 +8,7 @@ import { threatOf } from '../epoch/threat.ts';
 import { ownEpoch } from '../lifecycle/catch-up.ts';
 import type { Node } from '../node/node.ts';
 import type { MultiSignatureProblem } from '../telemetry/multisig-status.ts';
-import { digestOf, managerFor, statementText, type Certified, type MemberKeys } from './certificate.ts';
+import { digestOf, managerFor, statementText, thresholdOf, type Certified, type MemberKeys } from './certificate.ts';
 import { fileNameOf, saveCertificate } from './certificate-files.ts';
 import { Collector, type Issued } from './collector.ts';
 import { membersFileProblem, mismatchProblem, tooFewProblem } from './problems.ts';
@@ -55,7 +55,7 @@ export class MultiSigner {
   readonly #signatures = new Map<string, OwnSignature>();
   /** The collections in progress, by file name. */
   readonly #collections = new Map<string, Collection>();
-  readonly #status: { stopped: MultiSignatureProblem | null } = { stopped: null };
+  readonly #status: { stopped: MultiSignatureProblem | null; readonly surplusKeys: readonly string[] };
   readonly #stallMs: number;
   readonly #stopServing: () => void;
   readonly #timer: NodeJS.Timeout;
@@ -71,6 +71,13 @@ export class MultiSigner {
     this.#stallMs = options.stallMs ?? STALL_MS;
     this.#driver = multiSignatureDriver(options.privateKey);
     this.#stopServing = node.peerCalls.serve(TOPIC, (statement) => this.#sign(statement));
+    const findSurplusKeys = (): readonly string[] => this.#findSurplusKeys();
+    this.#status = {
+      stopped: null,
+      get surplusKeys() {
+        return findSurplusKeys();
+      },
+    };
     node.multiSignatures = this.#status;
     this.#timer = setInterval(() => {
       this.#tick ??= this.#advance()
@@ -90,6 +97,19 @@ export class MultiSigner {
       this.#node.multiSignatures = null;
     }
     await this.#tick;
+  }
+
+  #findSurplusKeys(): readonly string[] {
+    if (!this.#node.isMember || this.#node.ended !== null) return [];
+    const members = new Set(this.#node.epoch.members.map(({ id }) => id));
+    try {
+      const listed = [...this.#options.keys().keys()];
+      return thresholdOf(listed.length) > thresholdOf(members.size) ? listed.filter((id) => !members.has(id)) : [];
+    } catch (thrown) {
+      // An unusable file is reported when a certificate needs it.
+      if (isHyperSyncError(thrown)) return [];
+      throw thrown;
+    }
   }
 
   /** Returns what this member can attest now: its epoch, and then its recent checkpoints of that epoch. */

@@ -2,6 +2,8 @@
 export interface MultiSignatureStatus {
   /** Why the node completes no certificates; null while it does. */
   readonly stopped: MultiSignatureProblem | null;
+  /** The non-members in the members file, if they raise the number of signatures that verification needs. */
+  readonly surplusKeys: readonly string[];
 }
 
 export interface MultiSignatureProblem {

@@ -52,6 +52,11 @@ it('reports why certificates have stopped, and resumes when the cause is gone', 
   await expect.poll(stopped, PATIENTLY).toBeNull();
   expect([existsSync(join(folder, 'n1/epoch-1.json')), metric()]).toMatchObject([true, { value: 0 }]);
 
+  // Two of two signatures are too few for a file with three lines.
+  expect(one.multiSignatures?.surplusKeys).toEqual([]);
+  list('gone', newKey());
+  expect(structuredClone(one.multiSignatures)).toEqual({ stopped: null, surplusKeys: ['gone'] });
+
   await Promise.all([first.close(), second.close()]);
   expect(one.multiSignatures).toBeNull();
   await expect(two.peerCalls.call('n1', 'multi-signatures', new Uint8Array())).rejects.toThrow(/not configured/);

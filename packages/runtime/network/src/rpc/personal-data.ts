@@ -19,13 +19,20 @@ export function personalDataAsk(request: PersonalDataRequest): Ask {
   return { case: 'personalData', value: { operation, subject, value, after, ...optional } };
 }
 
-/** @throws HS-2661 for an unknown operation or an invalid cursor. */
+/** @throws HS-2661 for an unknown operation, an invalid cursor, or a field that the operation would ignore. */
 export function decodePersonalData(message: PersonalData): PersonalDataRequest {
   const { subject, tenant, purpose, name, value, after } = message;
   const operation = OPERATIONS.find((known) => known === message.operation);
   if (operation === undefined) throw invalid(`The operation must be one of ${OPERATIONS.join(', ')}.`);
   if (after.length > MAX_CURSOR_LENGTH) throw invalid('The field after must be the next of the previous page.');
   const retainSeconds = message.retainSeconds === undefined ? undefined : Number(message.retainSeconds);
+  const checkUse = (field: string, isSet: boolean, users: readonly PersonalOperation[]): void => {
+    if (isSet && !users.includes(operation)) throw invalid(`The field ${field} applies only to ${users.join(', ')}.`);
+  };
+  checkUse('name', name !== undefined, ['put', 'get', 'delete']);
+  checkUse('value', value.length > 0, ['put']);
+  checkUse('retain_seconds', retainSeconds !== undefined, ['put', 'retention']);
+  checkUse('after', after !== '', ['list', 'export']);
   return { operation, subject, tenant, purpose, name, value, retainSeconds, after };
 }
 

@@ -67,6 +67,10 @@ export const GOVERNANCE_SCHEMAS: Readonly<Record<string, Schema>> = {
         hint: text('The next step.'),
       }),
     ),
+    surplusKeys: list(
+      text('Node ID.'),
+      'The non-members in the members file, if they raise the number of signatures that verification needs.',
+    ),
   }),
   StakeHistory: object(
     'The retained changes to all stakes.',

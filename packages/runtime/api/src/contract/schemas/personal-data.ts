@@ -78,7 +78,7 @@ export const PERSONAL_DATA_SCHEMAS: Readonly<Record<string, Schema>> = {
   PersonalDeletion: object('The result of a deletion.', { deleted: flag('Whether the value existed.') }),
   Retention: object('The retention of one purpose.', { purpose, expiresAt }),
   Retentions: object('The retention of several purposes.', {
-    purposes: list(ref('Retention'), 'Empty if nothing is stored about the subject.'),
+    purposes: list(ref('Retention'), 'Empty if nothing is stored for the selected subject, tenant and purpose.'),
   }),
   Erasure: object(
     'The result of an erasure.',
@@ -128,7 +128,11 @@ export const PERSONAL_DATA_SCHEMAS: Readonly<Record<string, Schema>> = {
   KeyBackupRecord: object('Describes a file with a backup of the data keys.', BACKUP_RECORD),
   KeyBackup: object('A key backup on record.', {
     ...BACKUP_RECORD,
-    pendingErasures: count('The number of keys destroyed since the file was written. It may still hold them.'),
+    pendingErasures: orNull(
+      count(
+        'The number of keys destroyed since the file was written, which it may still hold. Null if that is unknown, because the cluster has lost keys or erasures.',
+      ),
+    ),
   }),
   KeyBackups: object('The key backups on record.', { backups: list(ref('KeyBackup'), 'Oldest first.') }),
 };

@@ -1,6 +1,7 @@
 /** @file The `personal-data` commands. They call the REST API. */
 import { bytesToJson, formatSize, LIMITS, type JsonBytes } from '@hypersync/base';
 import type { BackupStatus, Erasure, KeyReport, KeyStatus } from '@hypersync/compliance/personal-data';
+import { SHARED_DATA } from '@hypersync/kv-model';
 import { usageError, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { forTerminal, keyInLine } from '../../escape.ts';
@@ -30,7 +31,21 @@ interface Value extends Retention {
   readonly writtenAt: string;
 }
 
-const NOTHING = 'Nothing is stored about this subject.';
+/** Returns the fields that select data. Every request is built from it, so that none can leave out a flag. */
+const selectorOf = ({ tenant, purpose }: PersonalDataFlags, subject: string | undefined) => ({
+  subject,
+  tenant,
+  purpose,
+});
+
+/** Names the purpose and the tenant to which a request was limited, for the end of a sentence. */
+function scopeText({ tenant, purpose }: PersonalDataFlags): string {
+  const forPurpose = purpose === undefined ? '' : ` for the purpose "${purpose}"`;
+  if (tenant === undefined) return forPurpose;
+  return `${forPurpose} in ${tenant === SHARED_DATA ? 'the shared data' : `the data of the tenant "${tenant}"`}`;
+}
+
+const nothingText = (flags: PersonalDataFlags): string => `Nothing is stored about this subject${scopeText(flags)}.`;
 
 const until = ({ expiresAt }: Retention): string => `kept until ${expiresAt ?? 'it is erased'}`;
 
@@ -38,7 +53,7 @@ async function allValues(context: Context, flags: PersonalDataFlags, action: str
   const values: Value[] = [];
   let missingValues: number | undefined;
   for (let after: string | null = ''; after !== null;) {
-    const query = { subject, tenant: flags.tenant, purpose: flags.purpose, after };
+    const query = { ...selectorOf(flags, subject), after };
     const page: { values: Value[]; next: string | null; missingValues?: number } = await post(
       context,
       flags,
@@ -60,8 +75,7 @@ export const put: Command = async (context, flags, [subject, purpose, name, give
   const { stdin } = context.environment;
   const value = given === '-' ? bytesToJson(await allOf(stdin(), LIMITS.personalValueBytes, 'Standard input')) : given;
   const retention = await post<Retention>(context, flags, 'put', {
-    subject,
-    tenant: flags.tenant,
+    ...selectorOf(flags, subject),
     purpose,
     name,
     value,
@@ -71,7 +85,7 @@ export const put: Command = async (context, flags, [subject, purpose, name, give
 };
 
 export const get: Command = async (context, flags, [subject, purpose, name]) => {
-  const found = await post<Required<Value>>(context, flags, 'get', { subject, tenant: flags.tenant, purpose, name });
+  const found = await post<Required<Value>>(context, flags, 'get', { ...selectorOf(flags, subject), purpose, name });
   const { value } = found;
   const bytes = typeof value === 'string' ? Buffer.from(value) : Buffer.from(value.base64, 'base64');
   return print(context, { values: [found] }, context.environment.stdout.isTTY === true ? forTerminal(bytes) : bytes);
@@ -79,12 +93,15 @@ export const get: Command = async (context, flags, [subject, purpose, name]) => 
 
 export const remove: Command = async (context, flags, [subject, purpose, name]) => {
   const { deleted } = await post<{ deleted: boolean }>(context, flags, 'delete', {
-    subject,
-    tenant: flags.tenant,
+    ...selectorOf(flags, subject),
     purpose,
     name,
   });
-  return print(context, { deleted }, deleted ? 'The value is deleted.' : 'There is no such value.');
+  return print(
+    context,
+    { deleted },
+    deleted ? 'The value is deleted.' : `There is no such value${scopeText({ ...flags, purpose })}.`,
+  );
 };
 
 export const list: Command = async (context, flags, [subject]) => {
@@ -92,7 +109,7 @@ export const list: Command = async (context, flags, [subject]) => {
   const lines = found.values.map(
     (one) => `${one.purpose} ${keyInLine(one.name)}: ${formatSize(one.bytes)}, ${until(one)}`,
   );
-  return print(context, found, lines.join('\n') || NOTHING);
+  return print(context, found, lines.join('\n') || nothingText(flags));
 };
 
 export const exportValues: Command = async (context, flags, [subject]) => {
@@ -102,27 +119,31 @@ export const exportValues: Command = async (context, flags, [subject]) => {
 
 export const retention: Command = async (context, flags, [subject, period]) => {
   const request = {
-    subject,
-    tenant: flags.tenant,
-    purpose: flags.purpose,
+    ...selectorOf(flags, subject),
     retainSeconds: period === 'none' ? null : secondsIn(period!),
   };
   const { purposes } = await post<{ purposes: Retention[] }>(context, flags, 'retention', request);
-  return print(context, { purposes }, purposes.map((one) => `${one.purpose}: ${until(one)}`).join('\n') || NOTHING);
+  return print(
+    context,
+    { purposes },
+    purposes.map((one) => `${one.purpose}: ${until(one)}`).join('\n') || nothingText(flags),
+  );
 };
 
 export const erase: Command = async (context, flags, [subject]) => {
   if (flags.yes !== true)
     throw usageError('An erasure cannot be undone, not even from a backup.', 'Add --yes to erase the subject.');
-  const erasure = await post<Erasure & { backups?: BackupStatus[] }>(context, flags, 'erase', {
-    subject,
-    purpose: flags.purpose,
-  });
+  const erasure = await post<Erasure & { backups?: BackupStatus[] }>(
+    context,
+    flags,
+    'erase',
+    selectorOf(flags, subject),
+  );
   const { keyIds, unconfirmed, missingValues, backups = [] } = erasure;
   if (missingValues !== undefined)
     context.report.note(`The erasure may be incomplete. ${missingValuesText(missingValues)} Then repeat the erasure.`);
   const lines = [
-    keyIds.length === 0 ? NOTHING : `Destroyed the data keys ${keyIds.join(', ')}.`,
+    keyIds.length === 0 ? nothingText(flags) : `Destroyed the data keys ${keyIds.join(', ')}.`,
     unconfirmed.length === 0
       ? 'All members have confirmed.'
       : `These members have not confirmed, and will destroy their copies when they return: ${quotedList(unconfirmed)}.`,

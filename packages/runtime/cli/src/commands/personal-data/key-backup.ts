@@ -5,8 +5,20 @@ import { hostname } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { flush } from '@hypersync/base/durable-write';
-import { BackupReader, decodeEntries, encryptBackup } from '@hypersync/compliance/personal-data';
-import type { BackupHead, BackupRecord, BackupStatus, RestoreCounts } from '@hypersync/compliance/personal-data';
+import {
+  BackupReader,
+  decodeEntries,
+  encodeEntries,
+  encryptBackup,
+  ENTRY_BYTES,
+} from '@hypersync/compliance/personal-data';
+import type {
+  BackupHead,
+  BackupRecord,
+  BackupStatus,
+  KeyEntry,
+  RestoreCounts,
+} from '@hypersync/compliance/personal-data';
 import { absolute, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { progressOf } from '../../snapshot/file.ts';
@@ -29,11 +41,8 @@ class Contents {
   liveKeys = 0;
   destroyedKeys = 0;
 
-  /** Returns the IDs of the entries. */
-  add(bucket: Buffer): ReadonlySet<string> {
-    const entries = decodeEntries(bucket);
-    for (const { state } of entries) this[state === 'live' ? 'liveKeys' : 'destroyedKeys']++;
-    return new Set(entries.map(({ id }) => id));
+  add(bucket: Buffer): void {
+    for (const { state } of decodeEntries(bucket)) this[state === 'live' ? 'liveKeys' : 'destroyedKeys']++;
   }
 }
 
@@ -42,8 +51,7 @@ export async function backUpKeys(context: Context, flags: BackupFlags, name: str
   const validMs = 1000 * secondsIn(flags.validFor ?? DEFAULT_VALIDITY, '--valid-for');
   const passphrase = await readPassphrase(context, flags);
   checkStrength(passphrase);
-  const named = absolute(context.environment, name);
-  const file = await realpath(named).catch(() => named);
+  const file = await resolveLinks(absolute(context.environment, name));
   await using oldFile = await openIfExists(file);
   const old = oldFile && (await BackupReader.open(oldFile, file, passphrase));
   const now = context.environment.clock.now();
@@ -62,14 +70,14 @@ export async function backUpKeys(context: Context, flags: BackupFlags, name: str
     ...backupLines(backups),
   ];
   const missingValues = await warnOfMissingValues(context, flags);
-  const backup = { ...head, file, liveKeys, destroyedKeys };
+  const backup = { ...head, id: idOnRecord(backups, head, file), file, liveKeys, destroyedKeys };
   return print(context, { backup, backups, missingValues }, lines.join('\n'));
 }
 
 /** Verifies the whole file, and then adds its keys and erasures to the cluster. */
 export async function restoreKeys(context: Context, flags: BackupFlags, name: string): Promise<number> {
   const passphrase = await readPassphrase(context, flags);
-  const file = absolute(context.environment, name);
+  const file = await resolveLinks(absolute(context.environment, name));
   await using handle = await open(file, 'r').catch((cause: unknown) => Promise.reject(unreadable(file, cause)));
   if (!(await handle.stat()).isFile()) throw notAFile(file);
   const reader = await BackupReader.open(handle, file, passphrase);
@@ -80,7 +88,7 @@ export async function restoreKeys(context: Context, flags: BackupFlags, name: st
     throw new HyperSyncError(codes.keyBackupUnusable, `${file} expired at ${head.expiresAt}. Nothing was changed.`, {
       hint: `Use a newer backup. If there is none, pass --accept-expired, and repeat every erasure since ${head.takenAt}.`,
     });
-  const keys = await sendKeys(context, flags, reader);
+  const keys = await sendKeys(context, flags, head, reader.buckets());
   const backups = await registerBackup(context, flags, recordOf(head, file, contents));
   const lines = [
     `${file} was restored: ${counted(keys.restored, 'data key')} added, ${keys.present} already present, ${keys.erased} erased since and ${keys.expired} past their retention.`,
@@ -88,14 +96,21 @@ export async function restoreKeys(context: Context, flags: BackupFlags, name: st
     ...backupLines(backups),
   ];
   const missingValues = await warnOfMissingValues(context, flags);
-  const backup = { ...head, file, liveKeys: contents.liveKeys, destroyedKeys: contents.destroyedKeys };
+  const backup = {
+    ...head,
+    id: idOnRecord(backups, head, file),
+    file,
+    liveKeys: contents.liveKeys,
+    destroyedKeys: contents.destroyedKeys,
+  };
   return print(context, { backup, restoredKeys: keys, backups, missingValues }, lines.join('\n'));
 }
 
 /**
- * Yields the cluster's buckets.
+ * Yields the cluster's buckets, with the erasures that only the old backup knows, and applies those to the cluster
+ * before it ends.
  *
- * @throws HS-2668 if the old backup has a key or an erasure that the cluster does not know, as a new cluster does not.
+ * @throws HS-2668 if the old backup has a key that the cluster does not know, as a new cluster does not.
  */
 async function* checkedBuckets(
   context: Context,
@@ -106,29 +121,68 @@ async function* checkedBuckets(
 ): AsyncGenerator<Buffer> {
   const oldBuckets = old?.buckets();
   const progress = progressOf(context, 'Saved');
+  const erasures: Buffer[] = [];
   for (let from: number | null = 0; from !== null;) {
     const page: { buckets: string[]; next: number | null } = await post(context, flags, 'keys/read', { from });
     for (const text of page.buckets) {
-      const bucket = Buffer.from(text, 'base64');
-      const ids = contents.add(bucket);
       const oldBucket = await oldBuckets?.next();
-      if (oldBucket?.done === false && decodeEntries(oldBucket.value).some(({ id }) => !ids.has(id)))
-        throw new HyperSyncError(
-          codes.keyBackupUnusable,
-          `${file} holds data keys that this cluster does not have, so it was not replaced.`,
-          { hint: 'Restore it first with hypersync personal-data keys restore, or name another file.' },
-        );
+      const oldEntries = oldBucket?.done === false ? decodeEntries(oldBucket.value) : [];
+      const { bucket, tombstones } = mergeBucket(Buffer.from(text, 'base64'), oldEntries, file);
+      if (tombstones.length > 0) erasures.push(encodeEntries(tombstones));
+      contents.add(bucket);
       yield bucket;
     }
     progress(contents.liveKeys);
     from = page.next;
   }
+  if (old !== null && erasures.length > 0) await applyErasures(context, flags, old.head, erasures, file);
 }
 
-async function sendKeys(context: Context, flags: NodeFlags, reader: BackupReader): Promise<RestoreCounts> {
+/** Returns a bucket of the cluster with the tombstones of the old backup, and those that the cluster lacks. */
+function mergeBucket(current: Buffer, oldEntries: readonly KeyEntry[], file: string) {
+  const entries = new Map(decodeEntries(current).map((entry) => [entry.id, entry]));
+  if (oldEntries.some(({ id, state }) => state === 'live' && !entries.has(id)))
+    throw new HyperSyncError(
+      codes.keyBackupUnusable,
+      `${file} holds data keys that this cluster does not have, so it was not replaced.`,
+      { hint: 'Restore it first with hypersync personal-data keys restore, or name another file.' },
+    );
+  const tombstones = oldEntries.filter(({ id, state }) => state === 'destroyed' && entries.get(id)?.state !== state);
+  for (const tombstone of tombstones) entries.set(tombstone.id, tombstone);
+  return { bucket: tombstones.length === 0 ? current : encodeEntries([...entries.values()]), tombstones };
+}
+
+/** @throws HS-2668 if the caller may not restore keys. */
+async function applyErasures(
+  context: Context,
+  flags: NodeFlags,
+  head: BackupHead,
+  erasures: readonly Buffer[],
+  file: string,
+): Promise<void> {
+  const count = erasures.reduce((sum, { length }) => sum + length / ENTRY_BYTES, 0);
+  const missed = `${file} records the erasure of ${counted(count, 'data key')} that this cluster had missed`;
+  try {
+    await sendKeys(context, flags, head, erasures);
+  } catch (cause) {
+    if (!isHyperSyncError(cause) || cause.code !== codes.apiForbidden) throw cause;
+    throw new HyperSyncError(codes.keyBackupUnusable, `${missed}, so it was not replaced.`, {
+      cause,
+      hint: 'This client may not apply erasures. Have an administrator run hypersync personal-data keys restore on this file, and then repeat the backup.',
+    });
+  }
+  context.report.note(`${missed}. The cluster has now applied it.`);
+}
+
+async function sendKeys(
+  context: Context,
+  flags: NodeFlags,
+  head: BackupHead,
+  buckets: AsyncIterable<Buffer> | Iterable<Buffer>,
+): Promise<RestoreCounts> {
   const total = { restored: 0, present: 0, erased: 0, expired: 0 };
   const progress = progressOf(context, 'Restored');
-  const { id: backup, expiresAt } = reader.head;
+  const { id: backup, expiresAt } = head;
   const send = async (page: Buffer): Promise<void> => {
     const request = { backup, expiresAt, entries: page.toString('base64') };
     const counts = await post<RestoreCounts>(context, flags, 'keys/restore', request);
@@ -136,7 +190,7 @@ async function sendKeys(context: Context, flags: NodeFlags, reader: BackupReader
     progress(total.restored);
   };
   let pending = Buffer.alloc(0);
-  for await (const bucket of reader.buckets()) {
+  for await (const bucket of buckets) {
     pending = Buffer.concat([pending, bucket]);
     for (; pending.length > PAGE_BYTES; pending = pending.subarray(PAGE_BYTES))
       await send(pending.subarray(0, PAGE_BYTES));
@@ -145,8 +199,22 @@ async function sendKeys(context: Context, flags: NodeFlags, reader: BackupReader
   return total;
 }
 
+/** The record tells files apart by their paths, so a file must have the same path before and after it is created. */
+async function resolveLinks(path: string): Promise<string> {
+  const directory = await realpath(dirname(path)).catch(() => dirname(path));
+  return realpath(path).catch(() => join(directory, basename(path)));
+}
+
+const locationOf = (file: string): string => `${hostname()}:${file}`.slice(0, 1024);
+
+/** A copy is on record under another ID than the one in its header. */
+function idOnRecord(backups: readonly BackupStatus[], head: BackupHead, file: string): string {
+  const location = locationOf(file);
+  return backups.findLast((one) => one.location === location && one.takenAt === head.takenAt)?.id ?? head.id;
+}
+
 function recordOf(head: BackupHead, file: string, { destroyedKeys }: Contents): BackupRecord {
-  return { ...head, location: `${hostname()}:${file}`.slice(0, 1024), destroyedKeys };
+  return { ...head, location: locationOf(file), destroyedKeys };
 }
 
 async function registerBackup(context: Context, flags: NodeFlags, record: BackupRecord): Promise<BackupStatus[]> {

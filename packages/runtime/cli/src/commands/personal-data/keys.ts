@@ -7,15 +7,19 @@ export interface KeysFlags extends BackupFlags {
   readonly yes?: boolean;
 }
 
-const ACTION_OF_FLAG = [
-  ['validFor', '--valid-for', 'backup'],
-  ['acceptExpired', '--accept-expired', 'restore'],
+const ACTIONS_OF_FLAG = [
+  ['validFor', '--valid-for', ['backup']],
+  ['acceptExpired', '--accept-expired', ['restore']],
+  ['passphraseFile', '--passphrase-file', ['backup', 'restore']],
+  ['passphraseStdin', '--passphrase-stdin', ['backup', 'restore']],
+  ['yes', '--yes', ['discard-missing']],
 ] as const;
 
 /** Runs `backup FILE`, `restore FILE`, `forget ID` or `discard-missing`. */
 export async function keys(context: Context, flags: KeysFlags, [action, target]: readonly string[]): Promise<number> {
-  for (const [name, flag, only] of ACTION_OF_FLAG)
-    if (flags[name] !== undefined && action !== only) throw usageError(`${flag} applies only to keys ${only}.`);
+  for (const [name, flag, only] of ACTIONS_OF_FLAG)
+    if (flags[name] !== undefined && !only.some((one) => one === action))
+      throw usageError(`${flag} applies only to keys ${only.join(' and ')}.`);
   if (action === 'discard-missing' && target === undefined) return discardMissing(context, flags);
   if (action === 'backup' && target !== undefined) return backUpKeys(context, flags, target);
   if (action === 'restore' && target !== undefined) return restoreKeys(context, flags, target);

@@ -26,13 +26,16 @@ export function secondsIn(period: string, what = 'A retention period'): number {
 
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
+function pendingText(count: number | null): string {
+  if (count === null)
+    return 'It is unknown whether it holds a destroyed key, because the cluster lacks keys or erasures from that time. Restore the newest key backup.';
+  return count === 0 ? 'It holds no destroyed key.' : `It may hold ${counted(count, 'destroyed key')}.`;
+}
+
 /** Describes the backups, and says what to do about those that an erasure has not reached. */
 export function backupLines(backups: readonly BackupStatus[]): readonly string[] {
   const lines = backups.map(({ id, location, takenAt, expiresAt, pendingErasures }) => {
-    const state =
-      pendingErasures === 0
-        ? 'It holds no destroyed key.'
-        : `It may hold ${counted(pendingErasures, 'destroyed key')}.`;
+    const state = pendingText(pendingErasures);
     return plain(`Key backup ${id} at ${location} is from ${takenAt} and expires at ${expiresAt}. ${state}`);
   });
   if (backups.every(({ pendingErasures }) => pendingErasures === 0)) return lines;
