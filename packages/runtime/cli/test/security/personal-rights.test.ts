@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { codes, LIMITS, sha256Hex, toUtf8 } from '@hypersync/base';
 import { connect, type PersonalData } from '@hypersync/client';
 import { Policy } from '@hypersync/compliance/access';
@@ -138,7 +139,7 @@ it('applies the erasures of a key backup that it renews, or refuses without the 
       yield encodeEntries(bucket === parseInt(id.slice(0, 2), 16) ? [{ state: 'destroyed', id }] : []);
   }
   const head = { id: '5f0c9a1be2d47a63', takenAt: '2020-01-01T00:00:00.000Z', expiresAt: '2020-02-01T00:00:00.000Z' };
-  const bytes = Buffer.concat(await Array.fromAsync(encryptBackup(head, 'a long passphrase', buckets())));
+  const bytes = await buffer(encryptBackup(head, 'a long passphrase', buckets()));
   writeFileSync(join(folder, 'keys.backup'), bytes);
   writeFileSync(join(folder, 'passphrase'), 'a long passphrase');
   const renew = () => run('ops', 'keys', 'backup', 'keys.backup', '--passphrase-file', 'passphrase');

@@ -39,13 +39,14 @@ const selectorOf = ({ tenant, purpose }: PersonalDataFlags, subject: string | un
 });
 
 /** Names the purpose and the tenant to which a request was limited, for the end of a sentence. */
-function scopeText({ tenant, purpose }: PersonalDataFlags): string {
+function scopeText(tenant: string | undefined, purpose: string | undefined): string {
   const forPurpose = purpose === undefined ? '' : ` for the purpose "${purpose}"`;
   if (tenant === undefined) return forPurpose;
   return `${forPurpose} in ${tenant === SHARED_DATA ? 'the shared data' : `the data of the tenant "${tenant}"`}`;
 }
 
-const nothingText = (flags: PersonalDataFlags): string => `Nothing is stored about this subject${scopeText(flags)}.`;
+const nothingText = (flags: PersonalDataFlags): string =>
+  `Nothing is stored about this subject${scopeText(flags.tenant, flags.purpose)}.`;
 
 const until = ({ expiresAt }: Retention): string => `kept until ${expiresAt ?? 'it is erased'}`;
 
@@ -100,7 +101,7 @@ export const remove: Command = async (context, flags, [subject, purpose, name]) 
   return print(
     context,
     { deleted },
-    deleted ? 'The value is deleted.' : `There is no such value${scopeText({ ...flags, purpose })}.`,
+    deleted ? 'The value is deleted.' : `There is no such value${scopeText(flags.tenant, purpose)}.`,
   );
 };
 
