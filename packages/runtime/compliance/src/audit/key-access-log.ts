@@ -138,7 +138,7 @@ const toText = (point: string): string => (PRINTABLE_ASCII.test(point) ? point :
 const toBase64 = (point: string): string => bytesOf(point).toString('base64');
 
 /**
- * Returns a filter for the entries of {@link KeyAccessLog}, which must see all of them in order. It selects those with a
+ * Returns a filter for the entries of {@link KeyAccessLog}. It must see all of them in order, and selects those with a
  * key or range that overlaps the prefix, and the revocations of the leases to which such keys were attached.
  */
 export function prefixFilter(prefix: string): (facts: Facts) => boolean {
