@@ -36,6 +36,11 @@ export class Authenticator {
     this.#rate = new RateLimit(clock);
   }
 
+  /** Whether anything other than the fixed roles may decide. */
+  get hasPolicy(): boolean {
+    return this.#policy !== DEFAULT_POLICY;
+  }
+
   /** Replaces the access list. An API that was opened without one stays without one. */
   changeTokens(tokens: readonly ClientToken[]): void {
     if (this.#tokens !== null) this.#tokens = tokens;

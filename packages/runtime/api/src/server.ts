@@ -8,7 +8,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Call, Handler, ApiContext } from './call.ts';
 import { RawResponse } from './raw-response.ts';
 import { RequestValidator } from './contract/request-validator.ts';
-import { pathPatternOf, permissionsOf, restParameterOf, type Operation } from './contract/operation.ts';
+import { errorsOf, pathPatternOf, permissionsOf, restParameterOf, type Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
 import type { Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
@@ -125,6 +125,9 @@ class Pipeline {
   readonly #idempotency = new IdempotencyCache();
   readonly #callers = new WeakMap<FastifyRequest, Pick<Call, 'caller' | 'guard' | 'held'>>();
 
+  /** The requests that arrived before the node had started, and so before the policy in its log was in force. */
+  readonly #early = new WeakSet<FastifyRequest>();
+
   constructor(context: ApiContext, authenticator: Authenticator) {
     this.#context = context;
     this.#authenticator = authenticator;
@@ -134,7 +137,10 @@ class Pipeline {
     const { headers, ip, socket } = request;
     const caller = this.#authenticator.admit({ headers, address: ip, socket }, operation.role);
     const admitted = { caller, guard: this.#authenticator.guardOf(caller, ip), held: [...permissionsOf(operation)] };
-    admitted.guard.require(admitted.held);
+    const isEarly = this.#authenticator.hasPolicy && this.#context.nodeOrNull() === null;
+    if (isEarly) this.#early.add(request);
+    // A denial would be final for the client, though the cluster's policy may allow the request.
+    if (!isEarly || !needsNode(operation)) admitted.guard.require(admitted.held);
     this.#callers.set(request, admitted);
   }
 
@@ -157,6 +163,14 @@ class Pipeline {
       trace: traceOf(request),
       wantsStream: headers.accept?.includes('text/event-stream') === true,
     };
+    if (this.#early.has(request)) {
+      if (needsNode(operation) && this.#context.nodeOrNull() === null) {
+        const starting = new HyperSyncError(codes.nodeNotReady, 'The node is starting.');
+        if (call.wantsStream && isStreaming(operation)) return askToReconnect(starting);
+        throw starting;
+      }
+      admitted.guard.require(admitted.held);
+    }
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, requestOf(call));
     guard(operation, call, this.#context);
     const perform = (): Promise<unknown> => handler(call, this.#context).then((answer) => monitored(answer, call));
@@ -180,6 +194,11 @@ function monitored(answer: unknown, call: Call): unknown {
   const release = call.guard.monitor(call.held, () => body.destroy());
   body.once('close', release);
   return answer;
+}
+
+/** Whether the operation fails until the node has started. The selection of a mechanism is what starts it. */
+function needsNode(operation: Operation): boolean {
+  return operation !== OPERATIONS.selectMechanism && errorsOf(operation).includes(codes.nodeNotReady);
 }
 
 function isStreaming({ answers }: Operation): boolean {
