@@ -100,7 +100,8 @@ export class NodePersonalData {
     if (!losesStore && staying.length === current.length) return { kind: 'direct' };
     const reachable = current.filter((id) => !lost.includes(id));
     const hasKeys = (await this.#answersOf(reachable, DIGESTS)).values().some((digests) => digests.some(Boolean));
-    const hasValues = (hasKeys || lost.length > 0) && (await this.countValues()) !== 0;
+    const mayHaveValues = this.#node.store.isAvailable && (hasKeys || lost.length > 0);
+    const hasValues = mayHaveValues && (await this.countValues()) !== 0;
     if (losesStore && hasKeys && hasValues) {
       const reason = `The cluster holds personal data, which cannot be read or exported under "${next.id}". Choose a mechanism with total order, or erase the personal data first`;
       return { kind: 'refused', reason };
