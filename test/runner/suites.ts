@@ -24,6 +24,8 @@ const UPGRADES = 'test/e2e/upgrades/cluster.test.ts';
 const LIFE = 'test/e2e/life/life.test.ts';
 /** These take several minutes each, so only the scheduled run has them. */
 const LONG_UPGRADES = 'test/e2e/upgrades/*.long.test.ts';
+/** These install providers and packages and take a tenth of a whole run, so only the scheduled run has them. */
+const LONG_INTEGRATION = ['test/e2e/cloud.integration.test.ts', 'test/e2e/package.integration.test.ts'];
 
 export const SUITES: readonly Suite[] = [
   { name: 'tidy', include: ['test/tidy/*.test.ts', GENERATED], timeoutSeconds: 60, isDefault: true },
@@ -51,5 +53,11 @@ export const SUITES: readonly Suite[] = [
     isDefault: false,
   },
   { name: 'compat', include: ['test/compat/**/*.test.ts'], timeoutSeconds: 400, isDefault: false },
-  { name: 'integration', include: [INTEGRATION_FILES], timeoutSeconds: 400, isDefault: false },
+  {
+    name: 'integration',
+    include: [INTEGRATION_FILES],
+    exclude: IS_LONG ? [] : LONG_INTEGRATION,
+    timeoutSeconds: 400,
+    isDefault: false,
+  },
 ];

@@ -16,11 +16,11 @@ async function startedCluster(ids: readonly string[], mechanism: string, ...othe
   return { space, nodes };
 }
 
-/** CI takes one mechanism for each guarantee. */
+/** CI takes one mechanism with total order and one without. */
 const CRASH_TOLERANT = [
   'raft',
-  ...(IS_STRICT ? ['quorum', 'crdt'] : []),
-  ...(IS_LONG ? ['paxos', 'merkle-tree', 'vector-clock'] : []),
+  ...(IS_STRICT ? ['crdt'] : []),
+  ...(IS_LONG ? ['quorum', 'paxos', 'merkle-tree', 'vector-clock'] : []),
 ];
 
 it.each(CRASH_TOLERANT)(

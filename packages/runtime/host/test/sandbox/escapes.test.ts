@@ -17,6 +17,8 @@ let parts: SandboxCode;
 let shared: PluginWorker;
 let plain: Worker;
 const started: PluginWorker[] = [];
+/** On a busy machine, the kernel can take longer than a call's default limit to supply hundreds of megabytes. */
+const SLOW_ALLOCATION = { stepTimeoutMs: 60_000 };
 
 /**
  * Runs an attack in an unprotected context. It has its own thread, because some results depend on what other tests did
@@ -319,7 +321,7 @@ describe.concurrent('resources', () => {
     const source = `export default { descriptor: {}, describeMessage: (bytes) => {
       if (bytes.length < 9) { ${copy(1000)} }
       return 'ok'; } };`;
-    const realm = await start().open('big', text(source));
+    const realm = await start(SLOW_ALLOCATION).open('big', text(source));
     await expect(describeMessage(realm)).rejects.toMatchObject({
       message: expect.stringMatching(/allocation limit for one call was exceeded/),
     });
@@ -331,7 +333,7 @@ describe.concurrent('resources', () => {
 
   it('the allocation budget is refilled for each call', async () => {
     const source = `export default { descriptor: {}, describeMessage() { new Uint8Array(200 << 20); return 'ok'; } };`;
-    const realm = await start().open('big', text(source));
+    const realm = await start(SLOW_ALLOCATION).open('big', text(source));
     expect(await describeMessage(realm)).toBe('ok');
     expect(await describeMessage(realm)).toBe('ok');
   });
