@@ -19,6 +19,7 @@ export const READERS = {
   text: (text) => text,
   number: (text) => (/^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text),
   switch: (text) => (text === 'true' || text === 'false' ? text === 'true' : text),
+  list: (text) => text.split(','),
 } as const satisfies Record<string, Override['read']>;
 
 /** Merges a YAML file, variables and flags into one document, and tracks where each setting came from. */

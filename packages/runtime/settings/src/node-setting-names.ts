@@ -10,8 +10,8 @@ export interface NodeSetting {
   readonly name: string;
   /** The key's path from the root of the configuration file. */
   readonly path: readonly string[];
-  /** How to parse the value. `members` is a comma-separated list of `host:port`, `id=host:port` or `id`. */
-  readonly kind: 'text' | 'number' | 'switch' | 'members';
+  /** How to parse the value. A list has commas. Those of `members` separate `host:port`, `id=host:port` or `id`. */
+  readonly kind: 'text' | 'number' | 'switch' | 'list' | 'members';
 }
 
 const setting = (name: string, path: string, kind: NodeSetting['kind'] = 'text'): NodeSetting => ({
@@ -50,6 +50,8 @@ export const NODE_SETTINGS: readonly NodeSetting[] = [
   setting('signing-key', 'security.signing_key_file'),
   setting('audit-retention-days', 'audit.retention_days', 'number'),
   setting('audit-when-full', 'audit.when_full'),
+  setting('audit-record-reads', 'audit.record_reads', 'list'),
+  setting('audit-record-writes', 'audit.record_writes', 'list'),
   setting('audit-checkpoint-key', 'audit.checkpoint_key_file'),
   setting('audit-checkpoint-dir', 'audit.checkpoint_dir'),
   setting('audit-checkpoint-interval', 'audit.checkpoint_interval'),
