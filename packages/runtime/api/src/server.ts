@@ -169,8 +169,9 @@ class Pipeline {
         if (call.wantsStream && isStreaming(operation)) return askToReconnect(starting);
         throw starting;
       }
-      admitted.guard.require(admitted.held);
     }
+    // The policy may have changed while the body arrived.
+    if (body !== undefined || this.#early.has(request)) admitted.guard.require(admitted.held);
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, requestOf(call));
     guard(operation, call, this.#context);
     const perform = (): Promise<unknown> => handler(call, this.#context).then((answer) => monitored(answer, call));

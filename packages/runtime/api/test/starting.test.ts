@@ -31,15 +31,19 @@ it("denies nothing that needs the node before the cluster's policy is known", as
   expect((await ask(api, '/v1/decisions', { headers: { accept: 'text/event-stream' } })).text).toContain('retry:');
 });
 
-it("applies the cluster's policy to a request whose body arrives after the node has started", async () => {
-  const granted: { role: 'read' | 'admin' } = { role: 'admin' };
-  const api = await openEarly(granted);
-  const headers = { 'content-type': 'application/json', expect: '100-continue' };
-  const sent = request(`${api.address}/v1/cluster/migration/plan`, { method: 'POST', headers, agent: false });
-  await once(sent, 'continue');
-  granted.role = 'read';
-  api.attach(running.nodes[0]!);
-  sent.end('{"mechanism":"raft"}');
-  const [response] = (await once(sent, 'response')) as [IncomingMessage];
-  expect(await json(response)).toMatchObject({ code: 'HS-2302' });
-});
+it.each(['starts', 'runs'])(
+  'applies a new policy to a request whose body arrives late while the node %s',
+  async (state) => {
+    const granted: { role: 'read' | 'admin' } = { role: 'admin' };
+    const api = await openEarly(granted);
+    if (state === 'runs') api.attach(running.nodes[0]!);
+    const headers = { 'content-type': 'application/json', expect: '100-continue' };
+    const sent = request(`${api.address}/v1/cluster/migration/plan`, { method: 'POST', headers, agent: false });
+    await once(sent, 'continue');
+    granted.role = 'read';
+    api.attach(running.nodes[0]!);
+    sent.end('{"mechanism":"raft"}');
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    expect(await json(response)).toMatchObject({ code: 'HS-2302' });
+  },
+);
