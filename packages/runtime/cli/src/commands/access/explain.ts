@@ -96,7 +96,7 @@ function findRole(context: Context, { config, policy: file }: ExplainFlags, name
   return 'read';
 }
 
-/** Whoever examines a policy may lack the permission to read the token file. */
+/** The user may lack the permission to read the token file. */
 function tokensIfReadable(configuration: NodeConfiguration): ReturnType<typeof readTokens> {
   try {
     return readTokens(configuration);
