@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { snapshotLines } from '@hypersync/host';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { fixtureHost } from '../../host/test/fixture-host.ts';
 import { programWith } from './program.ts';
 
 const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url));
@@ -51,6 +52,18 @@ describe('a command that is interrupted', () => {
     await new Promise((resolve) => child.stdin.write(Buffer.alloc(900_000), resolve));
     child.kill(signal);
     expect(await once(child, 'exit')).toEqual([130, null]);
+  });
+
+  it('run proposes nothing after a signal that came during its start', async () => {
+    const argv = ['run', '--mechanism', 'sequencer', '--propose', 'hello'];
+    const finished = await programWith({ interrupted: AbortSignal.abort() }, fixtureHost(), ...argv);
+    expect(finished).toMatchObject({ code: 130, out: '' });
+  });
+
+  it('watch ends after a signal that came during its start', async () => {
+    stop = new AbortController();
+    const finished = await programWith({ interrupted: AbortSignal.abort() }, null, 'watch', '--clients', address);
+    expect(finished).toMatchObject({ code: 0, out: '' });
   });
 
   it('stops in the middle of a file', async () => {

@@ -48,6 +48,7 @@ export async function runOnce(request: RunRequest): Promise<RunResult> {
   const stop = (): void => void cluster.stop({ drainMs: 0 });
   interrupted.addEventListener('abort', stop, { once: true });
   try {
+    interrupted.throwIfAborted();
     onProgress(`${mechanism} is running on nodes ${quotedList(cluster.nodes)}.`);
     const decisions = await proposeAll(cluster, request);
     return { schemaVersion: 1, kind: 'run', mechanism, nodes, decisions };

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events';
 import { bytesToJson } from '@hypersync/base';
 import type { WatchEvent } from '@hypersync/client';
 import { formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
@@ -16,7 +17,7 @@ export async function watch(context: Context, flags: WatchFlags): Promise<number
   const client = clientOf(context, flags);
   const { report, environment } = context;
   const events = client.watch(from);
-  environment.interrupted.addEventListener('abort', () => void events.return?.(), { once: true });
+  addAbortListener(environment.interrupted, () => void events.return?.());
   try {
     for await (const item of events) {
       if (item.type === 'decision') printDecision(report, item);

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events';
 import { errorFrom, type HyperSyncError } from '@hypersync/base';
 import {
   startUnattendedUpgrades,
@@ -13,8 +14,8 @@ import type { Context } from '../context.ts';
 /** Opens the socket for the node's updater. A node that cannot have one still runs, and is upgraded by hand. */
 export async function openUpdaterLink(context: Context, host: Host, dataDir: string, log: Log): Promise<UpdaterLink> {
   const link = new UpdaterLink(host.generation, context.root);
-  // An updater takes a process that ends without this notice for a crash.
-  context.environment.interrupted.addEventListener('abort', () => link.tell({ phase: 'stopping' }), { once: true });
+  // An updater takes a process that ends without this notice for a crash. The signal may have arrived already.
+  addAbortListener(context.environment.interrupted, () => link.tell({ phase: 'stopping' }));
   try {
     await link.listen(dataDir);
   } catch (thrown) {

@@ -1,0 +1,26 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { socketAddress } from '@hypersync/base/updater';
+import type { Host, Log } from '@hypersync/host';
+import { expect, it, onTestFinished } from 'vitest';
+import type { Context } from '../../src/context.ts';
+import { openUpdaterLink } from '../../src/node/upgrades.ts';
+
+it.each([
+  ['starting', 'no signal', new AbortController().signal],
+  ['stopping', 'a signal that came before it opened its socket', AbortSignal.abort()],
+])('a node tells its updater that it is %s after %s', async (phase, _, interrupted) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'hypersync link '));
+  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  const context = { environment: { interrupted }, root: null } as Context;
+  using _link = await openUpdaterLink(context, { generation: 2 } as Host, dataDir, {} as Log);
+  using address = socketAddress(dataDir);
+  const socket = connect(address.path);
+  onTestFinished(() => void socket.destroy());
+  const [line] = await once(createInterface(socket), 'line');
+  expect(JSON.parse(line)).toMatchObject({ generation: 2, phase });
+});
