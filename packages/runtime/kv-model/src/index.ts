@@ -1,7 +1,13 @@
 /** @file The data model of the key-value store: its requests and responses, their checks, and saved entries. */
 export * from './model.ts';
 export { checkKeyWatch, checkStoreRequest } from './check-request.ts';
-export { decodeSavedEntries, encodeSavedEntry, encodeSavedLease, type SavedEntry } from './saved-entry.ts';
+export {
+  alternativeLeaseId,
+  decodeSavedEntries,
+  encodeSavedEntry,
+  encodeSavedLease,
+  type SavedEntry,
+} from './saved-entry.ts';
 export { aroundReserved, isReserved, PERSONAL_VALUES, RESERVED_KEYS, RESERVED_PREFIX } from './reserved-keys.ts';
 export type {
   PersonalDataRequest,

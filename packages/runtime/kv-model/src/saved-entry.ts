@@ -1,3 +1,4 @@
+import { sha256Hex, toUtf8 } from '@hypersync/base';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
 import type { KeyEntry } from './model.ts';
 
@@ -41,6 +42,14 @@ export function encodeSavedLease(lease: number, ttlSeconds: number, owner = ''):
     ttlSeconds,
     owner,
   });
+}
+
+/**
+ * Returns the ID that a merging restore tries next for a saved lease whose ID is taken. It depends on nothing else, so
+ * a repeated restore finds the same lease. It can change only with the cluster feature version.
+ */
+export function alternativeLeaseId(lease: number, owner: string): number {
+  return 1 + Number.parseInt(sha256Hex(toUtf8(`${lease} ${owner}`)).slice(0, 12), 16);
 }
 
 /**

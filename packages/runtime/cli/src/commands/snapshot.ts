@@ -1,6 +1,7 @@
 import { absolute, usageError, type Context } from '../context.ts';
 import { remoteOf, withClient } from '../remote/endpoints.ts';
 import { keysText, verifyFile, type SnapshotSummary } from '../snapshot/file.ts';
+import { reportMovedLeases } from '../snapshot/moved-leases.ts';
 import { prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
 import { restoreSecurity, type SecurityFlags } from '../snapshot/restore-security.ts';
 import { saveSnapshot } from '../snapshot/save.ts';
@@ -46,7 +47,11 @@ async function restore(context: Context, flags: SnapshotFlags, file: string): Pr
   const { exact = false } = flags;
   const source = await prepareRestore(context, file);
   const security = await restoreSecurity(context, flags, source);
-  const { atomic } = await withClient(context, flags, (client) => restoreSnapshot(context, client, source, exact));
+  const { atomic, moved } = await withClient(context, flags, async (client) => {
+    const restored = await restoreSnapshot(context, client, source, exact);
+    const isMerge = restored.atomic && !exact;
+    return { ...restored, moved: isMerge ? await reportMovedLeases(context, client, source) : {} };
+  });
   const skipped = atomic ? 0 : source.survey.reservedKeys;
   if (skipped > 0)
     return {
@@ -55,5 +60,5 @@ async function restore(context: Context, flags: SnapshotFlags, file: string): Pr
       fields: { exact, atomic, security, skipped },
     };
   const personal = await reportRestoredValues(context, flags, source.survey.personalValues);
-  return { ...source, outcome: 'was restored', fields: { exact, atomic, security, ...personal } };
+  return { ...source, outcome: 'was restored', fields: { exact, atomic, security, ...moved, ...personal } };
 }

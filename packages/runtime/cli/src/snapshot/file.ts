@@ -67,6 +67,13 @@ export function summaryOf(reader: SnapshotReader): SnapshotSummary {
   return { head: reader.end(), entries: reader.entries, sha256: reader.sha256 };
 }
 
+/** Returns the owner of each saved lease that has one, by lease ID. */
+export function leaseOwnersIn({ leaseOwners = {} }: SnapshotHead): ReadonlyMap<number, string> {
+  const owners = new Map<number, string>();
+  for (const [owner, ids] of Object.entries(leaseOwners)) for (const id of ids) owners.set(id, owner);
+  return owners;
+}
+
 export const keysText = (count: number): string => (count === 1 ? '1 key' : `${count} keys`);
 
 const PROGRESS_MS = 5000;

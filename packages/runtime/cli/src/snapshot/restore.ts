@@ -15,7 +15,7 @@ import {
   type RestoreBeginRequest,
 } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
-import { entriesIn, keysText, verifyFile, type SnapshotSummary } from './file.ts';
+import { entriesIn, keysText, leaseOwnersIn, verifyFile, type SnapshotSummary } from './file.ts';
 import { Upload } from './upload.ts';
 
 /** Maximum number of concurrent writes. */
@@ -32,7 +32,8 @@ class Survey {
   withSiblings = 0;
   reservedKeys = 0;
   personalValues = 0;
-  readonly usedLeases = new Set<number>();
+  /** One key of each lease that has any. */
+  readonly usedLeases = new Map<number, Uint8Array>();
 
   add({ key, keyBytes, values, lease }: SnapshotEntry): void {
     const value = values.at(-1);
@@ -45,7 +46,7 @@ class Survey {
     if (isReserved(key)) this.reservedKeys++;
     if (values.length > 1) this.withSiblings++;
     if (rangeContains(PERSONAL_VALUES, keyBytes)) this.personalValues++;
-    if (lease !== 0) this.usedLeases.add(lease);
+    if (lease !== 0 && !this.usedLeases.has(lease)) this.usedLeases.set(lease, Uint8Array.from(keyBytes));
   }
 }
 
@@ -137,8 +138,7 @@ async function leasesToDeclare(
 ): Promise<readonly Uint8Array[]> {
   const leases = Object.entries(head.leases ?? {}).filter(([id]) => exact || survey.usedLeases.has(Number(id)));
   if (leases.length === 0) return [];
-  const owners = new Map<number, string>();
-  for (const [owner, ids] of Object.entries(head.leaseOwners ?? {})) for (const id of ids) owners.set(id, owner);
+  const owners = leaseOwnersIn(head);
   const { featureVersion = 1 } = (await client.status().catch((thrown: unknown) => {
     if (owners.size > 0 || errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
     return {};

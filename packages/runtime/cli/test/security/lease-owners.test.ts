@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
 import { startBackup } from '@hypersync/host';
 import type { StoreRequest } from '@hypersync/kv-model';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startRunning } from '../../../api/test/running.ts';
 import * as pb from '../../../etcd-api/src/generated/rpc_pb.ts';
@@ -160,4 +161,28 @@ it.for([
   const refusal = expected.featureVersion === 2 ? 'HS-2211' : NOT_FOUND;
   expect(await target.run('rival', { type: 'revoke', lease: 11 })).toBe(refusal);
   expect(await target.run('rival', grant(14))).toBe('ok');
+});
+
+it("a merging restore gives a saved lease another ID if another tenant's lease has taken its own", async () => {
+  const { run, listed, as, stop } = await start(3);
+  onTestFinished(stop);
+  const file = join(folder, 'collision');
+  for (const request of [grant(7001), put('acme/k', 7001), grant(7002), put('acme/l', 7002)])
+    await run('shop', request);
+  await as('root').command(folder, 'snapshot', 'save', file);
+  await run('shop', { type: 'revoke', lease: 7001 });
+  for (const request of [grant(7001), put('other/k', 7001)]) await run('rival', request);
+  const restore = () => as('root').command(folder, 'snapshot', 'restore', file, '--output', 'json');
+  const { out, err } = await restore();
+  expect(await run('rival', { type: 'keep-alive', lease: 7001 })).toBe('ok');
+  const [kept, to = 0] = await listed('shop');
+  expect(kept).toBe(7002);
+  checkOutput(JSON.parse(out));
+  expect(JSON.parse(out).movedLeases).toEqual([{ from: 7001, to, owner: 'tenant:acme' }]);
+  expect(err).toContain(`Lease 7001 of tenant:acme is now lease ${to}`);
+  expect((await restore()).out).toBe(out);
+  expect([await listed('shop'), await listed('rival')]).toEqual([[7002, to], [7001]]);
+  expect(await run('rival', { type: 'revoke', lease: 7001 })).toBe('ok');
+  expect(await run('shop', { type: 'keep-alive', lease: to })).toBe('ok');
+  expect((await as('shop').rest('GET /v1/values/acme/k')).body).toMatchObject({ lease: to });
 });

@@ -1,9 +1,9 @@
 import { concatBytes, LIMITS } from '@hypersync/base';
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
-import { decodeSavedEntries, type RestoreBeginRequest, type SavedEntry } from '@hypersync/kv-model';
+import { alternativeLeaseId, decodeSavedEntries, type RestoreBeginRequest, type SavedEntry } from '@hypersync/kv-model';
 import type { Work } from '../state/work.ts';
 import { count, type Keyspace } from './keyspace.ts';
-import { LeaseTable } from './leases.ts';
+import { LeaseTable, type Lease } from './leases.ts';
 import { keyOf } from './record.ts';
 import { Refusal } from './refusal.ts';
 
@@ -23,6 +23,8 @@ export class Restore {
   #revision: number;
   /** The leases of the backup. */
   leases: LeaseTable;
+  /** Whether the upload declares its leases, so that their owners are known. It is false at feature version 2. */
+  declaresLeases = false;
   /** The start of an entry whose end has not arrived. */
   #partial: Uint8Array = new Uint8Array();
   /** The number of bytes received. */
@@ -59,9 +61,43 @@ export class Restore {
     this.#checkQuota(keyspace.state.staged!.space.bytes, quotaBytes);
   }
 
-  /** Makes the staged space the active one, and returns the number of restored keys. The history starts anew. */
-  commit(keyspace: Keyspace, leases: LeaseTable, length: number, quotaBytes: number): number {
+  /**
+   * Makes the staged space the active one in its last step, and returns the number of restored keys. The history starts
+   * anew.
+   */
+  *commit(keyspace: Keyspace, leases: LeaseTable, length: number, quotaBytes: number): Work<number> {
     if (length !== this.offset || this.#partial.length > 0) throw new Refusal('restore-invalid', this.offset);
+    const { keys } = keyspace.state.staged!.space;
+    if (this.declaresLeases && !this.exact) yield* this.#separateOwners(keyspace, leases);
+    this.#activate(keyspace, leases, quotaBytes);
+    return keys;
+  }
+
+  /** Moves each saved lease to another ID if a live lease of another owner has its own. */
+  *#separateOwners(keyspace: Keyspace, live: LeaseTable): Work {
+    const isForeign = (id: number, owner: string): boolean => (live.find(id)?.owner ?? owner) !== owner;
+    const colliding = [...this.leases.values()].filter(({ id, owner }) => isForeign(id, owner));
+    for (const lease of colliding) {
+      let id = alternativeLeaseId(lease.id, lease.owner);
+      while (isForeign(id, lease.owner) || this.leases.find(id) !== undefined) id++;
+      yield* this.#moveLease(keyspace, lease, id);
+      yield;
+    }
+  }
+
+  *#moveLease(keyspace: Keyspace, lease: Lease, id: number): Work {
+    const { space } = keyspace.state.staged!;
+    for (const key of keyspace.index.leased(lease.id)) {
+      const staged = keyspace.index.get(space.id, key);
+      if (staged?.lease !== lease.id) continue;
+      keyspace.append({ ...keyspace.log.read(staged.locator)!, kind: 'staged', lease: id, previous: 0 });
+      yield;
+    }
+    this.leases.remove(lease);
+    this.leases.add({ ...lease, id });
+  }
+
+  #activate(keyspace: Keyspace, leases: LeaseTable, quotaBytes: number): void {
     const { state } = keyspace;
     const { active, staged } = state;
     const { space, overlap } = staged!;
@@ -82,7 +118,6 @@ export class Restore {
       if (existing === undefined) leases.add(lease);
       else existing.keys += lease.keys;
     }
-    return space.keys;
   }
 
   write(writer: AbiWriter): void {
@@ -108,7 +143,11 @@ export class Restore {
     if (!isValid(entry)) throw new Refusal('restore-invalid', this.offset);
     const { space, overlap } = keyspace.state.staged!;
     const { value, lease, ttlSeconds, owner } = entry;
-    if (owner !== undefined) return void this.leases.grant(lease, ttlSeconds, 0, owner);
+    if (owner !== undefined) {
+      this.leases.grant(lease, ttlSeconds, 0, owner);
+      this.declaresLeases = true;
+      return;
+    }
     const key = keyOf(entry.key);
     if (lease !== 0) {
       const attached = this.leases.find(lease) ?? this.leases.grant(lease, ttlSeconds);

@@ -182,7 +182,7 @@ export class StoreState {
     this.keyspace.log.write(writer);
     // Each of the remaining parts is written only if it or a later one has content.
     const { relocations } = this.keyspace;
-    const hasOwners = this.leases.hasOwners || this.#restore?.leases.hasOwners === true;
+    const hasOwners = this.leases.hasOwners || this.#restore?.declaresLeases === true;
     const hasReclaiming = hasOwners || this.#reclaimBefore !== 0 || relocations.size > 0;
     const hasAges = hasReclaiming || this.leases.hasAges;
     if (hasAges || this.uptimeReports.size > 0) this.uptimeReports.write(writer);
@@ -192,6 +192,7 @@ export class StoreState {
       relocations.write(writer);
     }
     if (hasOwners) for (const table of this.#leaseTables) table.writeOwners(writer);
+    if (this.#restore?.declaresLeases === true) writer.flag(true);
     return writer.written();
   }
 
@@ -209,6 +210,7 @@ export class StoreState {
       store.keyspace.relocations.read(reader);
     }
     if (!reader.atEnd) for (const table of store.#leaseTables) table.readOwners(reader);
+    if (!reader.atEnd && store.#restore !== null) store.#restore.declaresLeases = reader.flag();
     reader.end();
     return store;
   }
@@ -368,7 +370,7 @@ export class StoreState {
         if (command.offset === restore.offset) yield* restore.add(keyspace, command.bytes, quotaBytes, featureVersion);
         return { type: 'restore-chunk', offset: restore.offset };
       }
-      const keys = restore.commit(keyspace, leases, command.length, quotaBytes);
+      const keys = yield* restore.commit(keyspace, leases, command.length, quotaBytes);
       this.#restore = null;
       yield* continueMerge(keyspace, this.#geometry);
       return { type: 'restore-commit', keys };

@@ -1,5 +1,5 @@
-import { encodeSavedLease, prefixRange } from '@hypersync/kv-model';
-import { expect, it, onTestFinished } from 'vitest';
+import { alternativeLeaseId, encodeSavedEntry, encodeSavedLease, prefixRange } from '@hypersync/kv-model';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { encodeCommand, type Command } from '../../src/store/command.ts';
 import { throwIfRefused } from '../../src/store/refusal.ts';
 import { GEOMETRY } from '../../src/store/settings.ts';
@@ -56,6 +56,53 @@ it('a checkpoint in the middle of a restore keeps the owners that it has declare
   const decoded = StoreState.decode({ blobs: memoryBlobs(), geometry: GEOMETRY, now: () => 0 }, meta, []);
   expect(Buffer.from(meta).includes('tenant:acme')).toBe(true);
   expect(decoded.encode()).toEqual(meta);
+});
+
+describe('a merging restore of lease 7', () => {
+  const unversioned = { createRevision: 0, modRevision: 0, version: 0 };
+  const entry = encodeSavedEntry({ key: bytes('saved'), value: bytes('v'), ...unversioned, lease: 7, ttlSeconds: 60 });
+  const [acme, other] = [ACME.actor.owner, OTHER.actor.owner];
+
+  /** The live leases are granted after the upload, and the commit is applied to a checkpoint. */
+  async function merge(featureVersion: number, saved: string | undefined, live: Readonly<Record<number, string>>) {
+    const { replica, run } = replicaAt(featureVersion);
+    const upload = Buffer.concat(saved === undefined ? [entry] : [encodeSavedLease(7, 60, saved), entry]);
+    run({ ...BEGIN, exact: false });
+    run({ ...DECLARE, bytes: upload });
+    for (const [id, owner] of Object.entries(live)) run({ ...grant(Number(id)), ...(owner && { actor: { owner } }) });
+    run({ type: 'put', key: bytes('live'), value: bytes('v'), lease: 7 });
+    replica.capture();
+    await replica.write();
+    await replica.reopen();
+    run({ type: 'restore-commit', id: 9, length: upload.length });
+    const { keyspace, leases } = replica.store.state;
+    return [...leases.values()].map(({ id, owner }) => ({ id, owner, keys: keyspace.leased(id) }));
+  }
+
+  it.each([
+    [acme, other],
+    [acme, ''],
+    ['', other],
+  ])('of "%s" stays apart from that of "%s"', async (saved, live) => {
+    expect(await merge(3, saved, { 7: live })).toEqual([
+      { id: 7, owner: live, keys: ['live'] },
+      { id: alternativeLeaseId(7, saved), owner: saved, keys: ['saved'] },
+    ]);
+  });
+
+  it('passes over an alternative ID that is taken too', async () => {
+    const taken = alternativeLeaseId(7, acme);
+    const leases = await merge(3, acme, { 7: other, [taken]: other });
+    expect(leases.at(-1)).toEqual({ id: taken + 1, owner: acme, keys: ['saved'] });
+  });
+
+  it.each([
+    ['has the same owner', 3, acme, acme],
+    ['is not declared, as by release 0.2.0', 3, undefined, acme],
+    ['is at feature version 2', 2, undefined, ''],
+  ])('joins the live one if it %s', async (_case, featureVersion, saved, owner) => {
+    expect(await merge(featureVersion, saved, { 7: owner })).toEqual([{ id: 7, owner, keys: ['live', 'saved'] }]);
+  });
 });
 
 it('a revocation is refused as a whole if a key is outside what its actor may delete', () => {
