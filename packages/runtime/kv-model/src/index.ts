@@ -8,7 +8,15 @@ export {
   encodeSavedLease,
   type SavedEntry,
 } from './saved-entry.ts';
-export { aroundReserved, isReserved, PERSONAL_VALUES, RESERVED_KEYS, RESERVED_PREFIX } from './reserved-keys.ts';
+export {
+  aroundReserved,
+  isReserved,
+  KEY_BACKUP_PREFIX,
+  KEY_BACKUP_RECORDS,
+  PERSONAL_VALUES,
+  RESERVED_KEYS,
+  RESERVED_PREFIX,
+} from './reserved-keys.ts';
 export type {
   PersonalDataRequest,
   PersonalDataResult,

@@ -16,6 +16,7 @@ import {
 } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
 import { entriesIn, keysText, leaseOwnersIn, verifyFile, type SnapshotSummary } from './file.ts';
+import { watchingKeyBackups } from './key-backup-records.ts';
 import { Upload } from './upload.ts';
 
 /** Maximum number of concurrent writes. */
@@ -86,7 +87,7 @@ export async function restoreSnapshot(
     const { offset } = start;
     if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
     const length = await new Upload(client, id, offset).send(encoded(leases, entriesIn(context, source.file, source)));
-    await client.execute({ type: 'restore-commit', id, length });
+    await watchingKeyBackups(context, client, () => client.execute({ type: 'restore-commit', id, length }));
     if (exact && leases.length === 0) await grantEmptyLeases(client, source);
   }
   if (survey.withSiblings > 0)

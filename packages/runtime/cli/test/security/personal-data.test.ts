@@ -106,6 +106,31 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   expect((await fresh.json('personal-data export carol')).values).toEqual([]);
 });
 
+it.each([' --exact', ''])('snapshot restore%s keeps the record of the key backups', async (mode) => {
+  const { enable, run, json } = await cluster({ nodes: 1 });
+  const backUp = async (name: string) =>
+    (await json(`personal-data keys backup ${name}${mode.length} --passphrase-file passphrase`)).backup;
+  await enable(0);
+  for (const subject of ['alice', 'bob']) await json(`personal-data put ${subject} billing address Quay-12`);
+  await backUp('renewed');
+  await json('snapshot save record.backup');
+  await json('personal-data erase bob --yes');
+  const files = [await backUp('renewed'), await backUp('newer')];
+  expect(await run(`snapshot restore record.backup${mode}`)).toMatchObject({ code: 0, err: '' });
+  const { backups } = await json('personal-data erase alice --yes');
+  expect(backups).toHaveLength(2);
+  for (const { id } of files) expect(backups).toContainEqual(expect.objectContaining({ id, pendingErasures: 1 }));
+});
+
+it('at feature version 2, a restore names the key backups whose record it sets back', async () => {
+  const { enable, run, json } = await cluster({ nodes: 1, node: () => ({ featureVersion: 2 }) });
+  await enable(0);
+  await json('snapshot save version-2.backup');
+  await json('personal-data keys backup version-2.keys --passphrase-file passphrase');
+  expect((await run('snapshot restore version-2.backup')).err).toBe('');
+  expect((await run('snapshot restore version-2.backup --exact')).err).toMatch(/set back[^]*version-2\.keys/);
+});
+
 it('answers that the node is stopping, and not that keys are missing, once the service has closed', async () => {
   const { enable, run, json } = await cluster({ nodes: 1 });
   const service = await enable(0);

@@ -1,16 +1,13 @@
 /** @file The cluster's part in backups of the data keys: it hands keys out, takes them in, and lists the backups. */
 import { hash } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
-import { isPurpose } from '@hypersync/kv-model';
-import { STORE_PREFIX } from './envelope.ts';
+import { isPurpose, KEY_BACKUP_PREFIX } from '@hypersync/kv-model';
 import { decodeEntries, encodeEntries, ENTRY_BYTES, type KeyEntry } from './key-entry.ts';
 import type { KeyReplica } from './key-replica.ts';
 import { BUCKETS, type KeyTable } from './key-table.ts';
 import type { MissingKeys } from './missing-keys.ts';
 import { recordsIn, type RecordStore } from './record-store.ts';
 
-/** Each backup is on record below this prefix, as JSON, so that all members and the backups of the store know it. */
-const RECORD_PREFIX = `${STORE_PREFIX}key-backups/`;
 /** A page ends with the bucket that reaches this size. */
 const PAGE_BYTES = 1024 * 1024;
 const DISCARDS_PER_STEP = 1024;
@@ -35,7 +32,10 @@ export interface BackupStatus extends BackupRecord {
   readonly pendingErasures: number | null;
 }
 
-/** A record in the store. Its further fields show whether the cluster still has the keys that it had then. */
+/**
+ * A record as JSON in the store, so that all members and the backups of the store know it. Its further fields show
+ * whether the cluster still has the keys that it had then.
+ */
 interface StoredBackup extends BackupRecord {
   /** The ID of any one key that the cluster had; null if it had none. */
   readonly sampleKeyId: string | null;
@@ -147,7 +147,7 @@ export class KeyBackups {
   async list(options: { readonly local?: boolean } = {}): Promise<BackupStatus[]> {
     const { store } = this.#deps;
     const backups: BackupStatus[] = [];
-    for await (const { value } of recordsIn(store, RECORD_PREFIX, options)) {
+    for await (const { value } of recordsIn(store, KEY_BACKUP_PREFIX, options)) {
       const stored = parseRecord(value);
       if (stored === null) continue;
       const { id, location, takenAt, expiresAt, destroyedKeys } = stored;
@@ -184,12 +184,12 @@ export class KeyBackups {
       });
     const erasureDigest = record.destroyedKeys === table.counts.destroyed ? table.erasureDigest : null;
     const stored: StoredBackup = { ...record, id, sampleKeyId: table.sampleKeyId, erasureDigest };
-    await store.put(`${RECORD_PREFIX}${id}/`, Buffer.from(JSON.stringify(stored)), []);
+    await store.put(`${KEY_BACKUP_PREFIX}${id}/`, Buffer.from(JSON.stringify(stored)), []);
   }
 
   /** Takes a backup off the record, and returns whether it was there. */
   async forget(id: string): Promise<boolean> {
-    return (await this.#deps.store.deletePrefix(`${RECORD_PREFIX}${id}/`)) > 0;
+    return (await this.#deps.store.deletePrefix(`${KEY_BACKUP_PREFIX}${id}/`)) > 0;
   }
 
   #countPending({ destroyedKeys, sampleKeyId, erasureDigest }: StoredBackup): number | null {

@@ -1,11 +1,19 @@
 import { concatBytes, LIMITS } from '@hypersync/base';
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
-import { alternativeLeaseId, decodeSavedEntries, type RestoreBeginRequest, type SavedEntry } from '@hypersync/kv-model';
+import {
+  alternativeLeaseId,
+  decodeSavedEntries,
+  KEY_BACKUP_RECORDS,
+  type RestoreBeginRequest,
+  type SavedEntry,
+} from '@hypersync/kv-model';
 import type { Work } from '../state/work.ts';
-import { count, type Keyspace } from './keyspace.ts';
+import type { IsolatedKeyspace } from './isolated-keyspace.ts';
+import { boundsOf, count, type Keyspace } from './keyspace.ts';
 import { LeaseTable, type Lease } from './leases.ts';
-import { keyOf } from './record.ts';
+import { bytesOfKey, keyOf, type Locator } from './record.ts';
 import { Refusal } from './refusal.ts';
+import { visitKeys } from './scans.ts';
 
 /** The longest encoded entry. */
 const ENTRY_BYTES = LIMITS.proposalBytes + LIMITS.storeKeyBytes + 64;
@@ -65,10 +73,17 @@ export class Restore {
    * Makes the staged space the active one in its last step, and returns the number of restored keys. The history starts
    * anew.
    */
-  *commit(keyspace: Keyspace, leases: LeaseTable, length: number, quotaBytes: number): Work<number> {
+  *commit(
+    keyspace: IsolatedKeyspace,
+    leases: LeaseTable,
+    length: number,
+    quotaBytes: number,
+    featureVersion: number,
+  ): Work<number> {
     if (length !== this.offset || this.#partial.length > 0) throw new Refusal('restore-invalid', this.offset);
     const { keys } = keyspace.state.staged!.space;
     if (this.declaresLeases && !this.exact) yield* this.#separateOwners(keyspace, leases);
+    if (featureVersion >= 3) yield* this.#keepKeyBackupRecords(keyspace);
     this.#activate(keyspace, leases, quotaBytes);
     return keys;
   }
@@ -95,6 +110,19 @@ export class Restore {
     }
     this.leases.remove(lease);
     this.leases.add({ ...lease, id });
+  }
+
+  /** Stages the live records of key backups over the saved ones, because a restore does not change those files. */
+  *#keepKeyBackupRecords(keyspace: IsolatedKeyspace): Work {
+    const locators: Locator[] = [];
+    const bounds = boundsOf(KEY_BACKUP_RECORDS);
+    yield* visitKeys(keyspace, bounds, keyspace.state.revision, (_, { locator }) => locators.push(locator) > 0);
+    const unversioned = { createRevision: 0, modRevision: 0, version: 0, lease: 0, ttlSeconds: 0 };
+    for (const locator of locators) {
+      const { key, value } = keyspace.recordAt(locator)!;
+      this.#stage(keyspace, { key: bytesOfKey(key), value, ...unversioned });
+      yield;
+    }
   }
 
   #activate(keyspace: Keyspace, leases: LeaseTable, quotaBytes: number): void {

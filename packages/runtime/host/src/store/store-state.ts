@@ -370,7 +370,7 @@ export class StoreState {
         if (command.offset === restore.offset) yield* restore.add(keyspace, command.bytes, quotaBytes, featureVersion);
         return { type: 'restore-chunk', offset: restore.offset };
       }
-      const keys = yield* restore.commit(keyspace, leases, command.length, quotaBytes);
+      const keys = yield* restore.commit(keyspace, leases, command.length, quotaBytes, featureVersion);
       this.#restore = null;
       yield* continueMerge(keyspace, this.#geometry);
       return { type: 'restore-commit', keys };
