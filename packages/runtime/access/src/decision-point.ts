@@ -46,6 +46,8 @@ export interface DecisionPoint {
   allows(requester: Requester, permission: Permission): boolean;
   /** Returns the tenant that the policy gives a client, if any. */
   tenantOf?(requester: Requester): string | undefined;
+  /** Returns all tenants of the policy. It returns undefined, or is absent, if there is no policy. */
+  tenants?(): readonly string[] | undefined;
   /**
    * Returns the keys on which a client may perform an action, as sorted ranges. It returns undefined, or is absent, if
    * the client's role decides for all keys alike.
@@ -70,6 +72,7 @@ export function delegateTo(current: () => DecisionPoint): DecisionPoint {
     decide: (requester, permissions) => current().decide(requester, permissions),
     allows: (requester, permission) => current().allows(requester, permission),
     tenantOf: (requester) => current().tenantOf?.(requester),
+    tenants: () => current().tenants?.(),
     allowedKeys: (requester, action) => current().allowedKeys?.(requester, action),
     leaseOwnerOf: (requester) => current().leaseOwnerOf?.(requester),
     recorder: () => current().recorder?.(),

@@ -75,6 +75,11 @@ export class AccessGuard {
     return this.#policy.tenantOf?.(this.#requester);
   }
 
+  /** All tenants of the policy; undefined if there is no policy. */
+  get knownTenants(): readonly string[] | undefined {
+    return this.#policy.tenants?.();
+  }
+
   /** Returns the keys on which the client may perform an action, as sorted ranges. */
   allowedKeys(action: Action): readonly KeyRange[] {
     return this.#policy.allowedKeys?.(this.#requester, action) ?? (this.#allowsAllKeys(action) ? [ALL_KEYS] : []);

@@ -187,6 +187,16 @@ it('gives the data keys only to a client that may read all personal data', async
   expect(answers.map(({ status }) => status)).toEqual([403, 403, 403, 403, 200]);
 });
 
+function auditText(): string {
+  const files = readdirSync(join(folder, 'audit')).filter((name) => name.endsWith('.ndjson'));
+  return files.map((name) => readFileSync(join(folder, 'audit', name), 'utf8')).join('');
+}
+
+function auditEntriesWith(text: string): unknown[] {
+  const lines = auditText().split('\n');
+  return lines.filter((line) => line.includes(text)).map((line) => JSON.parse(line));
+}
+
 it('audits every operation with its client, purpose and key, and without the subject, name or value', async () => {
   const address = addressOf('secret-subject', 'audited');
   const shop = as['acme-shop'];
@@ -199,14 +209,30 @@ it('audits every operation with its client, purpose and key, and without the sub
   expect(await shop.setRetention(selector, 60)).toMatchObject([{ expiresAt: expect.any(Number) }]);
   expect(await shop.delete(address)).toBe(true);
   const { keyIds } = await shop.erase(selector);
-  const files = readdirSync(join(folder, 'audit')).filter((name) => name.endsWith('.ndjson'));
-  const log = files.map((name) => readFileSync(join(folder, 'audit', name), 'utf8')).join('');
-  expect(log).not.toMatch(/secret-|street/);
-  const entries = log.split('\n').flatMap((line) => (line.includes('"audited"') ? [JSON.parse(line)] : []));
+  expect(auditText()).not.toMatch(/secret-|street/);
+  const entries = auditEntriesWith('"audited"');
   const operations = ['put', 'get', 'get', 'list', 'export', 'retention', 'delete', 'erase'];
   expect(entries.slice(0, operations.length)).toMatchObject(
     operations.map((operation) => ({ by: 'acme-shop', facts: { operation, tenant: 'acme', keyIds } })),
   );
+});
+
+it('audits whose data a request reached, also if it named no tenant', async () => {
+  await as['globex-shop'].put(addressOf('of-globex', 'whose'), 'x');
+  await service.data.put({ ...addressOf('of-globex', 'whose'), name: 'old', tenant: '_shared', value: toUtf8('x') });
+  await service.data.put({ ...addressOf('of-none', 'whose'), value: toUtf8('x') });
+  await service.data.put({ ...addressOf('of-former', 'whose'), tenant: 'former', value: toUtf8('x') });
+  const former = `sha256:${sha256Hex(toUtf8('former')).slice(0, 12)}`;
+  const owners = { 'of-globex': 'globex', 'of-none': '_shared', 'of-former': former, absent: null };
+  for (const [subject, tenant] of Object.entries(owners)) {
+    const selector = { subject, purpose: 'whose' };
+    await as.ops.get(addressOf(subject, 'whose'));
+    await rest('ops', 'export', selector);
+    await as.ops.erase(selector);
+    const events = ['read', 'exported', 'erasure-asked', 'erased'];
+    const expected = events.map((event) => ({ event: `personal-data.${event}`, facts: { tenant } }));
+    await expect.poll(() => auditEntriesWith('"whose"').slice(-events.length)).toMatchObject(expected);
+  }
 });
 
 it('exports more than one page, and refuses bad input before it is sent', async () => {

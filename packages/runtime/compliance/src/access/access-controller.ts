@@ -62,6 +62,14 @@ export class AccessController implements DecisionPoint {
     return this.#policy.ruleSet.principals.get(name)?.tenant;
   }
 
+  tenants(): readonly string[] {
+    return [
+      ...new Set(
+        this.#policy.ruleSet.principals.values().flatMap(({ tenant }) => (tenant === undefined ? [] : [tenant])),
+      ),
+    ];
+  }
+
   allowedKeys(requester: Requester, action: Action): readonly KeyRange[] {
     const verdicts = this.#verdictsFor(requester);
     let known = this.#allowedKeys.get(verdicts);

@@ -4,8 +4,8 @@ import { codes, HyperSyncError, isHyperSyncError, type JsonValue } from '@hypers
 import { checkPersonalInput, SHARED_DATA } from '@hypersync/kv-model';
 import type { PersonalDataRequest, PersonalDataResult, PersonalEntry, PersonalOperation } from '@hypersync/kv-model';
 import type { KeyBackups } from './key-backups.ts';
-import type { OwnerSelector } from './key-owner.ts';
-import type { PersonalData, PersonalValue, SubjectSelector, ValueAddress } from './personal-data.ts';
+import { nameOwner, type OwnerSelector } from './key-owner.ts';
+import type { BeforeUse, PersonalData, PersonalValue, SubjectSelector, ValueAddress } from './personal-data.ts';
 
 /** The action that each operation needs, and the audit event that precedes it. */
 const OPERATIONS = {
@@ -43,7 +43,7 @@ interface Act {
 /** Who makes a request, and where it is recorded. */
 export interface PersonalDataCaller {
   readonly name: string;
-  readonly guard: Pick<AccessGuard, 'tenant' | 'require' | 'allows'>;
+  readonly guard: Pick<AccessGuard, 'tenant' | 'knownTenants' | 'require' | 'allows'>;
   readonly audit: { record(act: Act): Promise<void>; note(act: Act): void } | null;
 }
 
@@ -101,7 +101,7 @@ export class ClientRequest {
     let values = 0;
     try {
       const selector = { ...this.#selector, after: this.#request.after };
-      const page = await data.list(selector, async (keyIds, purposes) => this.#use(keyIds, purposes));
+      const page = await data.list(selector, async (...keys) => this.#use(...keys));
       values = page.values.length;
       return { ...page, values: page.values.map(entryOf) };
     } finally {
@@ -115,16 +115,17 @@ export class ClientRequest {
     throw new HyperSyncError(codes.invalidPersonalDataRequest, `A ${operation} needs a purpose and a name.`);
   }
 
-  #recording(facts: Facts = {}): (keyIds: readonly string[], purposes: readonly string[]) => Promise<void> {
-    return (keyIds, purposes) => {
-      this.#use(keyIds, purposes);
+  #recording(facts: Facts = {}): BeforeUse {
+    return (...keys) => {
+      this.#use(...keys);
       return this.#record(facts);
     };
   }
 
-  #use(keyIds: readonly string[], purposes: readonly string[]): void {
+  #use(...[keyIds, purposes, ownerTags]: Parameters<BeforeUse>): void {
     const { purpose } = this.#request;
-    this.#used = { purposes: purpose === undefined ? purposes : [purpose], keyIds };
+    const tenant = this.#selector.tenant ?? nameOwner(ownerTags, this.#caller.guard.knownTenants ?? []);
+    this.#used = { tenant, purposes: purpose === undefined ? purposes : [purpose], keyIds };
   }
 
   async #record(facts: Facts): Promise<void> {
@@ -140,8 +141,7 @@ export class ClientRequest {
 
   #act(event: Act['event'], facts: Facts): Act {
     const { operation } = this.#request;
-    const tenant = this.#selector.tenant ?? null;
-    return { by: this.#caller.name, event, facts: { operation, tenant, ...this.#used, ...facts } };
+    return { by: this.#caller.name, event, facts: { operation, ...this.#used, ...facts } };
   }
 }
 

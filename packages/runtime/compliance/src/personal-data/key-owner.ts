@@ -34,6 +34,17 @@ export function ownerTagOf({ id, secret }: DataKey): string | null {
   return id.startsWith(markOf(secret)) ? id.slice(MARK_DIGITS) : null;
 }
 
+/**
+ * Names the owner of keys that {@link selectByOwner} has selected: their tenant, `_shared` if they have none, or null
+ * if there are no keys. A key holds only its tenant's tag, which stands in for a tenant that is not among `tenants`.
+ */
+export function nameOwner(ownerTags: readonly (string | null)[], tenants: readonly string[]): string | null {
+  if (ownerTags.length === 0) return null;
+  const tag = ownerTags.find((one) => one !== null);
+  if (tag === undefined) return SHARED_DATA;
+  return tenants.find((tenant) => ownerTagFor(tenant) === tag) ?? `sha256:${tag}`;
+}
+
 export function createKeyMaterial(tenant: string | undefined): Pick<DataKey, 'id' | 'secret'> {
   const secret = randomBytes(32);
   const tag = ownerTagFor(tenant);

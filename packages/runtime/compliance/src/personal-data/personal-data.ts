@@ -61,8 +61,12 @@ export interface Erasure extends PossiblyIncomplete {
   readonly unconfirmed: readonly string[];
 }
 
-/** Runs with the IDs and purposes of the keys that a request is about to use. If it throws, the request ends. */
-export type BeforeUse = (keyIds: readonly string[], purposes: readonly string[]) => Promise<void>;
+/** Runs with the IDs, purposes and owners of the keys that a request is about to use. If it throws, the request ends. */
+export type BeforeUse = (
+  keyIds: readonly string[],
+  purposes: readonly string[],
+  ownerTags: readonly (string | null)[],
+) => Promise<void>;
 
 export interface PersonalDataDeps {
   readonly table: KeyTable;
@@ -297,6 +301,7 @@ async function announce(keys: readonly DataKey[], before: BeforeUse | undefined)
   await before?.(
     keys.map(({ id }) => id),
     [...purposes].sort(),
+    keys.map(ownerTagOf),
   );
   return keys;
 }
