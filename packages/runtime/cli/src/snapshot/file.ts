@@ -3,6 +3,7 @@ import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { SnapshotReader, type SnapshotEntry, type SnapshotHead } from '@hypersync/host';
 import type { Context } from '../context.ts';
 import { linesOf } from '../remote/read-stream.ts';
+import { detectFileKind } from './file-kind.ts';
 
 /** What a complete snapshot file contains. */
 export interface SnapshotSummary {
@@ -19,6 +20,8 @@ export async function* linesIn({ environment }: Context, file: string): AsyncGen
       yield line;
     }
   } catch (cause) {
+    if (isHyperSyncError(cause) && cause.code === codes.limitExceeded)
+      throw new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${file} has a line that is too long.`, { cause });
     if (isHyperSyncError(cause) || environment.interrupted.aborted) throw cause;
     throw new HyperSyncError(codes.fileUnreadable, `${file} cannot be read: ${(cause as Error).message}.`, { cause });
   }
@@ -35,12 +38,30 @@ export async function verifyFile(
 ): Promise<SnapshotSummary> {
   const reader = new SnapshotReader(file);
   const progress = progressOf(context, 'Verified');
-  for await (const line of linesIn(context, file)) {
-    const entry = reader.read(line);
-    if (entry !== null) inspect(entry);
-    progress(reader.entries);
+  try {
+    for await (const line of linesIn(context, file)) {
+      const entry = reader.read(line);
+      if (entry !== null) inspect(entry);
+      progress(reader.entries);
+    }
+    return summaryOf(reader);
+  } catch (thrown) {
+    if (reader.head === null) await refuseOtherKinds(file);
+    throw thrown;
   }
-  return summaryOf(reader);
+}
+
+/** @throws HS-2029 if a file is not even a damaged snapshot. */
+async function refuseOtherKinds(file: string): Promise<void> {
+  const kind = await detectFileKind(file);
+  if (kind === 'key-backup')
+    throw new HyperSyncError(codes.snapshotCorrupt, `${file} is a backup of the data keys, and not a snapshot.`, {
+      hint: 'Pass it to hypersync personal-data keys restore. This command takes a file from hypersync snapshot save.',
+    });
+  if (kind === 'other')
+    throw new HyperSyncError(codes.snapshotCorrupt, `${file} is not a snapshot, or its start is damaged.`, {
+      hint: 'Name a file that hypersync snapshot save has written. Decompress or decrypt it first if necessary.',
+    });
 }
 
 /**

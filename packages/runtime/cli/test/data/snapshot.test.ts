@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import { snapshotLines, startBackup, type CreateNodeOptions, type Node } from '@hypersync/host';
 import { encodeSavedEntry, type RestoreChunkRequest } from '@hypersync/network';
@@ -168,6 +168,35 @@ describe('with the built-in store', () => {
     expect(await valueOf(served.node, 'a')).toBe('');
     expect(await store.execute({ type: 'restore-commit', id: 9, length })).toMatchObject({ keys: 3 });
     expect(await valueOf(served.node, 'c')).toBe('c'.repeat(300_000));
+  });
+});
+
+describe.each(['verify', 'restore'])('snapshot %s', (action) => {
+  async function errorFor(content: string | Uint8Array): Promise<string> {
+    const file = newPath();
+    writeFileSync(file, content);
+    return (await program(null, 'snapshot', action, file)).err;
+  }
+
+  it('says that a file is truncated, wherever it was cut', async () => {
+    const bytes = readFileSync(unversionedFile({ clé: 'value' }));
+    const lengths = Array.from({ length: Math.floor(bytes.length / 7) }, (_, i) => 7 * i);
+    for (const length of [...lengths, bytes.indexOf('é') + 1, bytes.length - 2])
+      expect(await errorFor(bytes.subarray(0, length)), `${length} bytes`).toMatch(/HS-2029.*is truncated/s);
+  });
+
+  it('names a damaged line', async () => {
+    const text = readFileSync(unversionedFile({ a: '1', b: '2' }), 'utf8');
+    expect(await errorFor(text.replace('"b"', '\0\0\0'))).toMatch(/HS-2029.*damaged in line 3/s);
+  });
+
+  it.each([
+    ['a key backup', () => 'hypersync data key backup 1\n{}\n', /HS-2029.*backup of the data keys.*keys restore/s],
+    ['text', () => 'consensus:\n  node_id: n1\n', /HS-2029.*is not a snapshot/s],
+    ['other JSON', () => '{\n  "periods": []\n}\n', /HS-2029.*is not a snapshot/s],
+    ['binary data without lines', () => Buffer.alloc(LIMITS.answerBytes + 1, 0xfe), /HS-2029.*is not a snapshot/s],
+  ])('recognizes %s', async (_case, content, expected) => {
+    expect(await errorFor(content())).toMatch(expected);
   });
 });
 

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { createHash, type Hash } from 'node:crypto';
-import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import type { KeyedValues, Position } from '@hypersync/interface';
 import type { KeyEntry, SavedEntry } from '@hypersync/kv-model';
 
@@ -132,9 +132,8 @@ export class SnapshotReader {
 
   /** Parses one line, given without its line break. Returns null for the header and the trailer. */
   read(line: string): SnapshotEntry | null {
-    const limits = { maxBytes: LIMITS.answerBytes, maxDepth: 8, source: this.#source };
-    const value = Object(parseJson(toUtf8(line), limits)) as Fields;
     if (this.#complete) throw this.#corrupt('has data after its trailer');
+    const value = this.#parse(line);
     if (typeof value['sha256'] === 'string') return this.#close(value);
     this.#digest.update(`${line}\n`);
     if (this.#head === null) {
@@ -146,6 +145,16 @@ export class SnapshotReader {
     if (entry === null) throw this.#corrupt(`has an invalid entry in line ${this.#entries + 2}`);
     this.#entries++;
     return entry;
+  }
+
+  #parse(line: string): Fields {
+    const limits = { maxBytes: LIMITS.answerBytes, maxDepth: 8, source: this.#source };
+    try {
+      return Object(parseJson(toUtf8(line), limits)) as Fields;
+    } catch (thrown) {
+      if (!isHyperSyncError(thrown)) throw thrown;
+      throw this.#corrupt(`is truncated or damaged in line ${this.#head === null ? 1 : this.#entries + 2}`);
+    }
   }
 
   #close({ entries, sha256 }: Fields): null {
