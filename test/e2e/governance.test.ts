@@ -25,8 +25,9 @@ if (action === 'write') {
   writeFileSync('receipt', serialize(await client.propose('payment', '100')));
   client.close();
 } else {
-  const receipt = deserialize(readFileSync('receipt'));
-  console.log(await isProven('epochs.json', 'payment', '100', receipt), await isProven('epochs.json', 'payment', '900', receipt));
+  const asJson = ['command.json', 'rest.json'].map((file) => JSON.parse(readFileSync(file, 'utf8')));
+  for (const receipt of [deserialize(readFileSync('receipt')), ...asJson])
+    console.log(await isProven('epochs.json', 'payment', '100', receipt), await isProven('epochs.json', 'payment', '900', receipt));
 }`;
 
 let host: NodeHost;
@@ -47,7 +48,7 @@ const statusOf = async (path: string): Promise<GovernanceReport> =>
 
 it('runs the example of the manual, and refuses bad input without a change', async () => {
   const paths = await host.configure('cluster', { ids: IDS, mechanism: 'pbft' });
-  await Promise.all(paths.map(serve));
+  const [served] = await Promise.all(paths.map(serve));
   const at = ['--config', paths[0]!];
   const codeOf = async (...args: string[]): Promise<unknown> =>
     ((await host.hypersync('governance', ...args, ...at)).json as { error?: { code: string } }).error?.code;
@@ -70,13 +71,15 @@ it('runs the example of the manual, and refuses bad input without a change', asy
   writeFileSync(join(host.folder, 'receipt.mjs'), RECEIPT);
   const steps = [
     `node receipt.mjs write ${/client_address: "(.*)"/.exec(readFileSync(paths[0]!, 'utf8'))![1]}`,
+    'hypersync propose payment 100 --output json --config cluster/n1/node.yaml > command.json',
+    `curl --fail -H 'content-type: application/json' -d '{"key": "payment", "value": "100"}' ${served!.first.api}/v1/proposals > rest.json`,
     'hypersync governance disable --yes --config cluster/n1/node.yaml',
     blocksOf(PROOF_PAGE, 'Export the record')[0],
     'node receipt.mjs verify',
   ];
   expect(await runScript(host, steps.join('\n'))).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^true false\n$/m),
+    stdout: expect.stringMatching(/^(true false\n){3}$/m),
   });
 });
 
