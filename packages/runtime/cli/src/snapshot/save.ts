@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import { open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { cannotWrite, codes, errorFrom, HyperSyncError, systemClock, type ErrorCode } from '@hypersync/base';
-import { isKeyBackup } from '@hypersync/compliance/personal-data';
 import { SnapshotReader } from '@hypersync/host';
 import { usageError, type Context } from '../context.ts';
 import type { Remote } from '../remote/remote.ts';
+import { detectFileKind } from './file-kind.ts';
 import { keysText, linesIn, progressOf, summaryOf, type SnapshotSummary } from './file.ts';
 
 const WRITE_BYTES = 1024 * 1024;
@@ -22,21 +22,41 @@ const UNRESUMABLE: ReadonlySet<ErrorCode> = new Set([
   codes.malformedJson,
 ]);
 
-/** Saves a snapshot. It continues the partial file of an interrupted run if the cluster still has its revision. */
-export async function saveSnapshot(context: Context, remote: Remote, file: string): Promise<SnapshotSummary> {
+/**
+ * Saves a snapshot. It continues the partial file of an interrupted run if the cluster still has its revision.
+ *
+ * @param force Also replaces a file that is not a snapshot.
+ */
+export async function saveSnapshot(
+  context: Context,
+  remote: Remote,
+  file: string,
+  force: boolean,
+): Promise<SnapshotSummary> {
   const partial = `${file}.partial`;
-  for (const path of [file, partial]) await refuseKeyBackup(path);
+  await checkReplaceable(file, force);
+  // The partial file is this command's own, and a crash can leave anything in it.
+  await checkReplaceable(partial, true);
   const summary = (await resume(context, remote, partial)) ?? (await start(context, remote, partial));
   await writing(file, () => rename(partial, file));
   return summary;
 }
 
-async function refuseKeyBackup(path: string): Promise<void> {
-  if (!(await isKeyBackup(path))) return;
-  throw usageError(
-    `${path} is a backup of the data keys, which a snapshot does not contain. It was not replaced.`,
-    'Name another file for the snapshot.',
-  );
+async function checkReplaceable(path: string, force: boolean): Promise<void> {
+  const kind = await detectFileKind(path);
+  const hint = 'Name another file for the snapshot.';
+  if (kind === 'key-backup')
+    throw usageError(
+      `${path} is a backup of the data keys, which a snapshot does not contain. It was not replaced.`,
+      hint,
+    );
+  if (kind === 'special')
+    throw new HyperSyncError(codes.fileUnwritable, `${path} is not a regular file. It was not replaced.`, { hint });
+  if (kind === 'other' && !force)
+    throw usageError(
+      `${path} exists and is not a snapshot. It was not replaced.`,
+      `${hint} Or pass --force to replace it.`,
+    );
 }
 
 async function start(context: Context, remote: Remote, partial: string): Promise<SnapshotSummary> {
