@@ -59,6 +59,7 @@ function redactValues(details: ErrorDetails): ErrorDetails {
 }
 
 const NO_SPACE = new Set<unknown>(['ENOSPC', 'EDQUOT', 'EROFS', 'EMLINK']);
+const NO_DIRECTORY = new Set<unknown>(['ENOENT', 'ENOTDIR']);
 const PATH = new Set<unknown>(['EACCES', 'EPERM', 'EEXIST', 'ENOENT', 'ENOTDIR', 'EISDIR', 'ENAMETOOLONG']);
 
 /** Maps a failed write's system error to an error code: no space, unwritable path, or disk error. */
@@ -76,7 +77,10 @@ export function writeErrorCode(
  */
 export function cannotWrite(path: string, cause: unknown, hint?: string): HyperSyncError {
   const message = cause instanceof Error ? cause.message : String(cause);
-  const options = hint === undefined ? { cause } : { cause, hint };
+  const lacksDirectory = cause instanceof Error && NO_DIRECTORY.has((cause as { code?: unknown }).code);
+  const advice =
+    hint ?? (lacksDirectory ? 'Create the directory first, or choose a path in an existing one.' : undefined);
+  const options = advice === undefined ? { cause } : { cause, hint: advice };
   return new HyperSyncError(writeErrorCode(cause), `Cannot write ${path}: ${message}.`, options);
 }
 
