@@ -48,7 +48,7 @@ export interface PersonalDataResult {
   readonly keyIds: readonly string[];
   /** For `erase`: the members that may still hold one of them. */
   readonly unconfirmed: readonly string[];
-  /** For `erase`: the IDs of the key backups that may still hold a destroyed key. */
+  /** For `erase`: the IDs of the key backups that may still hold a destroyed key. Empty for the client of a tenant. */
   readonly outdatedBackups: readonly string[];
   /** For `list`, `export` and `erase`: the values in the cluster whose key is missing. They may be the subject's. */
   readonly missingValues: number;

@@ -37,7 +37,22 @@ const withValue = (found: PersonalEntry): object => ({ ...describe(found), value
 
 const missingIn = ({ missingValues }: PersonalDataResult): object => (missingValues === 0 ? {} : { missingValues });
 
-export const getDataKeys: Handler = async (_call, context) => (await personalDataOf(context)).report();
+export const getDataKeys: Handler = async ({ guard }, context) => {
+  const service = await personalDataOf(context);
+  const { ended } = context.node();
+  if (ended?.code === codes.nodeNotInCluster) throw removedError(ended, service.status.liveKeys);
+  const report = await service.report();
+  return guard.tenant === undefined ? report : { ...report, backups: null };
+};
+
+/** What a removed node knows about the keys is out of date, so it reports only what it still holds. */
+function removedError({ code, message }: HyperSyncError, liveKeys: number): HyperSyncError {
+  const held = `It learns of no further erasure, and still holds ${liveKeys} data ${liveKeys === 1 ? 'key' : 'keys'}.`;
+  return new HyperSyncError(code, `${message} ${held}`, {
+    hint: 'Destroy its key directory, and ask a current member for the state of the data keys.',
+    details: { liveKeys },
+  });
+}
 
 export const putPersonalValue: Handler = async (call, context) =>
   retentionOf((await perform('put', call, context)).purposes[0]!);

@@ -131,6 +131,13 @@ it('at feature version 2, a restore names the key backups whose record it sets b
   expect((await run('snapshot restore version-2.backup --exact')).err).toMatch(/set back[^]*version-2\.keys/);
 });
 
+it.each(['nodir/k', 'passphrase/k'])('keys backup %s says that the directory is missing', async (path) => {
+  const { enable, run } = await cluster({ nodes: 1 });
+  await enable(0);
+  const { err } = await run(`personal-data keys backup ${path} --passphrase-file passphrase`);
+  expect(err).toMatch(/HS-1009.*Create the directory/s);
+});
+
 it('answers that the node is stopping, and not that keys are missing, once the service has closed', async () => {
   const { enable, run, json } = await cluster({ nodes: 1 });
   const service = await enable(0);
@@ -155,6 +162,9 @@ it('refuses the changes that would lose the data keys, also if the members that 
   expect((await run('members remove n3')).err).toMatch(/HS-2055.*data keys of personal data/s);
   expect((await run('members remove n3 --allow-weaker')).err).toMatch(/"n3".*destroy its key directory/);
   await json('members remove n1');
+  const removed = /HS-2\d+.*no longer a member.*still holds 1 data key.*Destroy its key directory/s;
+  await expect.poll(async () => (await run('personal-data status')).err, { timeout: 20_000 }).toMatch(removed);
+  await expect.poll(() => services[0]!.status.unsynchronized, { timeout: 20_000 }).toBeNull();
   const { data } = nodes[1]!.personalData.service as (typeof services)[number];
   expect(await data.list({ subject: 'alice' })).toMatchObject({ values: [{ name: 'address' }] });
 });

@@ -155,6 +155,33 @@ it('applies the erasures of a key backup that it renews, or refuses without the 
   expect(await as.ops.get(addressOf('erin'))).toBeUndefined();
 });
 
+it("shows the cluster's key backups to no tenant", async () => {
+  const times = { takenAt: '2020-01-01T00:00:00.000Z', expiresAt: '2020-02-01T00:00:00.000Z' };
+  const id = '00000000000000aa';
+  await service.backups.register({ id, location: 'vault:/keys', ...times, destroyedKeys: 0 });
+  onTestFinished(() => services.changePolicy(POLICY));
+  await services.changePolicy(`${POLICY}  - { name: status, effect: allow, actions: ["cluster:read"] }\n`);
+  await as['acme-shop'].put(addressOf('backed-up'), 'x');
+  expect(await as['acme-shop'].erase({ subject: 'backed-up' })).toMatchObject({ outdatedBackups: [] });
+  expect((await as.ops.erase({ subject: 'backed-up', tenant: 'acme' })).outdatedBackups).toContain(id);
+  for (const words of [['erase', 'backed-up', '--yes'], ['status']]) {
+    const asTenant = await run('acme-shop', ...words, '--output', 'json');
+    expect(asTenant).toMatchObject({ code: 0, out: expect.not.stringMatching(/vault|00aa/) });
+    expect((await run('ops', ...words)).out).toContain('vault:/keys');
+  }
+});
+
+it('refuses a tenant that the policy does not have, unless the subject has data of it', async () => {
+  await as['acme-shop'].put(addressOf('typo'), 'of acme');
+  await service.data.put({ ...addressOf('typo', 'old'), tenant: '_shared', value: toUtf8('shared') });
+  for (const line of ['erase typo --yes', 'export typo', 'retention typo 1s', 'put typo billing street x'])
+    expect((await run('ops', ...line.split(' '), '--tenant', 'acmee')).err).toMatch(/HS-2661.*no tenant "acmee"/s);
+  expect((await as.ops.export({ subject: 'typo' })).values).toHaveLength(2);
+  await service.data.put({ ...addressOf('left'), tenant: 'former', value: toUtf8('x') });
+  expect((await as.ops.erase({ subject: 'left', tenant: 'former' })).keyIds).toHaveLength(1);
+  expect((await run('ops', 'erase', 'left', '--yes', '--tenant', 'globex')).out).toMatch(/^Nothing was erased\./);
+});
+
 it('limits rights by purpose', async () => {
   for (const purpose of ['billing', 'newsletter']) await as['acme-shop'].put(addressOf('limited', purpose), purpose);
   const mailer = as['acme-mailer'];

@@ -4,7 +4,8 @@ import { codes, HyperSyncError, isHyperSyncError, type JsonValue } from '@hypers
 import { checkPersonalInput, SHARED_DATA } from '@hypersync/kv-model';
 import type { PersonalDataRequest, PersonalDataResult, PersonalEntry, PersonalOperation } from '@hypersync/kv-model';
 import type { KeyBackups } from './key-backups.ts';
-import { nameOwner, type OwnerSelector } from './key-owner.ts';
+import { hashSubject } from './key-entry.ts';
+import { nameOwner, ownerTagFor, ownerTagOf, type OwnerSelector } from './key-owner.ts';
 import type { BeforeUse, PersonalData, PersonalValue, SubjectSelector, ValueAddress } from './personal-data.ts';
 
 /** The action that each operation needs, and the audit event that precedes it. */
@@ -64,7 +65,25 @@ export class ClientRequest {
   }
 
   async perform(data: PersonalData, backups: KeyBackups): Promise<PersonalDataResult> {
+    await this.#checkTenant(data);
     return { ...NOTHING, ...(await this.#perform(data, backups)) };
+  }
+
+  /**
+   * A misspelled tenant would find nothing, or only shared data, and so look like a success. The data of a tenant that
+   * has left the policy stays within reach.
+   */
+  async #checkTenant(data: PersonalData): Promise<void> {
+    const { subject, tenant } = this.#request;
+    if (tenant === undefined || tenant === SHARED_DATA) return;
+    if (this.#caller.guard.knownTenants?.includes(tenant) !== false) return;
+    const keys = await data.syncAndExpireKeys(hashSubject(subject));
+    if (keys.some((key) => ownerTagOf(key) === ownerTagFor(tenant))) return;
+    throw new HyperSyncError(
+      codes.invalidPersonalDataRequest,
+      `The access policy has no tenant "${tenant}", and the subject has no data under that name. Nothing was changed.`,
+      { hint: 'Compare the name with the tenants of the principals in the access policy.' },
+    );
   }
 
   async #perform(data: PersonalData, backups: KeyBackups): Promise<Partial<PersonalDataResult>> {
@@ -91,6 +110,8 @@ export class ClientRequest {
       case 'erase': {
         const erasure = await data.erase(this.#selector, this.#recording());
         this.#caller.audit?.note(this.#act('personal-data.erased', { unconfirmed: erasure.unconfirmed }));
+        // The key backups hold the keys of all tenants, and are the operator's concern.
+        if (this.#caller.guard.tenant !== undefined) return erasure;
         return { ...erasure, outdatedBackups: (await backups.outdated()).map(({ id }) => id) };
       }
     }

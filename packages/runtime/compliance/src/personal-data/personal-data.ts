@@ -61,7 +61,7 @@ export interface Erasure extends PossiblyIncomplete {
   readonly unconfirmed: readonly string[];
 }
 
-/** Runs with the IDs, purposes and owners of the keys that a request is about to use. If it throws, the request ends. */
+/** Runs with the IDs, purposes and owners of the keys that a request will use. If it throws, the request ends. */
 export type BeforeUse = (
   keyIds: readonly string[],
   purposes: readonly string[],

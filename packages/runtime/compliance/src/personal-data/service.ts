@@ -39,7 +39,7 @@ export interface KeyStatus {
   readonly destroyedKeys: number;
   /** False until a new or damaged key file has been filled from the other members. */
   readonly complete: boolean;
-  /** The members with which the last comparison failed; null before the first comparison. */
+  /** The members with which the last comparison failed; null before the first, and while none is possible. */
   readonly unsynchronized: readonly string[] | null;
 }
 
@@ -144,7 +144,10 @@ export class PersonalDataService {
   /** Checks a part of the key file, synchronizes the keys, enforces retention and sweeps one page of the store. */
   async maintain(): Promise<void> {
     if (await this.#table.scrub()) this.#options.onRepair?.(this.#table.path);
-    this.#unsynchronized = await this.#replica.synchronize();
+    this.#unsynchronized = await this.#replica.synchronize().catch((thrown: unknown) => {
+      this.#unsynchronized = null;
+      throw thrown;
+    });
     for (const subjectHash of this.#table.expiredSubjects(this.#clock.now()).values().take(EXPIRIES_PER_ROUND))
       await this.data.syncAndExpireKeys(subjectHash);
     await this.#sweep();

@@ -86,7 +86,10 @@ export const PERSONAL_DATA_SCHEMAS: Readonly<Record<string, Schema>> = {
       keyIds: list(text('Key ID.'), 'The keys that this request destroyed, as the audit log names them.'),
       unconfirmed: list(text('Node ID.'), 'Members that may still hold a key. They destroy it when they return.'),
       missingValues,
-      backups: list(ref('KeyBackup'), 'The key backups that may still hold a destroyed key. Absent if there are none.'),
+      backups: list(
+        ref('KeyBackup'),
+        'The key backups that may still hold a destroyed key. Absent if there are none, and for the client of a tenant.',
+      ),
     },
     ['missingValues', 'backups'],
   ),
@@ -95,10 +98,18 @@ export const PERSONAL_DATA_SCHEMAS: Readonly<Record<string, Schema>> = {
     destroyedKeys: count('The number of keys that were destroyed.'),
     complete: flag('False until a new or damaged key file has been filled from the other members.'),
     unsynchronized: orNull(
-      list(text('Node ID.'), 'Members with which the last comparison failed; null before the first.'),
+      list(
+        text('Node ID.'),
+        'Members with which the last comparison failed; null before the first, and while the node cannot compare at all.',
+      ),
     ),
     missingValues: orNull(count('The number of values whose key is missing; null if the cluster could not tell.')),
-    backups: orNull(list(ref('KeyBackup'), 'The key backups on record; null if the cluster could not tell.')),
+    backups: orNull(
+      list(
+        ref('KeyBackup'),
+        'The key backups on record; null if the cluster could not tell, and for the client of a tenant.',
+      ),
+    ),
   }),
   DataKeyQuery: object('Selects a page of the data keys.', {
     from: { ...count('0, or the `next` of the previous page.'), maximum: 255 },

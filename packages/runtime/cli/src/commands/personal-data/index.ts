@@ -144,7 +144,7 @@ export const erase: Command = async (context, flags, [subject]) => {
   if (missingValues !== undefined)
     context.report.note(`The erasure may be incomplete. ${missingValuesText(missingValues)} Then repeat the erasure.`);
   const lines = [
-    keyIds.length === 0 ? nothingText(flags) : `Destroyed the data keys ${keyIds.join(', ')}.`,
+    keyIds.length === 0 ? `Nothing was erased. ${nothingText(flags)}` : `Destroyed the data keys ${keyIds.join(', ')}.`,
     unconfirmed.length === 0
       ? 'All members have confirmed.'
       : `These members have not confirmed, and will destroy their copies when they return: ${quotedList(unconfirmed)}.`,
@@ -160,7 +160,7 @@ export const status: Command = async (context, flags) => {
   const comparison =
     unsynchronized?.length === 0
       ? 'This node has compared its keys with all other members.'
-      : `This node has not been able to compare its keys with ${unsynchronized ? quotedList(unsynchronized) : 'the others yet'}.`;
+      : `This node has not been able to compare its keys with ${unsynchronized ? quotedList(unsynchronized) : 'the others'}.`;
   const lines = [`Data keys: ${liveKeys} live, ${destroyedKeys} destroyed.`, comparison];
   if (!complete) lines.push('Its key file is new, and counts only once it has been filled from the other members.');
   if (missingValues === null) lines.push('The cluster has not said in time whether the key of any value is missing.');
