@@ -20,8 +20,6 @@ export async function* linesIn({ environment }: Context, file: string): AsyncGen
       yield line;
     }
   } catch (cause) {
-    if (isHyperSyncError(cause) && cause.code === codes.limitExceeded)
-      throw new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${file} has a line that is too long.`, { cause });
     if (isHyperSyncError(cause) || environment.interrupted.aborted) throw cause;
     throw new HyperSyncError(codes.fileUnreadable, `${file} cannot be read: ${(cause as Error).message}.`, { cause });
   }
