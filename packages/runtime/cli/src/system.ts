@@ -11,12 +11,13 @@ import { runCommand } from './run.ts';
 
 /** The commands that run until they are stopped. */
 const SERVICES = new Set(['serve', 'federation agent', 'federation forge']);
+const EXIT_GRACE_MS = 3000;
 
 /**
  * Composition root: runs a command with the real clock, terminal and signals.
  * @param hasHungUp Whether SIGHUP arrived while the program was loading.
  */
-export function runOnThisMachine(line: CommandLine, hasHungUp = (): boolean => false): Promise<number> {
+export async function runOnThisMachine(line: CommandLine, hasHungUp = (): boolean => false): Promise<number> {
   const isService = SERVICES.has(line.name);
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
@@ -29,7 +30,7 @@ export function runOnThisMachine(line: CommandLine, hasHungUp = (): boolean => f
   for (const stream of [process.stdout, process.stderr]) {
     stream.on('error', () => void (isService || interrupted.abort()));
   }
-  return runCommand(line, {
+  const exitCode = await runCommand(line, {
     env: process.env,
     cwd: process.cwd(),
     stdout: process.stdout,
@@ -54,6 +55,15 @@ export function runOnThisMachine(line: CommandLine, hasHungUp = (): boolean => f
       return () => void process.removeListener('SIGHUP', listener);
     },
   });
+  if (isService) setTimeout(exitAnyway, EXIT_GRACE_MS).unref();
+  return exitCode;
+}
+
+/** Ends a service that has stopped, because its service manager waits for the process before it starts the next. */
+function exitAnyway(): void {
+  const resources = [...new Set(process.getActiveResourcesInfo())].join(', ');
+  process.stderr.write(`hypersync: the service has stopped, and exits with resources still open: ${resources}.\n`);
+  process.exit();
 }
 
 /** Derives `<root>` from this module's path, `<root>/store/sha512-<hex>/runtime.mjs`. */

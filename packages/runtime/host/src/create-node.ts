@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { errorFrom, systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
+import { systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
 import { canonicalSettings } from '@hypersync/settings';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import { auditScrub } from './audit/scrub-audit.ts';
@@ -183,7 +183,7 @@ async function start(
         realms.open(isRunning(node, plugin) ? { ...plugin, assertLoadable: async () => {} } : plugin),
       ...(options.record === true ? { record: recorderIn(options.dataDir) } : {}),
       storage,
-      release,
+      release: (reason) => realms.end(reason).finally(release),
       addressOf: (id) => addresses.get(id) ?? null,
       network: networkOf(options, (event) => node.emit(event), onTransport),
       keys: (members) => keyRingFrom(self, signingKey, members),
@@ -205,7 +205,6 @@ async function start(
   } catch (thrown) {
     // A leftover worker or listener would keep the process alive, and a service manager would then not restart it.
     await node.stop({ drainMs: 0 });
-    await realms.end(errorFrom(thrown));
     throw thrown;
   }
 }

@@ -1,4 +1,4 @@
-import type { Random } from '@hypersync/base';
+import type { HyperSyncError, Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Transport, TransportHandlers } from '@hypersync/network';
 import type { Checkpoint } from '../checkpoint/checkpoint.ts';
@@ -37,8 +37,8 @@ export interface NodeDeps {
   readonly openRealm: (plugin: AdmittedPlugin) => Promise<Realm>;
   readonly record?: RealmRecorder;
   readonly storage: NodeStorage;
-  /** Releases the lock on the storage. Called after every stop. */
-  readonly release?: () => void;
+  /** Ends the realms that are still open and releases the lock on the storage. Called after every stop. */
+  readonly release?: (reason: HyperSyncError) => Promise<void> | void;
   /** Returns the locally configured address of a node, or null to use the one in the epoch record. */
   readonly addressOf: (id: NodeId) => string | null;
   readonly network: (handlers: TransportHandlers) => Promise<Transport>;

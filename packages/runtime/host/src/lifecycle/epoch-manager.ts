@@ -235,7 +235,7 @@ export class EpochManager {
     this.#ended = reason;
     this.health.progress.stop();
     await this.#supervisor.stop();
-    await Promise.all([this.#member?.end(reason), this.#previous.member?.end(reason), this.#preloader.drop()]);
+    await Promise.all([this.#member?.end(reason), this.#previous.member?.end(reason), this.#preloader.close(reason)]);
     await this.#transport?.close({ drainMs });
     await this.state.close();
     // The peers' log marks are only a safeguard, so a disk that cannot store them must not prevent the stop.

@@ -37,6 +37,7 @@ export class Preloader {
   #expiry: NodeJS.Timeout | undefined;
   /** The latest epoch that is running or about to run. */
   #running = 0;
+  #closed: HyperSyncError | null = null;
 
   constructor(deps: PreloaderDeps) {
     this.#deps = deps;
@@ -103,6 +104,12 @@ export class Preloader {
     return preloaded.opening;
   }
 
+  /** Releases what is preloaded, and refuses later requests, which peers may send until the transport has closed. */
+  close(reason: HyperSyncError): Promise<void> {
+    this.#closed = reason;
+    return this.drop();
+  }
+
   async drop(): Promise<void> {
     clearTimeout(this.#expiry);
     const disk = this.#disk;
@@ -117,6 +124,7 @@ export class Preloader {
   }
 
   async #preloadRealm(plugin: AdmittedPlugin, epoch: Epoch): Promise<PreloadedRealm> {
+    if (this.#closed !== null) throw this.#closed;
     clearTimeout(this.#expiry);
     this.#expiry = setTimeout(() => void this.drop(), EXPIRY_MS).unref();
     const last = this.#realm;
@@ -149,6 +157,7 @@ export class Preloader {
   }
 
   async #preloadDisk(epoch: number): Promise<void> {
+    if (this.#closed !== null) throw this.#closed;
     if (epoch <= this.#running) return;
     const last = this.#disk;
     const preloaded = last?.epoch === epoch ? last : { epoch, opening: this.#deps.openDisk(epoch) };

@@ -26,9 +26,9 @@ export class Supervisor {
     this.#options = options;
   }
 
-  /** Runs `task` after all tasks queued before it. The task must handle its own errors. */
+  /** Runs `task` after all tasks queued before it, unless `stop` was called. The task must handle its own errors. */
   enqueue(task: () => Promise<void>): void {
-    this.#queue = this.#queue.then(task);
+    if (!this.#stopped) this.#queue = this.#queue.then(task);
   }
 
   /** Restarts a failed mechanism after a backoff, unless its member has been replaced or retired by then. */

@@ -390,12 +390,13 @@ export class Node {
     this.#housekeeping.stop();
     this.#governor.stop();
     await this.integrity.stop();
-    await this.#epochs.end(new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`), drainMs);
+    const reason = new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`);
+    await this.#epochs.end(reason, drainMs);
     this.#notifier.notify();
     this.store.recheckWatches();
     this.record.close();
     this.#events.close();
-    this.#release?.();
+    await this.#release?.(reason);
   }
 
   /** @internal Publishes an event to the statistics, the `witness` callback and all subscribers. */

@@ -12,7 +12,7 @@ export interface RealmSource {
    * @throws HS-2007 to HS-2011 if the plugin fails to load.
    */
   open(this: void, plugin: AdmittedPlugin): Promise<Realm>;
-  /** Terminates all realms that are still open. */
+  /** Terminates all realms that are still open. A source with a worker for each realm opens no more afterwards. */
   end(reason: HyperSyncError): Promise<void>;
   /** The recommended number of realms to open concurrently. */
   readonly concurrency: number;
@@ -27,14 +27,19 @@ export interface RealmSource {
 export function realmSource(parts: SandboxCode, limits: PluginLimits, workers: 'per-node' | 'shared'): RealmSource {
   if (workers === 'shared') return sharedWorker(() => new PluginWorker(parts, limits), false);
   const open = new Set<PluginWorker>();
+  let ended: HyperSyncError | null = null;
   const end = async (worker: PluginWorker, reason: HyperSyncError): Promise<void> => {
     open.delete(worker);
     await worker.terminate(reason);
   };
   return {
     concurrency: Math.max(2, availableParallelism()),
-    end: async (reason) => void (await Promise.all([...open].map((worker) => end(worker, reason)))),
+    async end(reason) {
+      ended = reason;
+      await Promise.all([...open].map((worker) => end(worker, reason)));
+    },
     async open(plugin) {
+      if (ended !== null) throw ended;
       const worker = new PluginWorker(parts, limits);
       open.add(worker);
       try {

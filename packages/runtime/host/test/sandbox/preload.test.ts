@@ -1,4 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { AbiWriter, encodeProblems } from '@hypersync/interface';
 import type { AdmittedPlugin } from '../../src/plugins/admission.ts';
 import { MemoryDisk } from '../../src/storage/memory-disk.ts';
@@ -110,4 +111,20 @@ it('reports a failed warm-up and discards its realm', async () => {
   world.fails = '';
   await world.preloader.preload(raft, epoch(2));
   expect([...world.realms]).toEqual([raft]);
+});
+
+it('opens nothing for a request that arrives while the node stops', async () => {
+  const stopped = new HyperSyncError(codes.clusterStopped, 'The node has been stopped.');
+  await world.preloader.close(stopped);
+  await expect(world.preloader.preload(raft, epoch(2))).rejects.toBe(stopped);
+  await expect(world.preloader.check(raft, epoch(2))).rejects.toBe(stopped);
+  expect([world.realms.size, world.opened]).toEqual([0, 0]);
+});
+
+it('leaves nothing open if the node stops in the middle of a request', async () => {
+  const stopped = new HyperSyncError(codes.clusterStopped, 'The node has been stopped.');
+  const request = expect(world.preloader.preload(raft, epoch(2))).rejects.toBe(stopped);
+  await world.preloader.close(stopped);
+  await request;
+  expect([world.realms.size, world.logs.size]).toEqual([0, 0]);
 });
