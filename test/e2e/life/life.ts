@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -159,6 +160,7 @@ export class Life {
   async check(): Promise<void> {
     await this.workload.pause();
     await this.cluster.untilSettled();
+    for (const { id, host } of this.cluster.members) assert.deepEqual(host.uncleanStops, [], `the stops of "${id}"`);
     await this.work();
     await this.#forEachFeature('check', (feature) => feature.check());
   }

@@ -8,12 +8,15 @@ import { freePort } from '../../../packages/runtime/network/src/primitives/free-
 import { BackgroundProcess } from '../../harness/process.ts';
 import { copyTree, run, type Run, type Vendor } from '../harness/vendor.ts';
 
+const DID_NOT_STOP = 'service: the node did not stop within 60 s.';
+
 /** A minimal service manager. The node holds `node.lock` for as long as it runs. */
 const SERVICE = `#!/bin/sh
 cd "$(dirname "$0")"
 exec 8>service.lock 9>node.lock
 flock 8
-flock -n 9 || { kill -s "$2" "$(cat node.pid)"; flock 9; }
+flock -n 9 || { kill -s "$2" "$(cat node.pid)"; flock -w 60 9; } ||
+  { echo '${DID_NOT_STOP}' >>node.log; kill -s KILL "$(cat node.pid)"; flock 9; }
 [ "$1" = restart ] || exit 0
 [ ! -e clock ] || export NODE_OPTIONS='--require ./clock.cjs'
 [ ! -e throughput ] || export HYPERSYNC_OPTIMIZE=throughput
@@ -54,6 +57,11 @@ export class Host {
   get nodeLog(): string {
     const path = join(this.folder, 'node.log');
     return existsSync(path) ? readFileSync(path, 'utf8') : '';
+  }
+
+  /** The lines of the node's log that say that a process did not end by itself after it was told to stop. */
+  get uncleanStops(): string[] {
+    return this.nodeLog.split('\n').filter((line) => line === DID_NOT_STOP || line.includes('resources still open'));
   }
 
   /** The process ID of the node that was started last. */

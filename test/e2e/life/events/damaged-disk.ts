@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { damageFile, filesInUse } from '../../../chaos/state-files.ts';
 import type { LifeEvent } from '../life.ts';
@@ -14,11 +15,16 @@ export const damagedDisk: LifeEvent = {
     const member = life.pickMember();
     const kind = random.pick(['segment', 'head', 'index.sqlite'] as const);
     const damages = [random.pick(DAMAGES), random.pick(DAMAGES)] as const;
+    // A cluster has no checkpoint before its first epoch has ended.
+    if ((await filesInUse(member.path('data/state'))) === null)
+      await life.pickMember().hypersync('quota', '--history', '70000');
+    await until(`"${member.id}" has a checkpoint`, async () => (await filesInUse(member.path('data/state'))) !== null);
     await life.without(member, async () => {
       await member.host.killNode();
       const files = await filesInUse(member.path('data/state'));
-      // A cluster has no checkpoint before its first epoch has ended.
-      const stateFile = join('state', files?.[kind].at(-1) ?? 'index.sqlite');
+      assert(files !== null, `"${member.id}" has no checkpoint`);
+      // A member writes its index only after some time, and an empty store has no segment.
+      const stateFile = join('state', files[kind].at(-1) ?? files.head[0]!);
       for (const [i, file] of [stateFile, 'personal-data/keys'].entries())
         life.note(`  ${file}: ${damageFile(member.path('data', file), damages[i]!, null, life.workloadRandom)}`);
       await member.host.startNode();
