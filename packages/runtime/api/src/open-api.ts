@@ -5,11 +5,10 @@ import { Metrics, type AuditLog, type Host, type MetricsOptions, type Node } fro
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientToken, Refusal, Roster } from '@hypersync/network';
 import type { DecisionPoint } from '@hypersync/access';
-import type { FastifyInstance } from 'fastify';
 import type { Selection, ApiContext, PersonalDataSource } from './call.ts';
 import { Authenticator } from './auth.ts';
 import { safeListenAddress } from './listen.ts';
-import { createServer, secureContext, type ApiLogger, type TlsPem } from './server.ts';
+import { createServer, secureContext, type ApiLogger, type ApiServer, type TlsPem } from './server.ts';
 import { Streams } from './streams.ts';
 
 export interface ApiOptions {
@@ -20,7 +19,7 @@ export interface ApiOptions {
   readonly node: Node | null;
   /** `host:port` to listen on. Port 0 picks a free port. */
   readonly listen: string;
-  /** Access list. Null makes every caller an admin and is allowed on loopback only. */
+  /** Access list. Null lets every caller act as the admin `local`, and is allowed on loopback only. */
   readonly tokens: readonly ClientToken[] | null;
   /** Returns the current members, so that a certificate that names one by a DNS name has the admin role. */
   readonly roster?: () => Roster;
@@ -28,6 +27,8 @@ export interface ApiOptions {
   readonly policy?: DecisionPoint;
   /** Required on non-loopback addresses. */
   readonly tls?: TlsPem;
+  /** Without `tls`, lets callers of the plain port use TLS too, and so present a client certificate. */
+  readonly optionalTls?: TlsPem;
   /** Stores the mechanism selected for a cluster that has not formed yet, or throws to reject it. */
   readonly select?: (selection: Selection) => Promise<void>;
   /** Log in which administrative actions are recorded before they are executed. */
@@ -92,7 +93,8 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     streams,
   };
   const authenticator = new Authenticator(tokens, clock, options.roster, options.policy);
-  const app = createServer({ context, authenticator, tls, logger });
+  const server = createServer({ context, authenticator, tls, optionalTls: tls ? undefined : options.optionalTls, logger });
+  const { app } = server;
   try {
     await app.listen({ host, port });
   } catch (cause) {
@@ -107,8 +109,8 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     attachPersonalData: (source) => void (personalData = source),
     attachMetrics: (source) => void otherMetrics.push(source),
     reload: (next) => {
-      renew(app, next);
-      certificate = next.certificate;
+      renew(server, next);
+      if (tls !== undefined) certificate = next.certificate;
     },
     changeTokens: (next) => {
       authenticator.changeTokens(next);
@@ -117,7 +119,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     refusals: () => authenticator.refusals.counts,
     close: () => {
       streams.close();
-      return closeGracefully(app);
+      return closeGracefully(server);
     },
   };
 }
@@ -129,8 +131,11 @@ const DRAIN_MS = 5000;
  * Closes the server gracefully. Idle connections are swept repeatedly, because keep-alive would otherwise hold a
  * connection open after its last response.
  */
-async function closeGracefully(app: FastifyInstance): Promise<void> {
-  const sweep = setInterval(() => app.server.closeIdleConnections(), 20);
+async function closeGracefully({ app, optionalTls }: ApiServer): Promise<void> {
+  const sweep = setInterval(() => {
+ app.server.closeIdleConnections();
+ optionalTls?.closePending();
+ }, 20);
   const deadline = setTimeout(() => app.server.closeAllConnections(), DRAIN_MS);
   try {
     await app.close();
@@ -140,9 +145,9 @@ async function closeGracefully(app: FastifyInstance): Promise<void> {
   }
 }
 
-function renew(app: FastifyInstance, tls: TlsPem): void {
+function renew({ app, optionalTls }: ApiServer, tls: TlsPem): void {
   try {
-    (app.server as unknown as Server).setSecureContext(secureContext(tls));
+    (optionalTls ?? (app.server as unknown as Server)).setSecureContext(secureContext(tls));
   } catch (cause) {
     throw new HyperSyncError(
       codes.invalidConfiguration,

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import type { SecureContextOptions } from 'node:tls';
+import type { SecureContextOptions, TlsOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
 import { addPages } from '@hypersync/web';
@@ -10,10 +10,11 @@ import { RawResponse } from './raw-response.ts';
 import { RequestValidator } from './contract/request-validator.ts';
 import { errorsOf, pathPatternOf, permissionsOf, restParameterOf, type Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
-import type { Authenticator } from './auth.ts';
+import { CREDENTIAL_HEADER, type Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
 import { IdempotencyCache, requestOf } from './idempotency.ts';
 import { PAGE_FILES } from './generated/dashboard-files.ts';
+import { OptionalTls } from './optional-tls.ts';
 import { limitPipelining } from './pipelining.ts';
 import { errorOf, problemOf } from './problem.ts';
 import { HANDLERS } from './routes/index.ts';
@@ -38,6 +39,7 @@ export interface ServerDeps {
   readonly context: ApiContext;
   readonly authenticator: Authenticator;
   readonly tls: TlsPem | undefined;
+  readonly optionalTls: TlsPem | undefined;
   readonly logger: ApiLogger;
 }
 
@@ -57,16 +59,26 @@ export function secureContext({ ca, certificate: cert, key }: TlsPem): SecureCon
   return { cert, key, minVersion: 'TLSv1.3', ...(ca === undefined ? {} : { ca: trustAnchors(ca) }) };
 }
 
+function tlsOptionsOf(tls: TlsPem): TlsOptions {
+  return {
+    ...secureContext(tls),
+    handshakeTimeout: LIMITS.handshakeMs,
+    requestCert: tls.ca !== undefined,
+    rejectUnauthorized: false,
+  };
+}
+
+export interface ApiServer {
+  readonly app: FastifyInstance;
+  /** Null unless a plain server also accepts TLS. */
+  readonly optionalTls: OptionalTls | null;
+}
+
 /** Creates the HTTP server, with a route for each operation of the contract and a problem document for each error. */
-export function createServer(deps: ServerDeps): FastifyInstance {
+export function createServer(deps: ServerDeps): ApiServer {
   const { tls, logger, context, authenticator } = deps;
   const app = createHttpServer({
-    tls: tls && {
-      ...secureContext(tls),
-      handshakeTimeout: LIMITS.handshakeMs,
-      requestCert: tls.ca !== undefined,
-      rejectUnauthorized: false,
-    },
+    tls: tls && tlsOptionsOf(tls),
     maxHeaderSize: MAX_HEADER_BYTES,
     exposeHeadRoutes: false,
     bodyLimit: LIMITS.requestBytes,
@@ -77,6 +89,7 @@ export function createServer(deps: ServerDeps): FastifyInstance {
     routerOptions: { maxParamLength: 3 * LIMITS.storeKeyBytes },
     frameworkErrors: (error, _request, reply) => void refuse(reply, error, logger),
   });
+  const optionalTls = deps.optionalTls ? new OptionalTls(app.server, tlsOptionsOf(deps.optionalTls)) : null;
   const limiter = new ConnectionLimiter(app.server, LIMITS.connections, (why, from) =>
     authenticator.refusals.add(codes.handshakeFailed, why, from),
   );
@@ -108,13 +121,14 @@ export function createServer(deps: ServerDeps): FastifyInstance {
         if (operation.role !== null) limiter.admit(request.socket);
       },
       handler: async (request, reply) => {
+        if (operation.role !== null && pipeline.ignoresCredential(request)) void reply.header(CREDENTIAL_HEADER, 'ignored');
         const answer = await pipeline.answer(request, id, operation, HANDLERS[id]);
         if (answer instanceof RawResponse) return reply.type(answer.type).send(answer.body);
         return reply.type('application/json; charset=utf-8').send(JSON.stringify(answer));
       },
     });
   }
-  return app;
+  return { app, optionalTls };
 }
 
 /** The stages of every request, in order: access control, validation, idempotency key check, guards, handler. */
@@ -142,6 +156,12 @@ class Pipeline {
     // A denial would be final for the client, though the cluster's policy may allow the request.
     if (!isEarly || !needsNode(operation)) admitted.guard.require(admitted.held);
     this.#callers.set(request, admitted);
+  }
+
+  /** @throws HS-2301 if a policy that forbids this has come into force while the body arrived. */
+  ignoresCredential(request: FastifyRequest): boolean {
+    const { headers, ip, socket } = request;
+    return this.#authenticator.ignoresCredential({ headers, address: ip, socket }, this.#callers.get(request)!.caller);
   }
 
   async answer(request: FastifyRequest, id: OperationId, operation: Operation, handler: Handler): Promise<unknown> {

@@ -24,7 +24,7 @@ export function parseTokens(text: string, source: string): readonly ClientToken[
   throw new HyperSyncError(codes.invalidConfiguration, `${source} has two tokens named "${twice.name}".`);
 }
 
-/** Identity of every caller of a loopback API without tokens. Local callers are trusted as admins. */
+/** Identity of an anonymous caller of a loopback API without tokens. Local callers are trusted as admins. */
 export const LOCAL_CALLER: ClientIdentity = { name: 'local', role: 'admin' };
 
 /**

@@ -4,7 +4,7 @@ import { errorFrom, systemClock, type Clock } from '@hypersync/base';
 import type { AuditLog, Log, NewNode, SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import type { ClientService, ClientToken, Credentials } from '@hypersync/network';
-import { checkHandshake, checkTls, isApiGuarded, readTokens } from './check-start.ts';
+import { checkHandshake, checkTls, readTokens } from './check-start.ts';
 import { readCredentials } from '../configuration.ts';
 import { ExpiryWarning } from './expiry-warning.ts';
 
@@ -144,7 +144,7 @@ export class AccessReloader {
       node?.reload(credentials);
       clients?.reload(credentials);
       etcd?.reload(credentials);
-      if (isApiGuarded(this.#configuration)) api?.reload(credentials);
+      api?.reload(credentials);
     }
     if (tokens !== null) for (const service of [clients, etcd, api]) service?.changeTokens(tokens);
   }

@@ -24,8 +24,8 @@ export interface ApiDeps {
 }
 
 /**
- * Opens the REST API; null if none is configured. If it requires authentication and the node has TLS, it serves the
- * node's certificate and accepts client certificates.
+ * Opens the REST API; null if none is configured. If the node has TLS, the API serves the node's certificate and
+ * accepts client certificates. An open API also serves plain HTTP.
  */
 export async function startApi(
   { environment }: Context,
@@ -45,7 +45,7 @@ export async function startApi(
     tokens,
     policy,
     roster: () => rosterOf(configuration, node?.peers ?? configuration.peers),
-    ...(tokens === null || credentials === null ? {} : { tls: credentials }),
+    ...(credentials !== null && (tokens === null ? { optionalTls: credentials } : { tls: credentials })),
     ...(select === undefined ? {} : { select }),
     audit,
     certificates: (): Record<string, string> =>

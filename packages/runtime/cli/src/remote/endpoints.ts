@@ -5,6 +5,7 @@ import { formatAddress, loopbackHost, parseAddress, type ClientCredentials } fro
 import { isApiGuarded } from '../node/check-start.ts';
 import { findConfiguration, offerOfVendor, readConfiguration, readCredentials } from '../configuration.ts';
 import { aborted, absolute, usageError, type Context } from '../context.ts';
+import { plain, type Reporter } from '../report.ts';
 import { Remote } from './remote.ts';
 
 /** Flags that select the target node and the credentials. */
@@ -37,10 +38,23 @@ export function remoteOf(context: Context, flags: NodeFlags): Remote {
       TARGET_HINT,
     );
   const isTls = configuration?.tls != null && isApiGuarded(configuration);
+  const api = named === undefined ? `${isTls ? 'https' : 'http'}://${reachable(address)}` : urlOf(named);
+  const token = tokenOf(context, flags);
+  const namesCertificate = isGiven(flags.cert);
   return new Remote({
-    api: named === undefined ? `${isTls ? 'https' : 'http'}://${reachable(address)}` : urlOf(named),
-    token: tokenOf(context, flags),
+    api,
+    token,
     credentials: credentialsOf(context, flags, configuration),
+    namesCertificate,
+    nodeCertificate: configuration === null ? undefined : readCredentials(configuration)?.certificate,
+    lacksTokens: configuration !== null && !isApiGuarded(configuration),
+    credentialIgnored: (reason) => {
+      if (token !== null || namesCertificate)
+        warnOnce(
+          context,
+          `The ${token === null ? 'client certificate' : 'token'} is not used by the API at ${api}, because ${reason}. An open API serves such requests as the administrator "local". To make it check credentials, set security.api_tokens_file, which may be empty, and restart the node.`,
+        );
+    },
     interrupted: environment.interrupted,
   });
 }
@@ -143,7 +157,27 @@ function textOf({ environment }: Context, path: string | undefined): string | nu
   return readUserText(absolute(environment, path), LIMITS.keyFileBytes).trim();
 }
 
-function tokenOf(context: Context, { tokenFile }: NodeFlags): string | null {
+/** Returns the token, and warns about a credential flag that has no effect. */
+function tokenOf(context: Context, { tokenFile, cert }: NodeFlags): string | null {
   const text = textOf(context, tokenFile ?? context.environment.env['HYPERSYNC_TOKEN_FILE']);
+  if (text !== null && isGiven(cert)) {
+    const source = tokenFile === undefined ? 'HYPERSYNC_TOKEN_FILE' : '--token-file';
+    warnOnce(context, `--cert is not used to identify you, because the token in ${source} takes precedence.`);
+  }
+  if (text === null && !isGiven(cert) && (tokenFile === '' || cert === '')) {
+    const flag = tokenFile === '' ? '--token-file' : '--cert';
+    warnOnce(context, `${flag} is empty, so the command runs as it would without it, possibly as an administrator.`);
+  }
   return text === null ? null : tokenIn(text);
+}
+
+const isGiven = (path: string | undefined): boolean => path !== undefined && path !== '';
+
+/** The warnings that each command has printed. A command makes many connections with the same flags. */
+const printed = new WeakMap<Reporter, Set<string>>();
+
+function warnOnce({ report }: Context, warning: string): void {
+  const known = printed.get(report) ?? new Set();
+  if (!known.has(warning)) report.note(plain(`Warning: ${warning}`));
+  printed.set(report, known.add(warning));
 }

@@ -1,6 +1,6 @@
-import { request as plainRequest, type ClientRequest, type IncomingMessage, type RequestOptions } from 'node:http';
+import { request as plainRequest, type IncomingMessage, type RequestOptions } from 'node:http';
 import { request as tlsRequest } from 'node:https';
-import type { ConnectionOptions } from 'node:tls';
+import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import {
   codes,
   describeError,
@@ -12,6 +12,7 @@ import {
   type JsonValue,
 } from '@hypersync/base';
 import { checkNodeIdentity, tlsOptions, type ClientCredentials } from '@hypersync/network';
+import { tryHandshake, type Handshake } from './present-certificate.ts';
 import { allOf, linesOf } from './read-stream.ts';
 
 export interface RemoteOptions {
@@ -20,6 +21,14 @@ export interface RemoteOptions {
   readonly token: string | null;
   /** CA and client certificate for TLS. Null uses the default CAs of Node.js. */
   readonly credentials: ClientCredentials | null;
+  /** The certificate of the local node, which is trusted under any host name. */
+  readonly nodeCertificate?: string | undefined;
+  /** Whether the user has named the certificate. It is then presented to an `http:` URL too, if the node allows. */
+  readonly namesCertificate?: boolean;
+  /** Whether the node is known to have no token file. One before release 0.3.0 does not say that it ignores a token. */
+  readonly lacksTokens?: boolean;
+  /** Called if the node does not use the token or the named certificate, with a clause that says why. */
+  readonly credentialIgnored?: (reason: string) => void;
   readonly interrupted: AbortSignal;
   /** Lowers the idle timeout to this many ms. */
   readonly timeoutMs?: number;
@@ -32,6 +41,9 @@ const LOCAL_TIMEOUT_MS = 10_000;
  * every member.
  */
 const CLUSTER_TIMEOUT_MS = 60_000;
+
+/** Says in a request that a certificate could not be presented, and in a response that the credential was ignored. */
+const CREDENTIAL_HEADER = 'hypersync-credential';
 
 /** Client for a node's REST API. An error response is thrown as an error with the same code. */
 export class Remote {
@@ -60,7 +72,7 @@ export class Remote {
     const peer = URL.parse(`https://${peerAddress}`);
     if (url.protocol !== 'https:' || credentials === null || peer === null) return null;
     url.hostname = peer.hostname;
-    return new Remote({ ...this.#options, api: url.origin });
+    return new Remote({ ...this.#options, api: url.origin, nodeCertificate: undefined });
   }
 
   /**
@@ -94,27 +106,51 @@ export class Remote {
     throw problemFrom(value, source);
   }
 
-  #send(method: string, path: string, timeout: IdleTimeout, body?: object): Promise<IncomingMessage> {
-    const { api, token, credentials, interrupted } = this.#options;
+  async #send(method: string, path: string, timeout: IdleTimeout, body?: object): Promise<IncomingMessage> {
+    const { api, token, namesCertificate, interrupted } = this.#options;
+    const url = new URL(path, api);
+    const triesTls = url.protocol === 'http:' && namesCertificate === true && token === null;
+    const socket = triesTls ? await this.#presentCertificate(url, timeout) : null;
     const text = body === undefined ? null : JSON.stringify(body);
     const options: RequestOptions = {
       method,
       signal: interrupted,
+      ...(socket !== null && { createConnection: () => socket }),
       headers: {
+        ...(triesTls && socket === null && { [CREDENTIAL_HEADER]: 'certificate' }),
         ...(token === null ? {} : { authorization: `Bearer ${token}` }),
         ...(text === null ? {} : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }),
       },
     };
-    const url = new URL(path, api);
     const sent =
       url.protocol === 'https:'
-        ? tlsRequest(url, { ...options, minVersion: 'TLSv1.3', ...tlsOf(credentials) })
+        ? tlsRequest(url, { ...options, minVersion: 'TLSv1.3', ...tlsOf(this.#options) })
         : plainRequest(url, options);
     const answered = new Promise<IncomingMessage>((resolve, reject) => {
       sent.once('response', resolve).on('error', reject);
     });
     sent.end(text ?? undefined);
-    return timeout.with(answered, sent);
+    const answer = await timeout.with(answered, sent);
+    if (!triesTls || socket !== null) this.#reportIfIgnored(answer);
+    return answer;
+  }
+
+  /** Returns a TLS connection to a plain API. If there is none to be had, it reports why and returns null. */
+  async #presentCertificate(url: URL, timeout: IdleTimeout): Promise<TLSSocket | null> {
+    const { interrupted: signal, credentialIgnored } = this.#options;
+    const options = { ...tlsOf(this.#options), signal };
+    const handshake: Handshake = await tryHandshake(url, options, (next, socket) => timeout.with(next, socket));
+    if ('socket' in handshake) return handshake.socket;
+    credentialIgnored?.(handshake.problem);
+    return null;
+  }
+
+  #reportIfIgnored({ headers, statusCode }: IncomingMessage): void {
+    const { token, lacksTokens, credentialIgnored } = this.#options;
+    const isIgnored = headers[CREDENTIAL_HEADER] === 'ignored';
+    if (token !== null && (isIgnored || (lacksTokens === true && statusCode !== 401)))
+      credentialIgnored?.('the node has no token file');
+    else if (isIgnored) credentialIgnored?.('the certificate is invalid or its role does not allow the request');
   }
 }
 
@@ -132,7 +168,7 @@ class IdleTimeout {
    * Awaits the next result from `source`, and destroys `source` on timeout.
    * @throws HS-2213 on failure or timeout.
    */
-  async with<T>(next: Promise<T>, source: ClientRequest | IncomingMessage): Promise<T> {
+  async with<T>(next: Promise<T>, source: { destroy(error: Error): unknown }): Promise<T> {
     const timer = setTimeout(() => source.destroy(timedOut(this.#api, this.#ms)), this.#ms);
     try {
       return await next;
@@ -158,9 +194,9 @@ async function* chunksOf(answer: IncomingMessage, timeout: IdleTimeout): AsyncGe
   }
 }
 
-function tlsOf(credentials: ClientCredentials | null): ConnectionOptions {
+function tlsOf({ credentials, nodeCertificate }: RemoteOptions): ConnectionOptions {
   if (credentials === null) return {};
-  const own = 'key' in credentials ? credentials.certificate : undefined;
+  const own = nodeCertificate ?? ('key' in credentials ? credentials.certificate : undefined);
   return { ...tlsOptions(credentials), checkServerIdentity: (host, shown) => checkNodeIdentity(host, shown, own) };
 }
 

@@ -25,8 +25,8 @@ const TOKENS = Object.entries(ROLES)
 export class SecuredCluster extends Workspace {
   readonly nodes = new Map<string, ServedNode>();
 
-  constructor() {
-    super(hostWith('raft', 'paxos', 'crdt'));
+  constructor(mechanisms: readonly string[] = ['raft', 'paxos', 'crdt']) {
+    super(hostWith(...mechanisms));
     for (const name of Object.keys(ROLES)) this.write(`${name}.token`, `token-of-${name}`);
   }
 
@@ -82,7 +82,7 @@ export class SecuredCluster extends Workspace {
 
   /** Returns the address in a setting of a node, such as `client_address`. */
   address(id: string, setting: string): string {
-    return new RegExp(`${setting}: (\\S+)`).exec(readFileSync(this.on(id)['CONSENSUS_CONFIG']!, 'utf8'))![1]!;
+    return new RegExp(`${setting}: "?([^\\s"]+)`).exec(readFileSync(this.on(id)['CONSENSUS_CONFIG']!, 'utf8'))![1]!;
   }
 
   /** Connects a client library to one node. It is closed with the test. */

@@ -25,7 +25,8 @@ const ALL_PERSONAL_DATA: readonly Permission[] = [
   { action: 'personal-data:write', personal: {} },
   { action: 'personal-data:erase', personal: {} },
 ];
-const DIAGNOSTIC: readonly Action[] = ['cluster:read', 'metrics:read'];
+/** The actions that only show the state of the cluster. */
+export const DIAGNOSTIC: readonly Action[] = ['cluster:read', 'metrics:read'];
 
 /**
  * @param policy The text of a policy, or a decision point that the caller keeps open.

@@ -48,6 +48,9 @@ export function requireAgreement(
   }
 }
 
+const ANONYMOUS_AUTHOR =
+  'A request to an open API runs as "local" unless it has a valid admin certificate. Pass --cert and --key of a client that is an administrator under the policy. A token needs security.api_tokens_file on the node.';
+
 /**
  * Checks a policy, and that its author could change it again.
  *
@@ -64,6 +67,7 @@ export async function checkPolicy(text: string | null, author: SecurityAuthor): 
     throw new HyperSyncError(
       codes.policyLocksOut,
       `Client "${author.name}" would be denied ${action}: ${access.describeVerdict(verdict)}. Nothing has changed.`,
+      author.name === 'local' ? { hint: ANONYMOUS_AUTHOR } : {},
     );
   }
   return policy;

@@ -1,0 +1,149 @@
+import { readFileSync } from 'node:fs';
+import { createServer, type IncomingHttpHeaders } from 'node:http';
+import { connect, type AddressInfo } from 'node:net';
+import { once } from 'node:events';
+import { connect as connectTls } from 'node:tls';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { CertifiedCluster, certificateOf } from './certified-cluster.ts';
+import { SecuredCluster } from './secured-cluster.ts';
+
+const POLICY = `version: 1
+roles: { application: {} }
+principals:
+  shop: { tenant: acme, roles: [application] }
+  rival: { tenant: globex, roles: [application] }
+rules:
+  - { name: own, effect: allow, roles: [application], actions: ["personal-data:*", "cluster:read"] }
+`;
+const NOT_USED = /Warning: .* not used.*api_tokens_file/;
+
+async function oneNode(policy?: string): Promise<CertifiedCluster> {
+  const cluster = new CertifiedCluster();
+  await cluster.form(['n1']);
+  cluster.write('unknown.token', 'a-token-that-no-node-knows');
+  if (policy !== undefined) await cluster.succeed(cluster.on('n1'), `access apply ${cluster.write('p.yaml', policy)}`);
+  return cluster;
+}
+
+/** Returns the flags for an admin certificate from another CA. */
+async function foreignCertificate(cluster: CertifiedCluster): Promise<string> {
+  await cluster.succeed({}, 'certs --nodes x=127.0.0.1:1 --mechanism raft --clients ops=admin --out other');
+  return certificateOf('ops').replaceAll('cluster/', 'other/');
+}
+
+it("applies a policy to the named certificate on an open API, so that a tenant cannot reach another's data", async () => {
+  const cluster = await oneNode(POLICY);
+  const run = (line: string) => cluster.run(cluster.on('n1'), line);
+  await cluster.succeed(cluster.on('n1'), 'access set --personal-data on');
+  expect(await run(`personal-data put alice billing city Trieste ${certificateOf('shop')}`)).toMatchObject({ code: 0 });
+  const byUrl = `--api ${cluster.address('n1', 'api_address')} --ca cluster/ca.crt`;
+  for (const rival of [certificateOf('rival'), `${certificateOf('rival')} ${byUrl}`]) {
+    expect((await run(`personal-data get alice billing city --tenant acme ${rival}`)).code).toBe(77);
+    expect((await run(`personal-data erase alice --tenant acme --yes ${rival}`)).code).toBe(77);
+    expect((await run(`access show ${rival}`)).err).toContain('"rival"');
+  }
+  const own = await run(`personal-data get alice billing city ${certificateOf('shop')}`);
+  expect(own).toMatchObject({ out: expect.stringContaining('Trieste'), err: '' });
+});
+
+it('refuses a credential that an open API cannot verify while a policy is in force', async () => {
+  const cluster = await oneNode(POLICY);
+  const foreign = await foreignCertificate(cluster);
+  const distrusting = `${certificateOf('ops')} --ca other/ca.crt`;
+  for (const flags of ['--token-file unknown.token', foreign, distrusting]) {
+    const refused = await cluster.run(cluster.on('n1'), `access show ${flags}`);
+    expect(refused, flags).toMatchObject({ code: 77, out: '', err: expect.stringContaining('HS-2301') });
+    expect(refused.err).not.toContain('a-token-that-no-node-knows');
+  }
+  const api = `http://${cluster.address('n1', 'api_address')}`;
+  const headers = { authorization: 'Bearer unknown' };
+  expect(await (await fetch(`${api}/v1/cluster`, { headers })).json()).toMatchObject({
+    code: 'HS-2301',
+    hint: expect.stringContaining('api_tokens_file'),
+  });
+  expect((await fetch(`${api}/readyz`, { headers })).status).toBe(200);
+  expect((await fetch(`${api}/v1/cluster`)).status).toBe(200);
+});
+
+it('serves every command without a policy, and warns once if the credential was not used', async () => {
+  const cluster = await oneNode();
+  const run = (line: string) => cluster.succeed(cluster.on('n1'), line);
+  expect((await run(`access show ${certificateOf('ops')}`)).err).toBe('');
+  expect((await run(`members ${certificateOf('shop')}`)).err).toBe('');
+  const byUrl = `--token-file unknown.token --api ${cluster.address('n1', 'api_address')}`;
+  for (const flags of [certificateOf('shop'), await foreignCertificate(cluster), '--token-file unknown.token', byUrl]) {
+    const { err } = await run(`access set --audit-retention-days 9 --dry-run ${flags}`);
+    expect(err, flags).toMatch(NOT_USED);
+    expect(err.match(/Warning/g)).toHaveLength(1);
+  }
+});
+
+it('warns if a node of an older release cannot take the credential', async () => {
+  const cluster = new CertifiedCluster();
+  await cluster.prepare(['n1']);
+  const received: IncomingHttpHeaders[] = [];
+  const older = createServer((request, response) => {
+    received.push(request.headers);
+    response.end('{"epoch":1,"members":[],"mayStillFail":0}');
+  });
+  onTestFinished(() => void older.close());
+  await once(older.listen(0, '127.0.0.1'), 'listening');
+  const env = { ...cluster.on('n1'), CONSENSUS_API_ADDRESS: `127.0.0.1:${(older.address() as AddressInfo).port}` };
+  for (const flags of [certificateOf('ops'), `--token-file ${cluster.write('t', 'secret')}`])
+    expect((await cluster.succeed(env, `members ${flags}`)).err).toMatch(NOT_USED);
+  expect(received).toHaveLength(2);
+});
+
+it('warns if a token takes the place of the named certificate, or a flag names no file', async () => {
+  const cluster = new SecuredCluster();
+  await cluster.form(['n1']);
+  await cluster.succeed({}, 'certs --clients shop=read --out cluster');
+  const withToken = { ...cluster.on('n1'), HYPERSYNC_TOKEN_FILE: 'ops.token' };
+  for (const command of ['members', 'propose color blue']) {
+    const both = await cluster.succeed(withToken, `${command} ${certificateOf('shop')}`);
+    expect(both.err).toMatch(/--cert is not used.*HYPERSYNC_TOKEN_FILE/);
+    const empty = await cluster.succeed(cluster.on('n1'), [command, '--token-file', ''].join(' '));
+    expect(empty.err).toContain('--token-file is empty');
+  }
+});
+
+it('serves a renewed certificate on an open API, and stops despite silent connections', async () => {
+  const cluster = await oneNode();
+  const [host, port] = cluster.address('n1', 'api_address').split(':') as [string, string];
+  const target = { host, port: Number(port) };
+  const servedCertificate = async (): Promise<string> => {
+    const socket = connectTls({ ...target, ca: readFileSync(join(cluster.folder, 'cluster/ca.crt')) });
+    await once(socket, 'secureConnect');
+    const { fingerprint256 } = socket.getPeerCertificate();
+    socket.destroy();
+    return fingerprint256;
+  };
+  const first = await servedCertificate();
+  await cluster.succeed({}, `certs --nodes n1=${cluster.address('n1', 'bind_address')} --out cluster`);
+  cluster.nodes.get('n1')!.hangUp();
+  await expect.poll(servedCertificate, { timeout: 10_000 }).not.toBe(first);
+  const silent = connect(target).on('error', () => {});
+  const stalled = connect(target).on('error', () => {});
+  await Promise.all([once(silent, 'connect'), new Promise((resolve) => stalled.write(Uint8Array.of(0x16), resolve))]);
+  await servedCertificate();
+  const begun = performance.now();
+  expect(await cluster.nodes.get('n1')!.stop()).toBe(0);
+  expect(performance.now() - begun).toBeLessThan(4000);
+});
+
+it('warns of an open API beside a policy, unless the policy shuts its callers out', async () => {
+  const cluster = new CertifiedCluster();
+  await cluster.prepare(['n1']);
+  cluster.secure('n1', `access_policy_file: ${cluster.write('p.yaml', POLICY)}`);
+  const validate = async (): Promise<string> => (await cluster.succeed(cluster.on('n1'), 'validate')).err;
+  const open = /needs no credentials.*every user of this host.*api_tokens_file/;
+  expect(await validate()).toMatch(open);
+  cluster.write('p.yaml', `${POLICY.replace('principals:\n', '$&  local: { roles: [admin] }\n')}unlisted: deny\n`);
+  expect(await validate()).toMatch(open);
+  cluster.write('p.yaml', `${POLICY}unlisted: deny\n`);
+  expect(await validate()).toBe('');
+  cluster.write('p.yaml', POLICY);
+  cluster.secure('n1', `api_tokens_file: ${cluster.write('tokens', '')}`);
+  expect(await validate()).not.toMatch(open);
+});
