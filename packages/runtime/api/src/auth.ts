@@ -3,7 +3,14 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
 import { certifiedClient, Refusals, type ClientToken, type Roster } from '@hypersync/network';
-import { type ClientIdentity, type Role, AccessGuard, DEFAULT_POLICY, type DecisionPoint, ROLES } from '@hypersync/access';
+import {
+  type ClientIdentity,
+  type Role,
+  AccessGuard,
+  DEFAULT_POLICY,
+  type DecisionPoint,
+  ROLES,
+} from '@hypersync/access';
 import { namesLoopback } from './listen.ts';
 import { RateLimit } from './rate-limit.ts';
 import { identify, LOCAL_CALLER } from './tokens.ts';

@@ -93,7 +93,13 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     streams,
   };
   const authenticator = new Authenticator(tokens, clock, options.roster, options.policy);
-  const server = createServer({ context, authenticator, tls, optionalTls: tls ? undefined : options.optionalTls, logger });
+  const server = createServer({
+    context,
+    authenticator,
+    tls,
+    optionalTls: tls ? undefined : options.optionalTls,
+    logger,
+  });
   const { app } = server;
   try {
     await app.listen({ host, port });
@@ -133,9 +139,9 @@ const DRAIN_MS = 5000;
  */
 async function closeGracefully({ app, optionalTls }: ApiServer): Promise<void> {
   const sweep = setInterval(() => {
- app.server.closeIdleConnections();
- optionalTls?.closePending();
- }, 20);
+    app.server.closeIdleConnections();
+    optionalTls?.closePending();
+  }, 20);
   const deadline = setTimeout(() => app.server.closeAllConnections(), DRAIN_MS);
   try {
     await app.close();

@@ -121,7 +121,8 @@ export function createServer(deps: ServerDeps): ApiServer {
         if (operation.role !== null) limiter.admit(request.socket);
       },
       handler: async (request, reply) => {
-        if (operation.role !== null && pipeline.ignoresCredential(request)) void reply.header(CREDENTIAL_HEADER, 'ignored');
+        if (operation.role !== null && pipeline.ignoresCredential(request))
+          void reply.header(CREDENTIAL_HEADER, 'ignored');
         const answer = await pipeline.answer(request, id, operation, HANDLERS[id]);
         if (answer instanceof RawResponse) return reply.type(answer.type).send(answer.body);
         return reply.type('application/json; charset=utf-8').send(JSON.stringify(answer));

@@ -1,4 +1,4 @@
-import { cpSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { IS_LONG, IS_STRICT } from '../../../../test/strict.ts';
@@ -57,6 +57,29 @@ it('rejects a malformed weight or key, and logs a migration that fails', async (
   expect(failed.err).toContain('HS-2053');
   expect(nodes[0]!.log()).toMatch(/migration\.failed.*HS-2053/);
 }, 30_000);
+
+// The node with the smaller ID dials, so the refusal reaches the member in two ways.
+it.each(['a', 'z'])(
+  'says that the new node %s does not list the member that was asked',
+  { tags: ['slow'], timeout: 60_000 },
+  async (id) => {
+    const { space } = await startedCluster(['m', 'n'], 'raft');
+    const [add] = addCommandsIn(await space.certify([id], 'raft'));
+    const path = space.on(id)['CONSENSUS_CONFIG']!;
+    const complete = readFileSync(path, 'utf8');
+    writeFileSync(path, complete.replace(/.*id: n,.*\n/, ''));
+    const joiner = space.serve(space.on(id));
+    await joiner.started;
+    const { err } = await space.run(space.on('n'), add!);
+    expect(err).toContain(`HS-2205: node "${id}" does not list node "n" as a member`);
+    expect(err).toContain('List every current member (m, n) under "peers"');
+    expect(err).not.toContain('do not answer');
+    await joiner.stop();
+    writeFileSync(path, complete);
+    await space.serve(space.on(id)).started;
+    await space.succeed(space.on('n'), add!);
+  },
+);
 
 describe('in a Byzantine cluster', { tags: ['slow'] }, () => {
   const IDS = ['a', 'b', 'c', 'd'];

@@ -215,7 +215,7 @@ export class Migration {
 
   async #plan(member: EpochMember, to: Epoch, until: number): Promise<MigrationPlan> {
     const results = await this.#exchange.askAll(to, member.genesis.epoch, until);
-    const plan = buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results);
+    const plan = buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results, this.#deps.connectionProblem);
     return plan.problem === null ? withAssessment(plan, await this.#deps.assess(plan)) : plan;
   }
 

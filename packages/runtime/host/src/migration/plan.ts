@@ -1,4 +1,5 @@
 /** @file Turns a target into the request for the next epoch, and the members' preflight results into a plan. */
+import { codes } from '@hypersync/base';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import { canonicalSettings } from '@hypersync/settings';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
@@ -58,6 +59,8 @@ export interface Mechanisms {
   readonly defaultsOf: (mechanism: string) => Epoch['config'];
 }
 
+type ConnectionProblem = (member: NodeId) => string | null;
+
 /** Returns the record that the stop sign must carry for the epoch after `genesis` to meet the target. */
 export function requestEpoch(
   genesis: Pick<Genesis, 'epoch' | 'ledger'>,
@@ -79,12 +82,14 @@ export function requestEpoch(
  *
  * @param next The descriptor of the requested mechanism.
  * @param members Each member's preflight result.
+ * @param connectionProblem Returns why this node is not connected to a member, if it knows.
  */
 export function buildPlan(
   member: EpochMember,
   to: Epoch,
   next: Descriptor,
   members: MigrationPlan['members'],
+  connectionProblem: ConnectionProblem = () => null,
 ): MigrationPlan {
   const { genesis, descriptor, state } = member;
   const current = genesis.epoch;
@@ -98,7 +103,8 @@ export function buildPlan(
     ...returning.map((convicted) => `the exclusion of ${describeConviction(convicted)}`),
   ]);
   const expected = governEpoch(to, next, { ...genesis, convicted: [], uptimeReports: new Map() }).epoch;
-  const problem = move.kind === 'refused' ? move.reason : findObstacle(member, expected, next, { members, lost });
+  const problem =
+    move.kind === 'refused' ? move.reason : findObstacle(member, expected, next, { members, lost, connectionProblem });
   const askers = requiredAuthorizers(descriptor, current.members, current.config);
   const from = { epoch: current.number, mechanism: current.mechanism };
   return { from, to, lost, move, askers, members, problem };
@@ -112,7 +118,11 @@ function findObstacle(
   { genesis: { epoch: current }, descriptor, driver }: EpochMember,
   to: Epoch,
   next: Descriptor,
-  { members, lost }: Pick<MigrationPlan, 'members' | 'lost'>,
+  {
+    members,
+    lost,
+    connectionProblem,
+  }: Pick<MigrationPlan, 'members' | 'lost'> & { connectionProblem: ConnectionProblem },
 ): string | null {
   // Ignore objections from departing members. Otherwise a Byzantine member, or one with a full disk, could never be
   // removed.
@@ -125,7 +135,11 @@ function findObstacle(
     return `${reasons}. Every member must confirm that it supports feature version ${featureVersionOf(to)}`;
   const unknown = notReady.filter(([id]) => !current.members.some((member) => member.id === id));
   if (unknown.length > 0)
-    return `These new members do not answer: ${unknown.map(([id]) => id).join(', ')}. Start each of them with "join: true" before adding it`;
+    return explainAbsentNewcomers(
+      unknown.map(([id]) => id),
+      current,
+      connectionProblem,
+    );
   if (needsAllToSeal(descriptor) && notReady.length > 0)
     return `${reasons}. An epoch of "${descriptor.id}" can end only with all of its members, so remove any member that is permanently lost`;
   const unavailable = new Set([...lost, ...notReady.map(([id]) => id)]);
@@ -138,6 +152,34 @@ function findObstacle(
     quorumOf(descriptor, current, driver.lastStatus?.detail).isMetBy(available(current)) &&
     quorumOf(next, to).isMetBy(available(to));
   return enough ? null : `${reasons}. The remaining members do not form a quorum`;
+}
+
+/** Says why new members are not connected. One that runs can still reject this node, or be rejected by it. */
+function explainAbsentNewcomers(ids: readonly NodeId[], current: Epoch, connectionProblem: ConnectionProblem): string {
+  const silent: NodeId[] = [];
+  const sentences: string[] = [];
+  const attempts: string[] = [];
+  for (const id of ids) {
+    const problem = connectionProblem(id)?.replace(/\.$/, '');
+    if (problem?.startsWith(codes.peerNotAMember) === true) {
+      const members = current.members.map((member) => member.id).join(', ');
+      sentences.push(
+        `Node "${id}" is running, but refuses the connection (${problem}). List every current member (${members}) under "peers" in its configuration, and restart it`,
+      );
+    } else if (problem?.startsWith('HS-') === true) {
+      sentences.push(
+        `A node runs at the address of "${id}", but the connection is refused (${problem}). Correct the address, or that node's configuration`,
+      );
+    } else {
+      silent.push(id);
+      if (problem !== undefined) attempts.push(`The connection to "${id}" reports: ${problem}`);
+    }
+  }
+  if (silent.length > 0)
+    sentences.push(
+      `These new members do not answer: ${silent.join(', ')}. Start each of them with "join: true" before adding it`,
+    );
+  return [...sentences, ...attempts].join('. ');
 }
 
 /** Adds a further refusal or further losses to a plan. */

@@ -16,6 +16,8 @@ export interface PreflightDeps {
   readonly notifier: ChangeNotifier;
   readonly send: (to: NodeId, message: PeerMessage) => boolean;
   readonly presence: (member: NodeId) => Presence;
+  /** Returns why this node is not connected to a member; null if it is, or if the reason is unknown. */
+  readonly connectionProblem?: (member: NodeId) => string | null;
   /** Connects to prospective members. An empty list disconnects them. */
   readonly invite: (members: Epoch['members']) => void;
   /** Runs this node's preflight checks for an epoch, and throws the first problem found. */

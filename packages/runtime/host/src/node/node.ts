@@ -142,6 +142,7 @@ export class Node {
       descriptorOf: (mechanism) => deps.plugin(mechanism).descriptor,
       defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),
       presence: (member) => presenceOf(this.peers.find(({ id }) => id === member)),
+      connectionProblem: (member) => this.peers.find(({ id }) => id === member)?.problem ?? null,
       assess: ({ to, lost }) => this.personalData.assess(to, deps.plugin(to.mechanism).descriptor, lost),
       invite: (members) => this.#epochs.invite(members),
       preflight: async (epoch, coordinator) => {
