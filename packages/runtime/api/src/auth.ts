@@ -114,7 +114,7 @@ export class Authenticator {
 
   /** Unlike `hasPolicy`, this follows a decision point that switches between a policy and the fixed roles. */
   get #isPolicyInForce(): boolean {
-    return this.#policy.allowedKeys?.(LOCAL_CALLER, 'keys:read') !== undefined;
+    return this.#policy.allowedKeys?.({ ...LOCAL_CALLER, address: undefined }, 'keys:read') !== undefined;
   }
 
   /**

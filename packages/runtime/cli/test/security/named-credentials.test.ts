@@ -3,6 +3,7 @@ import { createServer, type IncomingHttpHeaders } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { connect as connectTls } from 'node:tls';
+import { text } from 'node:stream/consumers';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { CertifiedCluster, certificateOf } from './certified-cluster.ts';
@@ -130,6 +131,21 @@ it('serves a renewed certificate on an open API, and stops despite silent connec
   const begun = performance.now();
   expect(await cluster.nodes.get('n1')!.stop()).toBe(0);
   expect(performance.now() - begun).toBeLessThan(4000);
+});
+
+it('reads a large first request intact, with and without TLS', async () => {
+  const cluster = await oneNode();
+  const comments = Array.from({ length: 2000 }, (_, i) => `# ${i} ${'x'.repeat(100)}\n`);
+  const policy = `version: 1\n${comments.join('')}`;
+  const body = JSON.stringify({ settings: { policy } });
+  const [host, port] = cluster.address('n1', 'api_address').split(':') as [string, string];
+  const head = `POST /v1/cluster/security/plan HTTP/1.0\r\nHost: ${host}\r\nContent-Type: application/json\r\nContent-Length: ${body.length}`;
+  const target = { host, port: Number(port), ca: readFileSync(join(cluster.folder, 'cluster/ca.crt')) };
+  for (const socket of [connect(target), connectTls(target)]) {
+    socket.write(`${head}\r\n\r\n${body}`);
+    const answer = (await text(socket)).split('\r\n\r\n')[1]!;
+    expect(JSON.parse(answer).after.policy).toBe(policy);
+  }
 });
 
 it('warns of an open API beside a policy, unless the policy shuts its callers out', async () => {
