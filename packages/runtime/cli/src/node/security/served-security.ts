@@ -179,7 +179,8 @@ export class ServedSecurity implements NodeSecurity, Disposable {
       this.#decided = decided;
       // A member that has caught up may have skipped the epoch in which the settings changed.
       const isPrepared = cause === 'epoch' && this.#prepared?.digest === decided.digest;
-      this.#revision = isPrepared ? (node.store.status?.revision ?? null) : null;
+      // A node that is stopping can still enter an epoch, but its store no longer answers.
+      this.#revision = isPrepared && node.ended === null ? (node.store.status?.revision ?? null) : null;
       await this.#switchTo(decided, node.epoch.number);
     }
     if (!this.#opened.disposed) await services.follow(this.settings);
