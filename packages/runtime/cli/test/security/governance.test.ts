@@ -66,8 +66,13 @@ it(
     };
     expect((await run('status')).out).toMatch(/Governance is off in epoch 1[^]*No fork has been detected/);
     expect(await json('enable --minimum-stake 10')).toMatchObject({ epoch: 2, settings: { minimumStake: 10 } });
-    expect((await run('stake e 70')).out).toMatch(/^e +70 +- +- +no vote/m);
-    expect((await run('stake e 0')).out).toMatch(/^e +0 \(\+70 unbonding\)/m);
+    const staked = await run('stake e 70');
+    expect(staked.out).toMatch(/^e +70 +- +- +no vote/m);
+    expect(staked.err).toContain('Warning: Node "e" is not a member');
+    const withdrawn = await run('stake e 0');
+    expect(withdrawn.out).toMatch(/^e +0 \(\+70 unbonding\)/m);
+    expect(withdrawn.err).not.toContain('Warning');
+    expect((await run('stake b 1')).err).not.toContain('Warning');
     expect(await json('history')).toMatchObject({
       changes: expect.arrayContaining([{ member: 'e', epoch: 4, change: 'unbonding', amount: 70, offence: '' }]),
     });

@@ -29,6 +29,7 @@ export interface PersonalDataPort {
 
 interface PersonalDataHost {
   readonly id: NodeId;
+  readonly isMember: boolean;
   readonly epoch: Epoch;
   readonly store: NodeStore;
   readonly peerCalls: PeerCalls;
@@ -78,10 +79,16 @@ export class NodePersonalData {
     return count ?? 0;
   }
 
-  /** Returns HS-2660, with the number of values that this node cannot read without the service. */
+  /**
+   * Returns HS-2660, with the number of values that this node cannot read without the service. A node that is not a
+   * member yet does not know the cluster's settings, and returns HS-2020.
+   */
   async disabledError(): Promise<HyperSyncError> {
+    const { id, isMember } = this.#node;
+    if (!isMember)
+      return new HyperSyncError(codes.nodeNotRunning, `Node "${id}" is waiting to be added to the cluster.`);
     const missingValues = (await this.countValues()) ?? 0;
-    const message = `Personal data is not enabled on node "${this.#node.id}".`;
+    const message = `Personal data is not enabled on node "${id}".`;
     if (missingValues === 0) return new HyperSyncError(codes.personalDataDisabled, message);
     const held = `The cluster holds personal values that it cannot read without their data keys: ${missingValues}.`;
     return new HyperSyncError(codes.personalDataDisabled, `${message} ${held}`, { details: { missingValues } });

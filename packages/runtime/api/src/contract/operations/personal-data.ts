@@ -30,7 +30,7 @@ export const PERSONAL_DATA = {
     role: 'read',
     action: 'cluster:read',
     answers: { 200: { description: 'The counts and the state of replication.', schema: 'DataKeys' } },
-    errors: [codes.personalDataDisabled],
+    errors: [codes.personalDataDisabled, codes.nodeNotRunning],
   },
   putPersonalValue: {
     ...post('put'),

@@ -4,6 +4,8 @@ import type { AuthorizerFlags, EpochChange } from '../../remote/authorizers.ts';
 import { integerFlag, type Context } from '../../context.ts';
 import { remoteOf } from '../../remote/endpoints.ts';
 import { changeEpoch } from '../../remote/epoch-change.ts';
+import { contactOf } from '../../remote/member-apis.ts';
+import { plain } from '../../report.ts';
 import { GOVERNANCE_PATH, status } from './queries.ts';
 
 export type EnableFlags = AuthorizerFlags & { readonly [Name in keyof GovernanceSettings]?: string };
@@ -27,8 +29,15 @@ export function enable(context: Context, flags: EnableFlags): Promise<number> {
   });
 }
 
-export function stake(context: Context, flags: AuthorizerFlags, node: string, amount: string): Promise<number> {
+export async function stake(context: Context, flags: AuthorizerFlags, node: string, amount: string): Promise<number> {
   const stakes = { [node]: integerFlag(amount, 'The amount', { least: 0, most: MAX_STAKE }) };
+  const { members } = await contactOf(remoteOf(context, flags));
+  if (stakes[node] !== 0 && !members.some(({ id }) => id === node))
+    context.report.note(
+      plain(
+        `Warning: Node "${node}" is not a member, so its stake has no effect until it is added. If the name is wrong, withdraw the stake by setting it to 0.`,
+      ),
+    );
   return change(context, flags, { words: ['governance', 'stake', node, amount], flags: {} }, { stakes });
 }
 
