@@ -34,5 +34,15 @@ function requireResources({ host, nodeOrNull }: ApiContext, id: string, nodes: n
   const { entry } = host.plugin(id);
   const node = nodeOrNull();
   const present = node?.isMember === true ? node.epoch.members.length : entry.profile.minNodes;
+  const { minNodes } = entry.profile;
+  if (nodes !== null && nodes > 0 && nodes < minNodes && present >= minNodes && node?.isMember === true)
+    throw new HyperSyncError(
+      codes.unsupportedClusterSize,
+      `${entry.mechanism.title} requires at least ${minNodes} nodes, but this change would leave ${nodes}.`,
+      {
+        hint: 'Add the replacement first with hypersync members add, even if the member that it replaces is down. Then remove that member.',
+        details: { nodes, minNodes, maxNodes: entry.profile.maxNodes },
+      },
+    );
   checkNodes(nodes ?? present, entry, host.limits);
 }

@@ -19,6 +19,11 @@ export function addAccess(addGroup: AddGroup): void {
   )
     .option('--policy <file>', 'policy file (default: the policy of the configured node)')
     .option('--config <file>', 'configuration file of the node')
+    .option('--api <url>', 'REST API URL of the node to ask for its policy (default: the node configured on this host)')
+    .option('--token-file <file>', 'file that contains your bearer token')
+    .option('--cert <file>', 'your client certificate (PEM), as an alternative to a token')
+    .option('--cert-key <file>', 'private key of the client certificate (PEM)')
+    .option('--ca <file>', 'CA certificate of the cluster (PEM)')
     .addOption(
       new Option('--role <role>', 'role of the token or certificate (default: from the token file, or read)').choices([
         'read',
@@ -26,7 +31,7 @@ export function addAccess(addGroup: AddGroup): void {
         'admin',
       ]),
     )
-    .option('--key <key>', 'ask about one key (default: all keys)')
+    .option('--key <key>', 'ask about one key (default: all keys); with --cert and no --cert-key, the private key')
     .option('--prefix <prefix>', 'ask about all keys that start with this')
     .option('--tenant <tenant>', "ask about this tenant's personal data (default: the client's own, or else _shared)")
     .option('--purpose <purpose>', 'ask about the personal data of one purpose (default: all purposes)')
@@ -132,11 +137,13 @@ Examples:
 
 const EXPLAIN = `
 The exit code is 0 if the action is allowed, and 77 if it is denied. With --policy, no node needs to run.
+Otherwise the credentials are yours, not those of <client>, and need the action access:admin.
 
 Examples:
   hypersync access explain shop keys:write --key tenants/acme/cart --policy policy.yaml
   hypersync access explain shop personal-data:read --purpose billing --policy policy.yaml
   hypersync access explain ops backup:read --role admin --address 10.0.0.7 --config node.yaml
+  hypersync access explain shop keys:read --key tenants/acme/cart --cert ops.crt --cert-key ops.key
 `;
 
 const AUDIT = `

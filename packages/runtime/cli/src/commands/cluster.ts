@@ -8,6 +8,7 @@ import { changeEpoch } from '../remote/epoch-change.ts';
 import type { Remote } from '../remote/remote.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../report.ts';
 import { shellCommand } from '../shell-command.ts';
+import { readSecurity } from './access/change.ts';
 import { isInProgress } from './upgrade/format.ts';
 import { memberRelease, upgradeLines, type ReportedUpgrades } from './upgrade/summary.ts';
 
@@ -65,6 +66,7 @@ export async function members(context: Context, flags: MembersFlags, args: reado
   // The node that is asked may be the one that leaves, so it is asked first.
   const leavesKeys = action === 'remove' && (await hasPersonalData(remote));
   const exitCode = await migrateTo(context, flags, change, target);
+  if (action === 'add') await warnIfUnlisted(context, remote, who.slice(0, who.indexOf('=')));
   if (leavesKeys)
     context.report.note(
       `Node "${who}" keeps its data keys of personal data, and no later erasure reaches them. Stop it and destroy its key directory: personal-data in its data directory, or personal_data.key_dir.`,
@@ -79,6 +81,23 @@ async function hasPersonalData(remote: Remote): Promise<boolean> {
   } catch (thrown) {
     if (isHyperSyncError(thrown)) return false;
     throw thrown;
+  }
+}
+
+/** Commands on a member's host present its certificate, which a policy with `unlisted: deny` must list. */
+async function warnIfUnlisted({ report }: Context, remote: Remote, id: string): Promise<void> {
+  try {
+    const { policy: text } = (await readSecurity(remote)).settings;
+    if (text === null) return;
+    const { Policy } = await import('./access/policy-file.ts');
+    const { ruleSet } = await Policy.parse(text, 'the policy in force');
+    if (!ruleSet.deniesUnlisted || ruleSet.principals.has(id)) return;
+    report.note(
+      `Warning: The access policy has unlisted: deny and does not list "${id}", so commands that use that node's certificate are denied. Add "${id}: {}" to its principals, and run hypersync access apply FILE.`,
+    );
+  } catch (thrown) {
+    // The member has been added. The client may lack the right to read the policy, or the node may be too old.
+    if (!isHyperSyncError(thrown)) throw thrown;
   }
 }
 

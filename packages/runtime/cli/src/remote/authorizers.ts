@@ -42,22 +42,26 @@ export async function authorizersOf(
   const remotes = remotesOf(context, flags);
   if (flags.partial === true) return remotes;
   const named = await Promise.all(remotes.map(contactOf));
-  const { remote, members } = named[0]!;
+  const { remote, members, unreachable } = named[0]!;
   const inUse = await remote.request<MechanismInUse>('GET', '/v1/cluster/mechanism');
   const suffice = authorizationRule(context, inUse, members);
   const asked = new Map(named.map((contact) => [contact.id, contact.remote]));
   const isEnough = (): boolean => suffice(members.filter(({ id }) => asked.has(id)));
-  const byPreference = members.toSorted(
-    (a, b) => Number(a.id === change.removes) - Number(b.id === change.removes) || b.weight - a.weight,
-  );
+  const drawback = ({ id }: Member): number => (unreachable.includes(id) ? 2 : Number(id === change.removes));
+  const byPreference = members.toSorted((a, b) => drawback(a) - drawback(b) || b.weight - a.weight);
+  const refusals: string[] = [];
   for (const { id } of namedApis(context, flags) === null ? byPreference : []) {
-    const neighbor = isEnough() || asked.has(id) ? null : await neighborOf(context, flags, id, members);
+    const refused = ({ code, message }: HyperSyncError): void =>
+      void refusals.push(`Node "${id}" refused the command (${code}): ${message}`);
+    const neighbor = isEnough() || asked.has(id) ? null : await neighborOf(context, flags, id, members, refused);
     if (neighbor !== null) asked.set(id, neighbor);
   }
   if (isEnough()) return [...asked.values()];
   const needed = byPreference.filter((_, i) => !suffice(byPreference.slice(0, i))).map(({ id }) => id);
   const reached = members.map(({ id }) => id).filter((id) => asked.has(id));
-  throw tooFewAuthorizers(inUse.mechanism, { needed, reached }, change);
+  const { tokenFile, cert, key, ca } = flags;
+  const command = { ...change, flags: { ...change.flags, tokenFile, cert, key, ca } };
+  throw tooFewAuthorizers(inUse.mechanism, { needed, reached, refusals }, command);
 }
 
 /** Returns the test of whether some members include an honest one, which is when the others believe them. */
@@ -77,14 +81,20 @@ function authorizationRule(
 
 const weightOf = (members: readonly Member[]): number => members.reduce((sum, { weight }) => sum + weight, 0);
 
+const REFUSED_HINT =
+  "Pass --cert and --key, or --token-file, of an administrator that every member accepts. Without them, the command presents each member's own certificate, whose name the access policy must then list.";
+
 function tooFewAuthorizers(
   mechanism: string,
-  { needed, reached }: { readonly needed: readonly string[]; readonly reached: readonly string[] },
+  { needed, reached, refusals }: Readonly<Record<'needed' | 'reached' | 'refusals', readonly string[]>>,
   { words, flags }: EpochChange,
 ): HyperSyncError {
   const urls = needed.map((id) => `URL_OF_${id}`).join(',');
+  const shortfall = `Members of ${mechanism} do not trust relayed requests, so ${needed.length} of them, such as ${quotedList(needed)}, must each receive this one. It would reach only ${quotedList(reached)}.`;
+  const message = [shortfall, ...refusals, 'Nothing has changed.'].join(' ');
+  if (refusals.length > 0) return usageError(message, REFUSED_HINT);
   return usageError(
-    `Members of ${mechanism} do not trust relayed requests, so ${needed.length} of them, such as ${quotedList(needed)}, must each receive this one. It would reach only ${quotedList(reached)}. Nothing has changed.`,
+    message,
     `On the host of each of these members, within 30 s, run: ${shellCommand(words, { ...flags, partial: true })} (or, if their APIs are reachable from here, replace --partial with --api ${urls}).`,
   );
 }

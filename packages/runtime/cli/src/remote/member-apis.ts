@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { isHyperSyncError } from '@hypersync/base';
+import { codes, isHyperSyncError, type HyperSyncError } from '@hypersync/base';
 import type { Health } from '@hypersync/host';
 import { findConfiguration } from '../configuration.ts';
 import type { Context } from '../context.ts';
@@ -18,6 +18,8 @@ interface Contact {
   readonly remote: Remote;
   readonly id: string | undefined;
   readonly members: readonly Member[];
+  /** The members to which it has no connection. */
+  readonly unreachable: readonly string[];
 }
 
 /** How long a member that was not named on the command line may take to answer. */
@@ -44,18 +46,24 @@ export async function discoverMembers(context: Context, flags: NodeFlags, known:
 }
 
 export async function contactOf(remote: Remote): Promise<Contact> {
-  type Listed = { readonly members: readonly (Member & { readonly peer: object | null })[] };
+  type Listed = { readonly members: readonly (Member & { readonly peer: { readonly connected: boolean } | null })[] };
   const { members } = await remote.request<Listed>('GET', '/v1/cluster/members');
   const id = members.find(({ peer }) => peer === null)?.id;
-  return { remote, id, members: members.map((one) => ({ id: one.id, weight: one.weight })) };
+  const unreachable = members.filter(({ peer }) => peer?.connected === false).map((one) => one.id);
+  return { remote, id, members: members.map((one) => ({ id: one.id, weight: one.weight })), unreachable };
 }
 
-/** Returns the API of a member that runs on this host; null if there is none, or something else answers there. */
+/**
+ * Returns the API of a member that runs on this host; null if there is none, or something else answers there.
+ *
+ * @param refused Called if the member does not admit the client.
+ */
 export async function neighborOf(
   context: Context,
   flags: NodeFlags,
   id: string,
   members: readonly Member[],
+  refused?: (error: HyperSyncError) => void,
 ): Promise<Remote | null> {
   const own = findConfiguration(context, flags);
   const config = own === null ? null : join(dirname(dirname(own)), id, 'node.yaml');
@@ -63,7 +71,10 @@ export async function neighborOf(
   // The CONSENSUS_* variables describe the local node, and must not override the other member's file.
   const env = Object.entries(context.environment.env).filter(([name]) => !name.startsWith('CONSENSUS_'));
   const environment = { ...context.environment, env: Object.fromEntries(env) };
-  return unlessUnavailable(() => verified(remoteOf({ ...context, environment }, { ...flags, config }), id, members));
+  return unlessUnavailable(
+    () => verified(remoteOf({ ...context, environment }, { ...flags, config }), id, members),
+    refused,
+  );
 }
 
 /** Returns the API if this member of this cluster answers there, and otherwise null. */
@@ -72,11 +83,15 @@ async function verified(remote: Remote, id: string, members: readonly Member[]):
   return found.id === id && isDeepStrictEqual(found.members, members) ? remote : null;
 }
 
-async function unlessUnavailable<T>(probe: () => Promise<T>): Promise<T | null> {
+async function unlessUnavailable<T>(
+  probe: () => Promise<T>,
+  refused?: (error: HyperSyncError) => void,
+): Promise<T | null> {
   try {
     return await probe();
   } catch (thrown) {
-    if (isHyperSyncError(thrown)) return null;
-    throw thrown;
+    if (!isHyperSyncError(thrown)) throw thrown;
+    if (thrown.code === codes.apiUnauthenticated || thrown.code === codes.apiForbidden) refused?.(thrown);
+    return null;
   }
 }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { isHyperSyncError, parseInstant, systemClock, toUtf8 } from '@hypersync/base';
 import { describeVerdict, Policy } from '@hypersync/compliance/access';
@@ -14,16 +15,17 @@ import { isDataOwner, isPurpose, isReserved, prefixRange, RESERVED_PREFIX, SHARE
 import type { NodeConfiguration } from '@hypersync/settings';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { readTokens } from '../../node/check-start.ts';
-import { ownNode, remoteOf } from '../../remote/endpoints.ts';
+import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
 import { readSecurity, type SecurityState } from './change.ts';
 import { readPolicy } from './policy-file.ts';
 
-export interface ExplainFlags {
+export interface ExplainFlags extends Omit<NodeFlags, 'key' | 'clients'> {
   readonly policy?: string;
-  readonly config?: string;
   readonly role?: Role;
+  /** The key to ask about. With `cert` and without `certKey`, it is the private key, as in every other command. */
   readonly key?: string;
+  readonly certKey?: string;
   readonly prefix?: string;
   readonly tenant?: string;
   readonly purpose?: string;
@@ -44,9 +46,10 @@ const NO_RULES = 'version: 1';
 /** Evaluates a request as a node would, and names the rule that decides each permission that it needs. */
 export async function explain(
   context: Context,
-  flags: ExplainFlags,
+  given: ExplainFlags,
   [name, wanted]: readonly string[],
 ): Promise<number> {
+  const flags = separateKeys(context, given);
   const { address } = flags;
   const action = actionOf(wanted!);
   const keys = keysOf(action, flags);
@@ -81,9 +84,20 @@ export async function explain(
   return allowed ? 0 : EXIT_DENIED;
 }
 
+/** Moves a `--key` that names the private key of `--cert` to `certKey`. */
+function separateKeys({ environment }: Context, flags: ExplainFlags): ExplainFlags {
+  const { key, ...others } = flags;
+  if (flags.cert === undefined || flags.certKey !== undefined) return flags;
+  if (key !== undefined && existsSync(absolute(environment, key))) return { ...others, certKey: key };
+  throw usageError(
+    '--cert needs the file of its private key.',
+    'Pass that with --cert-key. --key then names the key to ask about.',
+  );
+}
+
 /** Returns the role of the client's token on the configured node. Otherwise it assumes the lowest, and says so. */
-function findRole(context: Context, { config, policy: file }: ExplainFlags, name: string, policy: Policy): Role {
-  const isAboutNode = config !== undefined || file === undefined;
+function findRole(context: Context, { config, api, policy: file }: ExplainFlags, name: string, policy: Policy): Role {
+  const isAboutNode = config !== undefined || (file === undefined && api === undefined);
   const configuration = isAboutNode ? ownNode(context, config === undefined ? {} : { config }) : null;
   const role = (configuration && tokensIfReadable(configuration))?.find((token) => token.name === name)?.role;
   if (role !== undefined && role !== 'none') return role;
@@ -133,23 +147,33 @@ function keysOf(action: Action, { key, prefix }: ExplainFlags) {
 async function findPolicy(context: Context, flags: ExplainFlags): Promise<{ file: string | null; policy: Policy }> {
   const named = flags.policy === undefined ? null : absolute(context.environment, flags.policy);
   if (named !== null) return { file: named, policy: await readPolicy(named) };
+  if (flags.api !== undefined) return policyInForce(await readSecurity(remoteOf(context, nodeFlagsOf(flags))));
   const configuration = ownNode(context, flags.config === undefined ? {} : { config: flags.config });
   if (configuration === null)
-    throw usageError('No policy was specified. Pass it with --policy, or the configuration of a node with --config.');
+    throw usageError('No policy was specified. Pass it with --policy, or name a node with --config or --api.');
   const state = await askNode(context, flags);
-  if (state?.source === 'cluster')
-    return { file: null, policy: await Policy.parse(state.settings.policy ?? NO_RULES, "the cluster's policy") };
+  if (state?.source === 'cluster') return policyInForce(state);
   const file = configuration.accessPolicy ?? null;
   return { file, policy: await (file === null ? Policy.parse(NO_RULES, 'the default policy') : readPolicy(file)) };
 }
 
-async function askNode(context: Context, { config }: ExplainFlags): Promise<SecurityState | null> {
+async function policyInForce({ source, settings }: SecurityState): Promise<{ file: null; policy: Policy }> {
+  const origin = source === 'cluster' ? "the cluster's policy" : "the node's policy";
+  return { file: null, policy: await Policy.parse(settings.policy ?? NO_RULES, origin) };
+}
+
+function nodeFlagsOf({ key: _asked, certKey, ...flags }: ExplainFlags): NodeFlags {
+  return certKey === undefined ? flags : { ...flags, key: certKey };
+}
+
+/** Returns null if the node does not answer, unless the user has named credentials for asking it. */
+async function askNode(context: Context, flags: ExplainFlags): Promise<SecurityState | null> {
   try {
-    return await readSecurity(remoteOf(context, config === undefined ? {} : { config }));
+    return await readSecurity(remoteOf(context, nodeFlagsOf(flags)));
   } catch (thrown) {
-    if (!isHyperSyncError(thrown)) throw thrown;
+    if (!isHyperSyncError(thrown) || flags.cert !== undefined || flags.tokenFile !== undefined) throw thrown;
     context.report.note(
-      `The node did not say which policy is in force (${thrown.code}), so this is the answer of its files. If the cluster decides, pass the output of hypersync access show --policy with --policy.`,
+      `The node did not say which policy is in force (${thrown.code}), so this is the answer of its files. If the cluster decides, pass an administrator's --token-file, or --cert and --cert-key, or pass the policy with --policy.`,
     );
     return null;
   }
