@@ -44,6 +44,7 @@ export class OptionalTls {
     const key = remoteEnd(socket);
     const timer = setTimeout(() => socket.destroy(), timeoutMs);
     this.#pending.set(key, socket);
+    socket.on('error', () => socket.destroy());
     socket.once('close', () => {
       clearTimeout(timer);
       if (this.#pending.get(key) === socket) this.#pending.delete(key);
