@@ -101,16 +101,20 @@ describe.for([2, 3])('the reserved keys at feature version %i', (featureVersion)
     const { index } = (await served.node.propose({ key: 'first', value: '' })).position as { index: number };
     await served.node.store.execute(txn({ success: [put] }));
     await served.node.propose({ key: 'last', value: `mentions ${KEY}` });
-    const overGrpc = async (name: string): Promise<string> => {
-      let text = '';
+    const overGrpc = async (name: string): Promise<string[]> => {
+      const decisions: string[] = [];
       for await (const event of served.as(name).grpc.watch({ epoch: 1, index })) {
-        if (event.type === 'decision') text += `${event.key}=${Buffer.from(event.value ?? []).toString()};`;
-        if (text.includes('last=')) break;
+        if (event.type !== 'decision') continue;
+        decisions.push(`${event.key}=${Buffer.from(event.value ?? []).toString()}`);
+        if (event.key === 'last') break;
       }
-      return text;
+      return decisions;
     };
-    expect(await overGrpc('app')).toBe(`first=;=;last=mentions ${KEY};`);
-    expect(await overGrpc('root')).toContain('ciphertext');
+    // The store's housekeeping may add decisions of its own, so the write is found by its place in the stream.
+    const [ofRoot, ofApp] = [await overGrpc('root'), await overGrpc('app')];
+    const place = ofRoot.findIndex((decision) => decision.includes('ciphertext'));
+    expect([ofApp[0], ofApp[place], ofApp.at(-1)]).toEqual(['first=', '=', `last=mentions ${KEY}`]);
+    expect(ofApp.join()).not.toContain('ciphertext');
     const headers = { authorization: 'Bearer app', accept: 'text/event-stream' };
     const { body } = await fetch(`${served.api.address}/v1/decisions?after=1-${index}`, { headers });
     let events = '';
