@@ -142,6 +142,7 @@ export class Node {
       descriptorOf: (mechanism) => deps.plugin(mechanism).descriptor,
       defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),
       presence: (member) => presenceOf(this.peers.find(({ id }) => id === member)),
+      connectionProblem: (member) => this.peers.find(({ id }) => id === member)?.problem ?? null,
       assess: ({ to, lost }) => this.personalData.assess(to, deps.plugin(to.mechanism).descriptor, lost),
       invite: (members) => this.#epochs.invite(members),
       preflight: async (epoch, coordinator) => {
@@ -390,12 +391,13 @@ export class Node {
     this.#housekeeping.stop();
     this.#governor.stop();
     await this.integrity.stop();
-    await this.#epochs.end(new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`), drainMs);
+    const reason = new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`);
+    await this.#epochs.end(reason, drainMs);
     this.#notifier.notify();
     this.store.recheckWatches();
     this.record.close();
     this.#events.close();
-    this.#release?.();
+    await this.#release?.(reason);
   }
 
   /** @internal Publishes an event to the statistics, the `witness` callback and all subscribers. */
