@@ -11,7 +11,6 @@ export function addSnapshot(add: Add): void {
       'back up all keys and values: save, verify or restore a snapshot file',
       async (context, flags, args) => (await import('../commands/online.ts')).snapshot(context, flags, args),
     )
-      .option('--force', 'for save: replace a file that is not a snapshot')
       .option('--clients <list>', 'for restore: comma-separated host:port of client services')
       .option('--exact', 'for restore: replace all keys and leases with the saved ones, instead of merging')
       .addOption(

@@ -9,7 +9,6 @@ import { reportRestoredValues } from './personal-data/missing-values.ts';
 
 export interface SnapshotFlags extends SecurityFlags {
   readonly exact?: boolean;
-  readonly force?: boolean;
 }
 
 interface Done extends SnapshotSummary {
@@ -25,7 +24,6 @@ export async function snapshot(context: Context, flags: SnapshotFlags, args: rea
   const perform = new Map(Object.entries({ save, verify, restore })).get(action);
   if (perform === undefined) throw usageError('The action of snapshot must be save, verify or restore.');
   if (flags.exact === true && perform !== restore) throw usageError('--exact applies only to snapshot restore.');
-  if (flags.force === true && perform !== save) throw usageError('--force applies only to snapshot save.');
   if (flags.security !== undefined && perform !== restore)
     throw usageError('--security applies only to snapshot restore.');
   const { head, entries, outcome, fields } = await perform(context, flags, file);
@@ -38,8 +36,7 @@ export async function snapshot(context: Context, flags: SnapshotFlags, args: rea
 }
 
 async function save(context: Context, flags: SnapshotFlags, file: string): Promise<Done> {
-  const saved = await saveSnapshot(context, remoteOf(context, flags), file, flags.force === true);
-  return { ...saved, outcome: 'was saved' };
+  return { ...(await saveSnapshot(context, remoteOf(context, flags), file)), outcome: 'was saved' };
 }
 
 async function verify(context: Context, _flags: SnapshotFlags, file: string): Promise<Done> {

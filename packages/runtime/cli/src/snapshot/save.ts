@@ -5,7 +5,8 @@ import { cannotWrite, codes, errorFrom, HyperSyncError, systemClock, type ErrorC
 import { SnapshotReader } from '@hypersync/host';
 import { usageError, type Context } from '../context.ts';
 import type { Remote } from '../remote/remote.ts';
-import { detectFileKind } from './file-kind.ts';
+import { plain } from '../report.ts';
+import { detectFileKind, type FileKind } from './file-kind.ts';
 import { keysText, linesIn, progressOf, summaryOf, type SnapshotSummary } from './file.ts';
 
 const WRITE_BYTES = 1024 * 1024;
@@ -22,27 +23,18 @@ const UNRESUMABLE: ReadonlySet<ErrorCode> = new Set([
   codes.malformedJson,
 ]);
 
-/**
- * Saves a snapshot. It continues the partial file of an interrupted run if the cluster still has its revision.
- *
- * @param force Also replaces a file that is not a snapshot.
- */
-export async function saveSnapshot(
-  context: Context,
-  remote: Remote,
-  file: string,
-  force: boolean,
-): Promise<SnapshotSummary> {
+/** Saves a snapshot. It continues the partial file of an interrupted run if the cluster still has its revision. */
+export async function saveSnapshot(context: Context, remote: Remote, file: string): Promise<SnapshotSummary> {
   const partial = `${file}.partial`;
-  await checkReplaceable(file, force);
-  // The partial file is this command's own, and a crash can leave anything in it.
-  await checkReplaceable(partial, true);
+  const replaced = await checkReplaceable(file);
+  await checkReplaceable(partial);
+  if (replaced === 'other') context.report.note(plain(`Warning: ${file} is not a snapshot, and will be replaced.`));
   const summary = (await resume(context, remote, partial)) ?? (await start(context, remote, partial));
   await writing(file, () => rename(partial, file));
   return summary;
 }
 
-async function checkReplaceable(path: string, force: boolean): Promise<void> {
+async function checkReplaceable(path: string): Promise<FileKind> {
   const kind = await detectFileKind(path);
   const hint = 'Name another file for the snapshot.';
   if (kind === 'key-backup')
@@ -52,11 +44,7 @@ async function checkReplaceable(path: string, force: boolean): Promise<void> {
     );
   if (kind === 'special')
     throw new HyperSyncError(codes.fileUnwritable, `${path} is not a regular file. It was not replaced.`, { hint });
-  if (kind === 'other' && !force)
-    throw usageError(
-      `${path} exists and is not a snapshot. It was not replaced.`,
-      `${hint} Or pass --force to replace it.`,
-    );
+  return kind;
 }
 
 async function start(context: Context, remote: Remote, partial: string): Promise<SnapshotSummary> {

@@ -142,20 +142,20 @@ describe('with the built-in store', () => {
     expect(readFileSync(file, 'utf8')).not.toMatch(/earlier|eHh5/);
   });
 
-  it('replaces a snapshot, also a truncated or empty one, and another file only with --force', async () => {
+  it('replaces a snapshot silently, another file with a warning, and never a key backup or a directory', async () => {
     const file = unversionedFile({ a: '1' });
     for (const content of [readFileSync(file), readFileSync(file).subarray(0, 60), '']) {
       writeFileSync(file, content);
       expect(await served.snapshot('save', file)).toMatchObject({ code: 0, err: '' });
     }
     writeFileSync(file, 'consensus: {}\n');
-    expect((await served.snapshot('save', file)).err).toMatch(/is not a snapshot.*--force/s);
-    expect(readFileSync(file, 'utf8')).toBe('consensus: {}\n');
-    expect((await served.snapshot('save', file, '--force')).code).toBe(0);
-    expect((await served.snapshot('verify', file, '--force')).err).toContain('applies only to snapshot save');
+    expect(await served.snapshot('save', file)).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('is not a snapshot'),
+    });
     writeFileSync(file, 'hypersync data key backup 1\n');
-    expect((await served.snapshot('save', file, '--force')).err).toContain('is a backup of the data keys');
-    expect((await served.snapshot('save', folder, '--force')).err).toContain('is not a regular file');
+    expect((await served.snapshot('save', file)).err).toContain('is a backup of the data keys');
+    expect((await served.snapshot('save', folder)).err).toContain('is not a regular file');
   });
 
   it('does not present an old partial file as a new backup', async () => {
