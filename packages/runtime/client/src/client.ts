@@ -84,7 +84,7 @@ export interface Written<T> {
   readonly position: Position;
   /**
    * Transferable proof of the decision, verified with `isDecided` from the mechanism's package. Empty if the mechanism
-   * has no such proof.
+   * has no such proof, or if the node that answered has caught up on the decision without it.
    */
   readonly certificate: Uint8Array;
   readonly node: NodeId;
