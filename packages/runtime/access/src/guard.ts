@@ -38,6 +38,10 @@ export interface DenialReporting {
 }
 
 const POLICY_HINT = 'Ask the operator to run hypersync access explain, which names the rule that decides.';
+/** The caller of an open REST API that has presented no credential. */
+const ANONYMOUS = 'local';
+const ANONYMOUS_HINT =
+  'A request without credentials runs as "local" on an open API. Pass --cert and --key of a client that has this right.';
 
 const BACKUP = permissionsFor('backup:read');
 
@@ -61,7 +65,8 @@ export class AccessGuard {
     if (denial === null) return;
     const { message, needed } = denial;
     this.#reporting.refused(message);
-    const options = needed === undefined ? { hint: POLICY_HINT } : { details: { needed, role: this.#requester.role } };
+    const hint = this.#requester.name === ANONYMOUS ? ANONYMOUS_HINT : POLICY_HINT;
+    const options = needed === undefined ? { hint } : { details: { needed, role: this.#requester.role } };
     throw new HyperSyncError(this.#reporting.code, message, options);
   }
 

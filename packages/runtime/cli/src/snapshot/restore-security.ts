@@ -24,6 +24,8 @@ const OUT_OF_REACH: ReadonlySet<ErrorCode> = new Set([
   codes.unsupportedOperation,
 ]);
 
+const KEEP_ADVICE = "To restore the keys under the cluster's present settings, pass --security keep.";
+
 /** @throws If the settings should be restored and the cluster refuses them. Nothing has been restored then. */
 export async function restoreSecurity(
   context: Context,
@@ -44,13 +46,13 @@ export async function restoreSecurity(
     const isOutOfReach = target === null ? OUT_OF_REACH.has(code) : code === codes.unsupportedOperation;
     // The members' own hint suggests --partial, with which several restores would run at once.
     const advice = target !== null && code === codes.invalidUsage ? 'Name their APIs with --api URL,URL.' : hint;
+    // A node that was not reached has refused nothing, and keeping its settings would leave the keys without a policy.
+    const alternative = target === null && isOutOfReach ? '' : ` ${KEEP_ADVICE}`;
     if (flags.security === 'restore' || !isOutOfReach)
       throw new HyperSyncError(
         code,
         `The security settings of the backup, and so its keys, were not restored. ${message}`,
-        {
-          hint: `${advice} To restore the keys under the cluster's present settings, pass --security keep.`,
-        },
+        { hint: `${advice}${alternative}` },
       );
     context.report.note(
       `Warning: The backup has security settings, which were not compared or restored. ${message} If this cluster has no access policy, every client can read all restored keys.`,

@@ -46,9 +46,13 @@ it.each([
     await fresh.form(['m1', 'm2', 'm3']);
     const commands = commandsUnder('After a disaster').map((line) => line.replace(certificateOf('ops'), as('ops')));
     expect(commands).toHaveLength(5);
+    const unaddressed = await fresh.run({}, commands[1]!);
+    expect(unaddressed.err).toContain('No node was specified');
+    expect(unaddressed.err).not.toContain('--security keep');
     const anonymous = await fresh.run(fresh.on('m1'), commands[1]!.replace(` ${as('ops')}`, ''));
     expect(anonymous.err).toContain('HS-2625');
     expect(anonymous.err).toMatch(advice);
+    expect(anonymous.err).toContain('--security keep');
     expect((await fresh.run(fresh.on('m1'), 'read acme/card')).out).not.toContain('4711');
     for (const line of commands) expect((await fresh.succeed(fresh.on('m1'), line)).err).not.toContain('Warning');
 

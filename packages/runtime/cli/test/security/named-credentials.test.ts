@@ -48,6 +48,17 @@ it("applies a policy to the named certificate on an open API, so that a tenant c
   expect(own).toMatchObject({ out: expect.stringContaining('Trieste'), err: '' });
 });
 
+it('tells a denied caller without credentials to pass a certificate', async () => {
+  const cluster = await oneNode();
+  const file = cluster.write('p.yaml', 'version: 1\nunlisted: deny\nprincipals: { ops: {}, n1: {} }\n');
+  await cluster.succeed(cluster.on('n1'), `access apply ${file} ${certificateOf('ops')}`);
+  expect(await cluster.run(cluster.on('n1'), 'members')).toMatchObject({
+    code: 77,
+    err: expect.stringMatching(/"local"[^]*--cert and --key/),
+  });
+  await cluster.succeed(cluster.on('n1'), 'members --cert cluster/n1/node.crt --key cluster/n1/node.key');
+});
+
 it('refuses a credential that an open API cannot verify while a policy is in force', async () => {
   const cluster = await oneNode(POLICY);
   const foreign = await foreignCertificate(cluster);
