@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { executeFor, type AuditLog, type Node, type StoreOptions } from '@hypersync/host';
 import type { StoreRequest, StoreResponse } from '@hypersync/kv-model';
 import { etcdError } from './errors.ts';
@@ -33,6 +33,11 @@ export class Backend {
   get revision(): number {
     if (this.node.ended === null) this.#revision = this.node.store.status?.revision ?? this.#revision;
     return this.#revision;
+  }
+
+  /** The size of the largest request. */
+  get requestBytes(): number {
+    return LIMITS.proposalBytes;
   }
 
   /** The options for a read that need not see the latest writes of other nodes. */

@@ -59,6 +59,21 @@ export function etcdError(condition: Condition): EtcdError {
   return new EtcdError(code, message);
 }
 
+/** What etcd's transport accepts beyond the size of a request. */
+const GRPC_OVERHEAD_BYTES = 512 * 1024;
+
+/** The status for a request above the size limit. etcd has two, depending on how far above it is. */
+export class MessageTooLarge extends EtcdError {
+  constructor(length: number, maxBytes: number) {
+    const frameBytes = maxBytes + GRPC_OVERHEAD_BYTES;
+    const [code, message] =
+      length > frameBytes
+        ? [status.RESOURCE_EXHAUSTED, `grpc: received message larger than max (${length} vs. ${frameBytes})`]
+        : STATUSES.requestTooLarge;
+    super(code, message);
+  }
+}
+
 const CONDITIONS: Partial<Record<ErrorCode, Condition>> = {
   [codes.revisionCompacted]: 'compacted',
   [codes.futureRevision]: 'futureRevision',

@@ -1,11 +1,11 @@
-import type { Socket } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import { codes, type ErrorCode } from '@hypersync/base';
 import type { StoreOptions } from '@hypersync/host';
 import type { ClientIdentity, AccessGuard } from '@hypersync/access';
 import { isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
-import { failCall, type Account, type Call, type Reader } from '@hypersync/network/server';
+import type { Account, Reader } from '@hypersync/network/server';
 import type { Backend } from './backend.ts';
+import type { Call } from './call.ts';
 import { etcdError, statusOf } from './errors.ts';
 import type { MethodCounts } from './metrics.ts';
 
@@ -15,7 +15,6 @@ export interface ExchangeDeps {
   readonly backend: Backend;
   readonly client: ClientIdentity;
   readonly guard: AccessGuard;
-  readonly socket: Socket;
   readonly refused: (code: ErrorCode, what: string) => void;
   /** Called when the transport is done with the call. */
   readonly closed: (exchange: Exchange) => void;
@@ -34,7 +33,6 @@ export class Exchange implements Reader {
   readonly #deps: ExchangeDeps;
   #cleanups: Set<() => void> | null = null;
   #outcome: status | null = null;
-  #isAwaitingRequest = false;
   /** The bytes that the transport has taken, and the callers of `drained` with the total that each waits for. */
   #taken = 0;
   readonly #waiting: { readonly until: number; readonly resolve: () => void }[] = [];
@@ -45,7 +43,7 @@ export class Exchange implements Reader {
     this.guard = deps.guard;
     this.#deps = deps;
     deps.counts.begin();
-    call.on('close', () => {
+    call.onClose(() => {
       this.#finish(status.CANCELLED);
       deps.account.quota.remove(this);
       deps.closed(this);
@@ -84,13 +82,12 @@ export class Exchange implements Reader {
    */
   serveOne(serve: ServeFrame): void {
     this.#openQuota(0);
-    this.#isAwaitingRequest = true;
-    this.call.on('data', (frame: Buffer) => {
-      if (this.#stopAwaitingRequest()) void this.#answer(frame, serve);
-    });
-    this.call.on('end', () => {
-      if (this.#isAwaitingRequest) this.fail(etcdError('malformed'));
-    });
+    void this.#answer(serve);
+  }
+
+  /** See `Call.receive`. */
+  receive(): Promise<Buffer | null> {
+    return this.call.receive(this.backend.requestBytes);
   }
 
   /** Carries out a store request, if the client is allowed to and within its rate. */
@@ -110,14 +107,11 @@ export class Exchange implements Reader {
     if (this.isOver) return;
     const { length } = message;
     this.unread += length;
-    this.call.write(
-      Buffer.isBuffer(message) ? message : Buffer.from(message.buffer, message.byteOffset, length),
-      () => {
-        this.unread -= length;
-        this.#taken += length;
-        while (this.#waiting.length > 0 && this.#waiting[0]!.until <= this.#taken) this.#waiting.shift()!.resolve();
-      },
-    );
+    this.call.send(message, () => {
+      this.unread -= length;
+      this.#taken += length;
+      while (this.#waiting.length > 0 && this.#waiting[0]!.until <= this.#taken) this.#waiting.shift()!.resolve();
+    });
     this.#deps.account.quota.onReply(this);
   }
 
@@ -133,19 +127,21 @@ export class Exchange implements Reader {
 
   fail(thrown: unknown): void {
     const { code, message } = statusOf(thrown);
-    if (this.#finish(code)) failCall(this.call, code, message);
+    if (this.#finish(code)) this.call.fail(code, message);
   }
 
   disconnect(): void {
-    if (this.#deps.socket.destroyed) return;
     this.#overLimit('is not reading its replies');
-    this.#deps.socket.destroy();
+    this.#deps.account.quota.remove(this);
+    this.call.close();
   }
 
   /** Holds quota until the work is done, even if the client cancels its call earlier. */
-  async #answer(frame: Buffer, serve: ServeFrame): Promise<void> {
+  async #answer(serve: ServeFrame): Promise<void> {
     let release: (() => void) | undefined;
     try {
+      const frame = await this.receive().finally(() => this.#deps.account.quota.close(0));
+      if (frame === null || this.isOver) throw etcdError('malformed');
       release = this.reserve(frame.length);
       const response = await serve(frame, this);
       if (response !== undefined) this.send(response);
@@ -155,14 +151,6 @@ export class Exchange implements Reader {
     } finally {
       release?.();
     }
-  }
-
-  /** Releases the quota that a call holds until its request arrives. Returns whether it held any. */
-  #stopAwaitingRequest(): boolean {
-    if (!this.#isAwaitingRequest) return false;
-    this.#isAwaitingRequest = false;
-    this.#deps.account.quota.close(0);
-    return true;
   }
 
   #openQuota(bytes: number): void {
@@ -179,7 +167,6 @@ export class Exchange implements Reader {
     if (this.isOver) return false;
     this.#outcome = outcome;
     this.#deps.counts.end(outcome);
-    this.#stopAwaitingRequest();
     for (const { resolve } of this.#waiting) resolve();
     this.#cleanups?.forEach((cleanup) => cleanup());
     this.#cleanups = null;

@@ -1,7 +1,6 @@
 /** @file The kinds of gRPC method, over the encoded messages of a call. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import { LIMITS } from '@hypersync/base';
 import { etcdError } from './errors.ts';
 import type { Exchange, ServeFrame } from './exchange.ts';
 
@@ -24,7 +23,6 @@ export function decode<Schema extends DescMessage>(schema: Schema, frame: Uint8A
 
 /** Decodes a request with `read`, and turns its failure into a status. */
 export function decodeWith<Message>(read: (frame: Uint8Array) => Message, frame: Uint8Array): Message {
-  if (frame.length > LIMITS.proposalBytes) throw etcdError('requestTooLarge');
   try {
     return read(frame);
   } catch {
@@ -59,8 +57,9 @@ export async function eachRequest<Request extends DescMessage>(
   schema: Request,
   serve: (request: MessageShape<Request>) => Promise<void>,
 ): Promise<void> {
-  for await (const frame of exchange.call.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    if (exchange.isOver) return;
+  for (;;) {
+    const frame = await exchange.receive();
+    if (frame === null || exchange.isOver) return;
     const release = exchange.reserve(frame.length);
     try {
       await serve(decode(schema, frame));

@@ -57,5 +57,5 @@ export class OpenCalls {
 
 /** Whether the client set etcd's `WithRequireLeader` option. */
 function requiresLeader({ call }: Exchange): boolean {
-  return call.metadata.get('hasleader')[0] === 'true';
+  return call.header('hasleader') === 'true';
 }

@@ -1,22 +1,22 @@
 import { constants } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
-import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
+import { status } from '@grpc/grpc-js';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { AuditLog, Node } from '@hypersync/host';
 import { formatAddress, loopbackHost, parseAddress, Refusals, tlsOptions } from '@hypersync/network';
 import type { ClientService, ClientServiceOptions, Credentials } from '@hypersync/network';
-import { type ClientIdentity, DEFAULT_POLICY } from '@hypersync/access';
-import { Accounts, ClientAuthenticator, failCall, guardOf, listen, type Method } from '@hypersync/network/server';
-import { authenticateMethod } from './authenticate.ts';
+import { ClientAuthenticator } from '@hypersync/network/server';
+import { authenticated, identifiesClient } from './admission.ts';
+import { AUTHENTICATE, authenticateMethod } from './authenticate.ts';
 import { Backend } from './backend.ts';
+import type { Call, Method } from './call.ts';
 import { clusterService } from './cluster.ts';
 import { ELECTION, LOCK } from './concurrency.ts';
-import { etcdError } from './errors.ts';
-import { Exchange, type ExchangeDeps } from './exchange.ts';
 import { KV } from './kv.ts';
 import { LEASE } from './lease.ts';
-import type { Handler } from './methods.ts';
 import { CallMetrics } from './metrics.ts';
 import { OpenCalls } from './open-calls.ts';
+import { listen } from './transport/listener.ts';
 import { watchService } from './watch-stream.ts';
 
 export interface EtcdApiOptions extends Omit<ClientServiceOptions, 'handler'> {
@@ -37,9 +37,6 @@ export interface EtcdApi extends Omit<ClientService, 'clients'> {
   /** Returns the counts of calls in the Prometheus text format. */
   metrics(): string;
 }
-
-/** The methods whose calls may stay open for as long as the client likes. */
-const LASTING = /\/(Watch|LeaseKeepAlive|Observe|Lock|Campaign)$/;
 
 /** etcdctl 3.4 has no TLS 1.3. Of TLS 1.2, only the ciphers that HTTP/2 permits are offered, without renegotiation. */
 function etcdTlsOptions(credentials: Credentials): SecureContextOptions {
@@ -72,19 +69,29 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
   const url = (): string => urlOf(listener.address, options);
   const handlers = { ...KV, ...watchService(progressMs), ...LEASE, ...LOCK, ...ELECTION, ...clusterService(url) };
   const methodOf = authenticated(options, { backend, access, refusals, calls, metrics });
+  const methods = new Map<string, Method>([
+    [AUTHENTICATE, authenticateMethod(access, refusals, metrics)],
+    ...Object.entries(handlers).map(([path, handler]) => [path, methodOf(path, handler)] as const),
+  ]);
+  /** Authenticates and serves a call of any transport. */
+  const serveCall = (path: string, call: Call): void => {
+    const method = methods.get(path);
+    if (method === undefined) call.fail(status.UNIMPLEMENTED, `The server does not implement the method ${path}`);
+    else method(call);
+  };
   const listener = await listen({
     address: options.listen,
     tls,
-    certificateNeeded: false,
-    // Above the limit of a request, so that one that is a little too large gets etcd's error.
-    frameBytes: LIMITS.requestBytes,
     connections: LIMITS.connections,
     streams: LIMITS.clientRequests,
-    keepalive: true,
-    keepsIdle: true,
+    keepalive: { intervalMs: 10_000, timeoutMs: 20_000 },
+    identifiesClient: (socket) => identifiesClient(access, socket),
     refused: (reason, from) => refusals.add(codes.handshakeFailed, reason, from),
-    ...authenticateMethod(access, refusals, metrics),
-    otherMethods: Object.entries(handlers).map(([path, handler]) => methodOf(path, handler)),
+    serveCall,
+    serveHttp: (_, response) => {
+      response.statusCode = 404;
+      response.end();
+    },
   }).catch(async (thrown: unknown) => {
     await calls.close(0);
     throw thrown;
@@ -104,61 +111,6 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
       await calls.close(drainMs);
       await listener.close(until - performance.now());
     },
-  };
-}
-
-interface ListenerState {
-  readonly backend: Backend;
-  readonly metrics: CallMetrics;
-  readonly access: ClientAuthenticator;
-  readonly refusals: Refusals;
-  readonly calls: OpenCalls;
-}
-
-/** Returns a function that turns a handler into a method for authenticated clients. */
-function authenticated(
-  { policy = DEFAULT_POLICY, limits, time }: EtcdApiOptions,
-  { backend, access, refusals, calls, metrics }: ListenerState,
-): (path: string, handler: Handler) => Method {
-  const accounts = new Accounts(limits, time);
-  return (path, handler) => {
-    const [counts, isLasting] = [metrics.add(path), LASTING.test(path)];
-    const accept: Method['accept'] = (call, socket) => {
-      const token = String(call.metadata.get('token')[0] ?? call.metadata.get('authorization')[0] ?? '');
-      const refused: ExchangeDeps['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
-      let client: ClientIdentity;
-      try {
-        client = access.identify(token, socket);
-      } catch (thrown) {
-        refused(codes.clientUnauthenticated, errorFrom(thrown).message);
-        const { code, message } = etcdError(token === '' ? 'userEmpty' : 'invalidToken');
-        counts.begin();
-        counts.end(code);
-        failCall(call, code, message);
-        return false;
-      }
-      const guard = guardOf(policy, client, socket, refusals);
-      const account = accounts.of(client.name);
-      const exchange = new Exchange(call, {
-        account,
-        counts,
-        backend,
-        client,
-        guard,
-        socket,
-        refused,
-        closed: calls.remove,
-      });
-      const isStillValid = (): boolean => access.isStillValid(client, token, socket);
-      try {
-        calls.add(exchange, { isStillValid, isLasting });
-        handler(exchange);
-      } catch (thrown) {
-        exchange.fail(thrown);
-      }
-      return true;
-    };
-    return { path, accept };
   };
 }
 

@@ -1,5 +1,4 @@
 /** @file The Watch service. */
-import { Metadata } from '@grpc/grpc-js';
 import { codes, errorFrom } from '@hypersync/base';
 import { checkKeyWatch, type KeyRange } from '@hypersync/kv-model';
 import { permissionsFor } from '@hypersync/access';
@@ -139,7 +138,7 @@ export function watchService(progressMs: number): Service {
   return {
     '/etcdserverpb.Watch/Watch': (exchange) => {
       exchange.onEnd(exchange.reserve(0));
-      exchange.call.sendMetadata(new Metadata());
+      exchange.call.sendHeaders();
       const stream = new WatchStream(exchange, progressMs);
       // The watches go on after the client's last request.
       eachRequest(exchange, WatchRequestSchema, (request) => stream.serve(request)).catch((thrown: unknown) =>

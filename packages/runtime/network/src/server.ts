@@ -1,5 +1,6 @@
 /** @file The parts of the client service from which other gRPC listeners are built. */
-export { failCall, listen, type Call, type Method } from './grpc/listener.ts';
+export { WINDOW } from './grpc/dialer.ts';
+export { openSocketServer, type SocketServerOptions } from './grpc/socket-server.ts';
 export { Accounts, type Account } from './rpc-server/accounts.ts';
 export { ClientAuthenticator } from './rpc-server/auth.ts';
 export type { Reader } from './rpc-server/quota.ts';

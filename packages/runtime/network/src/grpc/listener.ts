@@ -1,15 +1,17 @@
 import type { ServerHttp2Stream } from 'node:http2';
-import { createServer, type AddressInfo, type Server as NetServer, type Socket } from 'node:net';
-import { createServer as createTlsServer, type SecureContextOptions, TLSSocket } from 'node:tls';
+import type { Socket } from 'node:net';
+import type { SecureContextOptions } from 'node:tls';
 import { Server, ServerCredentials, type ServerDuplexStream, type ServiceDefinition, type status } from '@grpc/grpc-js';
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { formatAddress, listenAddress } from '../primitives/address.ts';
+import { LIMITS } from '@hypersync/base';
 import { WINDOW } from './dialer.ts';
-import { peerOf, ConnectionLimiter } from './connection-limiter.ts';
+import { peerOf } from './connection-limiter.ts';
+import { openSocketServer } from './socket-server.ts';
 
 export type Call = ServerDuplexStream<Buffer, Buffer>;
 
 const KEEPALIVE = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 10_000 };
+
+const CALLS_PER_CONNECTION = 16;
 
 /** Maximum size of everything that an unauthenticated client sends in one call, in bytes. */
 const ANONYMOUS_CALL_BYTES = 4096;
@@ -69,10 +71,6 @@ interface ListenOptions extends Method {
   readonly frameBytes: number;
   /** Maximum number of open connections. */
   readonly connections: number;
-  /** Maximum number of concurrent calls on one connection. @default 16 */
-  readonly streams?: number;
-  /** Keeps a connection open between calls once it has authenticated. For services with short calls. */
-  readonly keepsIdle?: true;
   /** Pings idle connections and closes those that do not respond. For services without their own heartbeats. */
   readonly keepalive?: true;
   /**
@@ -89,12 +87,11 @@ interface ListenOptions extends Method {
  * @throws HS-2201 if it cannot listen, HS-2203 for plaintext on a non-loopback address.
  */
 export async function listen(options: ListenOptions): Promise<GrpcListener> {
-  const { tls, refused, handshakeMs = LIMITS.handshakeMs } = options;
-  const wanted = listenAddress(options.address, tls !== null);
+  const { refused, handshakeMs = LIMITS.handshakeMs } = options;
   const grpc = new Server({
     'grpc.enable_channelz': 0,
     'grpc.max_receive_message_length': options.frameBytes,
-    'grpc.max_concurrent_streams': options.streams ?? 16,
+    'grpc.max_concurrent_streams': CALLS_PER_CONNECTION,
     ...(options.keepalive === true ? KEEPALIVE : {}),
   });
   const connections = new Map<string, IdleGuard>();
@@ -107,9 +104,9 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
       connection.track(call);
       if (accepted === 'anonymous') return limitInput(call, connection.socket);
       if (connection.isAuthenticated) return;
-      connection.authenticated(options.keepsIdle === true);
+      connection.isAuthenticated = true;
       enlargeWindow(call);
-      limiter.admit(connection.socket);
+      server.admit(connection.socket);
     };
     grpc.addService({ stream: streamMethod(path) }, { stream: serve });
   }
@@ -122,38 +119,23 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
       refused('a second connection from the same address and port', socket.remoteAddress);
       return void socket.destroy();
     }
-    if (socket instanceof TLSSocket && socket.authorized) limiter.admit(socket);
     connections.set(peer, new IdleGuard(socket, handshakeMs));
     socket.once('close', () => connections.delete(peer));
-    socket.setNoDelay(true);
     injector.injectConnection(socket);
   };
-  const handshake = { ALPNProtocols: ['h2'], requestCert: true, rejectUnauthorized: options.certificateNeeded };
-  const server =
-    tls === null ? createServer(open) : createTlsServer({ ...tls, ...handshake, handshakeTimeout: handshakeMs }, open);
-  const limiter = new ConnectionLimiter(server, options.connections, refused);
-  await bind(server, wanted);
+  const server = await openSocketServer({ ...options, protocols: ['h2'], handshakeMs, open });
   return {
-    address: formatAddress({ host: wanted.host, port: (server.address() as AddressInfo).port }),
-    reload: (next) => 'setSecureContext' in server && server.setSecureContext(next),
+    address: server.address,
+    reload: (next) => server.reload(next),
     async close(graceMs = 0) {
-      const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-      if (graceMs > 0) await shutDownGracefully(grpc, closed, graceMs);
+      // This sends GOAWAY on every connection. Its callback does not wait for the streams, because Node.js has already
+      // marked the sessions as closed.
+      if (graceMs > 0) grpc.tryShutdown(() => {});
+      else grpc.forceShutdown();
+      await server.close(graceMs);
       grpc.forceShutdown();
-      limiter.clear();
-      await closed;
     },
   };
-}
-
-/** Sends GOAWAY on every connection, and waits at most `graceMs` until all have finished their streams and closed. */
-async function shutDownGracefully(grpc: Server, closed: Promise<void>, graceMs: number): Promise<void> {
-  // Its callback does not wait for the streams, because Node.js has already marked the sessions as closed.
-  grpc.tryShutdown(() => {});
-  const expired = Promise.withResolvers<void>();
-  const timer = setTimeout(expired.resolve, graceMs);
-  await Promise.race([closed, expired.promise]);
-  clearTimeout(timer);
 }
 
 /**
@@ -164,7 +146,6 @@ class IdleGuard {
   readonly socket: Socket;
   readonly #timeoutMs: number;
   isAuthenticated = false;
-  #mayIdle = false;
   #calls = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -174,17 +155,11 @@ class IdleGuard {
     this.#wait();
   }
 
-  authenticated(mayIdle: boolean): void {
-    this.isAuthenticated = true;
-    this.#mayIdle = mayIdle;
-  }
-
   track(call: Call): void {
-    if (this.#mayIdle) return;
     clearTimeout(this.#timer);
     this.#calls++;
     call.once('close', () => {
-      if (--this.#calls === 0 && !this.#mayIdle) this.#wait();
+      if (--this.#calls === 0) this.#wait();
     });
   }
 
@@ -214,23 +189,4 @@ function limitInput(call: Call, socket: Socket): void {
 
 function http2StreamOf(call: Call): ServerHttp2Stream {
   return (call as unknown as { call: { stream: ServerHttp2Stream } }).call.stream;
-}
-
-/**
- * Hint for EADDRNOTAVAIL. `hypersync certs` uses a node's advertised address as its listen address too, which fails
- * behind NAT.
- */
-function unavailableAddressHint(port: number): string {
-  return `This machine does not have that address. Behind NAT or a proxy, set bind_address and client_address to a local address such as 0.0.0.0:${port}, and put the public address in the peers list of the other nodes.`;
-}
-
-async function bind(server: NetServer, address: { readonly host: string; readonly port: number }): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', (cause: NodeJS.ErrnoException) => {
-      const message = `The node cannot listen on ${formatAddress(address)}: ${cause.message}.`;
-      const advice = cause.code === 'EADDRNOTAVAIL' ? { hint: unavailableAddressHint(address.port) } : {};
-      reject(new HyperSyncError(codes.invalidAddress, message, { cause, ...advice }));
-    });
-    server.listen(address, resolve);
-  });
 }

@@ -1,0 +1,78 @@
+import type { Socket } from 'node:net';
+import { type ClientIdentity, DEFAULT_POLICY } from '@hypersync/access';
+import { codes, errorFrom } from '@hypersync/base';
+import type { ClientServiceOptions, Refusals } from '@hypersync/network';
+import { Accounts, guardOf, type ClientAuthenticator } from '@hypersync/network/server';
+import type { Backend } from './backend.ts';
+import type { Method } from './call.ts';
+import { etcdError } from './errors.ts';
+import { Exchange, type ExchangeDeps } from './exchange.ts';
+import type { Handler } from './methods.ts';
+import type { CallMetrics } from './metrics.ts';
+import type { OpenCalls } from './open-calls.ts';
+
+/** The methods whose calls may stay open for as long as the client likes. */
+const LASTING = /\/(Watch|LeaseKeepAlive|Observe|Lock|Campaign)$/;
+
+/** Whether a connection identifies a client without a token. */
+export function identifiesClient(access: ClientAuthenticator, socket: Socket): boolean {
+  try {
+    access.identify('', socket);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+interface ListenerState {
+  readonly backend: Backend;
+  readonly metrics: CallMetrics;
+  readonly access: ClientAuthenticator;
+  readonly refusals: Refusals;
+  readonly calls: OpenCalls;
+}
+
+/** Returns a function that turns a handler into a method for authenticated clients. */
+export function authenticated(
+  { policy = DEFAULT_POLICY, limits, time }: Pick<ClientServiceOptions, 'policy' | 'limits' | 'time'>,
+  { backend, access, refusals, calls, metrics }: ListenerState,
+): (path: string, handler: Handler) => Method {
+  const accounts = new Accounts(limits, time);
+  return (path, handler) => {
+    const [counts, isLasting] = [metrics.add(path), LASTING.test(path)];
+    return (call) => {
+      const { socket } = call.connection;
+      const token = call.header('token') || call.header('authorization');
+      const refused: ExchangeDeps['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
+      let client: ClientIdentity;
+      try {
+        client = access.identify(token, socket);
+      } catch (thrown) {
+        refused(codes.clientUnauthenticated, errorFrom(thrown).message);
+        const { code, message } = etcdError(token === '' ? 'userEmpty' : 'invalidToken');
+        counts.begin();
+        counts.end(code);
+        return call.fail(code, message);
+      }
+      call.connection.markAuthenticated();
+      const guard = guardOf(policy, client, socket, refusals);
+      const account = accounts.of(client.name);
+      const exchange = new Exchange(call, {
+        account,
+        counts,
+        backend,
+        client,
+        guard,
+        refused,
+        closed: calls.remove,
+      });
+      const isStillValid = (): boolean => access.isStillValid(client, token, socket);
+      try {
+        calls.add(exchange, { isStillValid, isLasting });
+        handler(exchange);
+      } catch (thrown) {
+        exchange.fail(thrown);
+      }
+    };
+  };
+}

@@ -1,0 +1,58 @@
+/** @file What the handlers need of a transport. gRPC is one; every message is in protobuf's encoding. */
+import type { Socket } from 'node:net';
+import type { status } from '@grpc/grpc-js';
+
+/** A client's connection to the listener. */
+export interface Connection {
+  /** Has the client's address and certificate. */
+  readonly socket: Socket;
+  /** Exempts the connection from eviction and from the timeout for idle unauthenticated connections. */
+  markAuthenticated(): void;
+  /** Suspends that timeout for a call that needs no authentication. Returns the function that restarts it. */
+  keepOpen(): () => void;
+}
+
+/** One call of a method: a stream of requests, a stream of responses, and a status. */
+export interface Call {
+  readonly connection: Connection;
+
+  /** Returns a request header by its name in lower case, or an empty string if there is none. */
+  header(name: string): string;
+
+  /**
+   * Resolves with the next request, or with null after the last one or once the call is closed. Only one `receive` may
+   * be pending.
+   * @throws `MessageTooLarge` for a request above `maxBytes`, which is skipped. Any other error is final.
+   */
+  receive(maxBytes: number): Promise<Buffer | null>;
+
+  /** Sends the response headers now instead of with the first response. */
+  sendHeaders(): void;
+
+  /** Sends a whole response. `taken` is called once the transport no longer holds it, unless the call closes first. */
+  send(message: Uint8Array, taken: () => void): void;
+
+  /** Starts a response of `length` bytes. No other response is sent until `sendPiece` has been given all of them. */
+  beginMessage(length: number): void;
+
+  /**
+   * Sends the next bytes of the response that has begun. Except in the response of `Txn`, a piece consists of whole
+   * top-level fields. `taken` is as for `send`, and the sender waits for it before it produces more.
+   */
+  sendPiece(piece: Uint8Array, taken: () => void): void;
+
+  /** Ends the call successfully, after the responses sent so far. */
+  end(): void;
+
+  /** Ends the call with an error, after the responses sent so far. The last of them may be incomplete. */
+  fail(code: status, message: string): void;
+
+  /** Ends the call at once and drops what the client has not read. Other calls are not affected if possible. */
+  close(): void;
+
+  /** Calls `listener` once when the transport is done with the call: it has ended, was cancelled or has timed out. */
+  onClose(listener: () => void): void;
+}
+
+/** Serves the calls of one method, including their authentication. It does not throw. */
+export type Method = (call: Call) => void;

@@ -1,0 +1,111 @@
+import type { ServerHttp2Session } from 'node:http2';
+import type { Socket } from 'node:net';
+import { WINDOW } from '@hypersync/network/server';
+import type { Connection } from '../call.ts';
+
+export interface Keepalive {
+  /** How long a connection may be silent before it is pinged. */
+  readonly intervalMs: number;
+  /** How long it may stay silent after that before it is closed. */
+  readonly timeoutMs: number;
+}
+
+export interface ConnectionDeps {
+  /** How long an unauthenticated connection may be idle. */
+  readonly handshakeMs: number;
+  readonly keepalive: Keepalive;
+  /** Whether the connection identifies a client without any call, by its certificate for example. */
+  readonly identifiesClient: (socket: Socket) => boolean;
+  /** Exempts the connection from eviction. */
+  readonly admit: (socket: Socket) => void;
+}
+
+/** A connection after its TLS handshake. It is closed if it does not authenticate in time, or if its client is gone. */
+export class ClientConnection implements Connection {
+  readonly socket: Socket;
+  readonly #deps: ConnectionDeps;
+  #session: ServerHttp2Session | null = null;
+  #isAuthenticated = false;
+  #anonymousCalls = 0;
+  #idleTimer: NodeJS.Timeout | undefined;
+  #keepaliveTimer: NodeJS.Timeout | undefined;
+
+  constructor(socket: Socket, deps: ConnectionDeps) {
+    this.socket = socket;
+    this.#deps = deps;
+    this.#awaitAuthentication();
+    socket.on('error', () => {}); // 'close' follows.
+    socket.once('close', () => {
+      clearTimeout(this.#idleTimer);
+      clearTimeout(this.#keepaliveTimer);
+    });
+  }
+
+  /** Notes that the connection speaks HTTP/2, and starts to ping it. */
+  attach(session: ServerHttp2Session): void {
+    this.#session = session;
+    if (this.#isAuthenticated) this.#enlargeWindow();
+    this.#watchSilence(session);
+  }
+
+  markAuthenticated(): void {
+    if (this.#isAuthenticated) return;
+    this.#isAuthenticated = true;
+    clearTimeout(this.#idleTimer);
+    this.#deps.admit(this.socket);
+    this.#enlargeWindow();
+  }
+
+  keepOpen(): () => void {
+    clearTimeout(this.#idleTimer);
+    this.#anonymousCalls++;
+    return () => {
+      if (--this.#anonymousCalls === 0) this.#awaitAuthentication();
+    };
+  }
+
+  /** Lets the calls in progress finish, and then closes an HTTP/2 connection. */
+  goAway(): void {
+    this.#session?.close();
+  }
+
+  get isHttp2(): boolean {
+    return this.#session !== null;
+  }
+
+  #awaitAuthentication(): void {
+    const { socket } = this;
+    if (this.#isAuthenticated || socket.destroyed) return;
+    this.#idleTimer = setTimeout(() => {
+      if (this.#deps.identifiesClient(socket)) this.markAuthenticated();
+      else socket.destroy();
+    }, this.#deps.handshakeMs).unref();
+  }
+
+  /** HTTP/2's default of 64 KiB per round trip limits the throughput on links with a high latency. */
+  #enlargeWindow(): void {
+    if (this.#session === null || this.#session.destroyed) return;
+    this.#session.settings({ initialWindowSize: WINDOW });
+    this.#session.setLocalWindowSize(WINDOW);
+  }
+
+  /** Any input counts as an answer, because the ping may be queued behind a long response. */
+  #watchSilence(session: ServerHttp2Session): void {
+    const { socket } = this;
+    const { intervalMs, timeoutMs } = this.#deps.keepalive;
+    const { bytesRead } = socket;
+    const afterSilence = (ms: number, act: () => void): void => {
+      const check = (): void => {
+        if (session.destroyed) return;
+        if (socket.bytesRead === bytesRead) act();
+        else this.#watchSilence(session);
+      };
+      // Timers run before input is read, so after a busy spell the answer may be waiting.
+      this.#keepaliveTimer = setTimeout(() => setImmediate(check), ms).unref();
+    };
+    afterSilence(intervalMs, () => {
+      session.ping(() => {});
+      afterSilence(timeoutMs, () => socket.destroy());
+    });
+  }
+}

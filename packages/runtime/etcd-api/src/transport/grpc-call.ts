@@ -1,0 +1,156 @@
+import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import { status } from '@grpc/grpc-js';
+import type { Call, Connection } from '../call.ts';
+import { MessageReader, PREFIX_BYTES } from './message-reader.ts';
+
+const RESPONSE_HEADERS = {
+  ':status': 200,
+  'content-type': 'application/grpc+proto',
+  'grpc-accept-encoding': 'identity,deflate,gzip',
+};
+const OK: OutgoingHttpHeaders = { 'grpc-status': status.OK };
+
+/** Up to this size, copying a message behind its prefix is cheaper than a second write. */
+const COPIED_BYTES = 4096;
+/** How long a client may go on sending after it was told the status. */
+const LINGER_MS = 1000;
+const MAX_TIMER_MS = 2 ** 31 - 1;
+const TIMEOUT_UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
+
+function ignore(): void {}
+
+/** A call in gRPC's protocol over one HTTP/2 stream. */
+export class GrpcCall implements Call {
+  readonly connection: Connection;
+  readonly #stream: ServerHttp2Stream;
+  readonly #headers: IncomingHttpHeaders;
+  readonly #reader: MessageReader;
+  /** Null once they have been called. */
+  #closeListeners: (() => void)[] | null = [];
+  #trailers: OutgoingHttpHeaders | null = null;
+  /** Runs until the deadline, and after the status until the stream is reset. */
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, connection: Connection) {
+    this.connection = connection;
+    this.#stream = stream;
+    this.#headers = headers;
+    this.#reader = new MessageReader(stream, this.header('grpc-encoding'));
+    stream.on('error', ignore); // 'close' follows.
+    stream.on('close', () => this.#closed());
+    // A reset by the client also ends the requests, which must not look like its last request.
+    stream.on('aborted', () => this.#closed());
+    const timeoutMs = parseTimeout(this.header('grpc-timeout'));
+    if (timeoutMs <= MAX_TIMER_MS) this.#timer = setTimeout(() => this.#expire(), timeoutMs);
+  }
+
+  header(name: string): string {
+    const value = this.#headers[name] ?? '';
+    return typeof value === 'string' ? value : (value[0] ?? '');
+  }
+
+  receive(maxBytes: number): Promise<Buffer | null> {
+    return this.#reader.next(maxBytes);
+  }
+
+  sendHeaders(): void {
+    const stream = this.#stream;
+    if (stream.headersSent || !this.#isWritable) return;
+    stream.respond(RESPONSE_HEADERS, { waitForTrailers: true });
+    stream.on('wantTrailers', () => {
+      stream.sendTrailers(this.#trailers ?? OK);
+      this.#linger();
+    });
+  }
+
+  send(message: Uint8Array, taken: () => void): void {
+    if (message.length > COPIED_BYTES) {
+      this.beginMessage(message.length);
+      return this.sendPiece(message, taken);
+    }
+    const frame = frameFor(message.length, message.length);
+    frame.set(message, PREFIX_BYTES);
+    this.sendPiece(frame, taken);
+  }
+
+  beginMessage(length: number): void {
+    this.sendPiece(frameFor(length, 0), ignore);
+  }
+
+  sendPiece(piece: Uint8Array, taken: () => void): void {
+    if (!this.#isWritable) return;
+    this.sendHeaders();
+    this.#stream.write(piece, taken);
+  }
+
+  end(): void {
+    this.#finish(OK);
+  }
+
+  fail(code: status, message: string): void {
+    this.#finish({ 'grpc-status': code, 'grpc-message': encodeURI(message.toWellFormed()) });
+  }
+
+  close(): void {
+    // Of the codes after which Go's client resumes a watch, this one does not make it repeat a write.
+    this.#stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+    this.#stream.destroy();
+  }
+
+  onClose(listener: () => void): void {
+    if (this.#closeListeners === null) listener();
+    else this.#closeListeners.push(listener);
+  }
+
+  get #isWritable(): boolean {
+    return this.#trailers === null && !this.#stream.closed && !this.#stream.destroyed;
+  }
+
+  #finish(trailers: OutgoingHttpHeaders): void {
+    if (!this.#isWritable) return;
+    this.#trailers = trailers;
+    this.#reader.discard();
+    if (this.#stream.headersSent) return void this.#stream.end();
+    this.#stream.respond({ ...RESPONSE_HEADERS, ...trailers }, { endStream: true });
+    this.#linger();
+  }
+
+  /** Frees the stream of a client that does not end its side. A reset right away could overtake the status. */
+  #linger(): void {
+    clearTimeout(this.#timer);
+    if (!this.#stream.readableEnded) this.#timer = setTimeout(() => this.#stream.close(), LINGER_MS).unref();
+  }
+
+  #expire(): void {
+    if (this.#stream.writableLength > 0) this.#stream.close(constants.NGHTTP2_CANCEL);
+    else this.fail(status.DEADLINE_EXCEEDED, 'context deadline exceeded');
+    this.#notifyClosed();
+  }
+
+  #closed(): void {
+    clearTimeout(this.#timer);
+    this.#notifyClosed();
+    this.#reader.discard();
+  }
+
+  #notifyClosed(): void {
+    const listeners = this.#closeListeners ?? [];
+    this.#closeListeners = null;
+    for (const listener of listeners) listener();
+  }
+}
+
+/** Returns the prefix of a message of this length, followed by `room` bytes to fill. */
+function frameFor(length: number, room: number): Buffer {
+  const frame = Buffer.allocUnsafe(PREFIX_BYTES + room);
+  frame[0] = 0;
+  frame.writeUInt32BE(length, 1);
+  return frame;
+}
+
+/** Converts `grpc-timeout` to ms. Without a valid one, the call has no deadline. */
+function parseTimeout(header: string): number {
+  const [, amount, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(header) ?? [];
+  const unitMs = TIMEOUT_UNIT_MS[unit];
+  return unitMs === undefined ? Number.POSITIVE_INFINITY : Number(amount) * unitMs;
+}

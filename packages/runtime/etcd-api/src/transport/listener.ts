@@ -1,0 +1,132 @@
+/**
+ * @file The etcd address: gRPC over HTTP/2, and other HTTP requests beside it. gRPC is served from `node:http2`,
+ * because grpc-js can neither send a message in pieces nor allow a client to cancel many calls.
+ */
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { Http2ServerRequest, Http2ServerResponse, performServerHandshake } from 'node:http2';
+import type { IncomingHttpHeaders, ServerHttp2Stream, ServerOptions } from 'node:http2';
+import type { Socket } from 'node:net';
+import { TLSSocket, type SecureContextOptions } from 'node:tls';
+import { LIMITS } from '@hypersync/base';
+import { openSocketServer, type SocketServerOptions } from '@hypersync/network/server';
+import type { Call, Connection } from '../call.ts';
+import { ClientConnection, type ConnectionDeps } from './client-connection.ts';
+import { GrpcCall } from './grpc-call.ts';
+
+/** Serves a request that is not gRPC, in HTTP/1.1 or HTTP/2. It does not throw. */
+export type HttpHandler = (
+  request: IncomingMessage | Http2ServerRequest,
+  response: ServerResponse | Http2ServerResponse,
+  connection: Connection,
+) => void;
+
+export interface ListenerOptions
+  extends
+    Pick<SocketServerOptions, 'address' | 'tls' | 'connections' | 'refused'>,
+    Pick<ConnectionDeps, 'keepalive' | 'identifiesClient'> {
+  /** Maximum number of concurrent calls on one connection. */
+  readonly streams: number;
+  /** Timeout in ms for the TLS handshake, and for an idle unauthenticated connection. @default LIMITS.handshakeMs */
+  readonly handshakeMs?: number;
+  /** Serves a gRPC call. It does not throw. */
+  readonly serveCall: (path: string, call: Call) => void;
+  readonly serveHttp: HttpHandler;
+}
+
+export interface Listener {
+  /** The bound `host:port`. */
+  readonly address: string;
+  /** Replaces the certificates for new connections. */
+  reload(tls: SecureContextOptions): void;
+  /** Closes all connections, after at most `graceMs` for their calls to finish. */
+  close(graceMs: number): Promise<void>;
+}
+
+/** How HTTP/2's connection preface starts. No method of HTTP/1.1 does. */
+const PREFACE = Buffer.from('PRI ');
+
+/**
+ * The resets that a client may send at once, and per second. Go's `KeepAliveOnce` cancels a stream for each renewal.
+ * The client's quota bounds the work that cancelled calls leave behind.
+ */
+const STREAM_RESETS = 1_000_000;
+
+/** @throws HS-2201 if it cannot listen, HS-2203 for plaintext on a non-loopback address. */
+export async function listen(options: ListenerOptions): Promise<Listener> {
+  const { handshakeMs = LIMITS.handshakeMs } = options;
+  const connections = new Map<Socket, ClientConnection>();
+  /** The connections with an HTTP/1.1 response in progress. */
+  const busy = new Set<Socket>();
+  let isClosing = false;
+  const http1 = createServer((request, response) => {
+    const { socket } = request;
+    const connection = connections.get(socket);
+    if (connection === undefined) return;
+    busy.add(socket);
+    response.once('close', () => {
+      busy.delete(socket);
+      if (isClosing) socket.destroySoon();
+    });
+    options.serveHttp(request, response, connection);
+  });
+  // Like etcd, keep an idle connection. One that has not authenticated has its own timeout.
+  http1.keepAliveTimeout = 0;
+  const deps: ConnectionDeps = { ...options, handshakeMs, admit: (socket) => server.admit(socket) };
+  const open = (socket: Socket): void => {
+    const connection = new ClientConnection(socket, deps);
+    connections.set(socket, connection);
+    socket.once('close', () => connections.delete(socket));
+    detectProtocol(socket, (isHttp2) => {
+      if (isHttp2) return serveHttp2(connection, options);
+      socket.setKeepAlive(true, options.keepalive.intervalMs);
+      http1.emit('connection', socket);
+      socket.resume();
+    });
+  };
+  const protocols = ['h2', 'http/1.1'];
+  const server = await openSocketServer({ ...options, protocols, certificateNeeded: false, handshakeMs, open });
+  return {
+    address: server.address,
+    reload: (tls) => server.reload(tls),
+    close(graceMs) {
+      isClosing = true;
+      for (const [socket, connection] of connections) {
+        if (connection.isHttp2) connection.goAway();
+        else if (!busy.has(socket)) socket.destroySoon();
+      }
+      return server.close(graceMs);
+    },
+  };
+}
+
+/** Tells HTTP/2 from HTTP/1.1 by ALPN, or else by the first bytes, which it leaves to be read. */
+function detectProtocol(socket: Socket, detected: (isHttp2: boolean) => void): void {
+  if (socket instanceof TLSSocket && socket.alpnProtocol) return detected(socket.alpnProtocol === 'h2');
+  let start = Buffer.alloc(0);
+  const inspect = (chunk: Buffer): void => {
+    start = Buffer.concat([start, chunk]);
+    if (start.length < PREFACE.length) return;
+    socket.off('data', inspect).pause().unshift(start);
+    detected(PREFACE.equals(start.subarray(0, PREFACE.length)));
+  };
+  socket.on('data', inspect);
+}
+
+function serveHttp2(connection: ClientConnection, { streams, serveCall, serveHttp }: ListenerOptions): void {
+  const limits: ServerOptions = {
+    settings: { maxConcurrentStreams: streams },
+    streamResetBurst: STREAM_RESETS,
+    streamResetRate: STREAM_RESETS,
+    // Node.js refuses new calls while the unread responses exceed this. They are bounded per client instead.
+    maxSessionMemory: Number.MAX_SAFE_INTEGER,
+  };
+  const session = performServerHandshake(connection.socket, limits);
+  session.on('error', () => connection.socket.destroy());
+  session.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _: number, rawHeaders: string[]) => {
+    if (headers['content-type']?.startsWith('application/grpc') === true)
+      serveCall(headers[':path'] ?? '', new GrpcCall(stream, headers, connection));
+    else
+      serveHttp(new Http2ServerRequest(stream, headers, {}, rawHeaders), new Http2ServerResponse(stream), connection);
+  });
+  connection.attach(session);
+}

@@ -1,0 +1,141 @@
+import type { Readable } from 'node:stream';
+import { promisify } from 'node:util';
+import { gunzip, inflate } from 'node:zlib';
+import { status } from '@grpc/grpc-js';
+import { EtcdError, etcdError, MessageTooLarge } from '../errors.ts';
+
+/** A gRPC message starts with a flag for compression and its length as 32 bits. */
+export const PREFIX_BYTES = 5;
+
+const DECOMPRESSORS = new Map([
+  ['gzip', promisify(gunzip)],
+  ['deflate', promisify(inflate)],
+]);
+
+interface Receiver extends PromiseWithResolvers<Buffer | null> {
+  readonly maxBytes: number;
+}
+
+/** Splits a stream into gRPC messages. It reads only while a message is wanted, which holds the client back. */
+export class MessageReader {
+  readonly #stream: Readable;
+  readonly #encoding: string;
+  #chunks: Buffer[] = [];
+  #buffered = 0;
+  /** The prefix of the message whose body is awaited. */
+  #prefix: Buffer | null = null;
+  /** The bytes of a refused message that are still to come. */
+  #skipping = 0;
+  #receiver: Receiver | null = null;
+  #hasEnded = false;
+
+  /** @param encoding The call's `grpc-encoding`. */
+  constructor(stream: Readable, encoding: string) {
+    this.#stream = stream;
+    this.#encoding = encoding;
+    stream.on('data', (chunk: Buffer) => this.#add(chunk));
+    stream.on('end', () => {
+      this.#hasEnded = true;
+      this.#deliver();
+    });
+  }
+
+  /** See `Call.receive`. */
+  next(maxBytes: number): Promise<Buffer | null> {
+    const receiver = { ...Promise.withResolvers<Buffer | null>(), maxBytes };
+    this.#receiver = receiver;
+    this.#deliver();
+    if (this.#receiver !== null) this.#stream.resume();
+    return receiver.promise;
+  }
+
+  /** Drops all input from now on. */
+  discard(): void {
+    this.#skipping = Number.POSITIVE_INFINITY;
+    this.#chunks = [];
+    this.#buffered = 0;
+    this.#prefix = null;
+    this.#hasEnded = true;
+    this.#deliver();
+    this.#stream.resume();
+  }
+
+  #add(chunk: Buffer): void {
+    const skipped = Math.min(this.#skipping, chunk.length);
+    this.#skipping -= skipped;
+    if (skipped === chunk.length) return;
+    this.#chunks.push(skipped === 0 ? chunk : chunk.subarray(skipped));
+    this.#buffered += chunk.length - skipped;
+    if (this.#receiver === null) this.#stream.pause();
+    else this.#deliver();
+  }
+
+  #deliver(): void {
+    const receiver = this.#receiver;
+    if (receiver === null) return;
+    try {
+      const message = this.#read(receiver.maxBytes);
+      if (message === null && !this.#hasEnded) return;
+      if (message === null && (this.#prefix !== null || this.#buffered > 0)) throw etcdError('malformed');
+      receiver.resolve(message);
+    } catch (thrown) {
+      receiver.reject(thrown);
+    }
+    this.#receiver = null;
+  }
+
+  /** Returns the next message, or null if it is not complete. */
+  #read(maxBytes: number): Buffer | Promise<Buffer> | null {
+    if (this.#prefix === null && this.#buffered < PREFIX_BYTES) return null;
+    const prefix = (this.#prefix ??= this.#take(PREFIX_BYTES));
+    const length = prefix.readUInt32BE(1);
+    if (length <= maxBytes && this.#buffered < length) return null;
+    this.#prefix = null;
+    if (length > maxBytes) {
+      const arrived = Math.min(length, this.#buffered);
+      this.#drop(arrived);
+      this.#skipping = length - arrived;
+      throw new MessageTooLarge(length, maxBytes);
+    }
+    const message = this.#take(length);
+    return prefix[0] === 0 ? message : decompress(message, this.#encoding, maxBytes);
+  }
+
+  /** Returns a copy, so that a small message does not keep the socket's buffer alive. */
+  #take(length: number): Buffer {
+    const bytes = Buffer.allocUnsafe(length);
+    let at = 0;
+    for (const chunk of this.#chunks) {
+      if (at === length) break;
+      at += chunk.copy(bytes, at);
+    }
+    this.#drop(length);
+    return bytes;
+  }
+
+  #drop(length: number): void {
+    this.#buffered -= length;
+    let whole = 0;
+    let left = length;
+    for (const chunk of this.#chunks) {
+      if (chunk.length > left) {
+        this.#chunks[whole] = chunk.subarray(left);
+        break;
+      }
+      left -= chunk.length;
+      whole++;
+    }
+    this.#chunks.splice(0, whole);
+  }
+}
+
+async function decompress(message: Buffer, encoding: string, maxBytes: number): Promise<Buffer> {
+  const decompressor = DECOMPRESSORS.get(encoding);
+  if (decompressor === undefined)
+    throw new EtcdError(status.UNIMPLEMENTED, 'grpc: Only the encodings gzip and deflate are supported.');
+  try {
+    return await decompressor(message, { maxOutputLength: maxBytes });
+  } catch (thrown) {
+    throw thrown instanceof RangeError ? new MessageTooLarge(maxBytes + 1, maxBytes) : etcdError('malformed');
+  }
+}
