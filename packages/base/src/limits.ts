@@ -78,15 +78,27 @@ export const LIMITS = {
   keyBytes: 240,
   /** A key in the built-in store. */
   storeKeyBytes: 4 * KIB,
-  /** Operations in a transaction, including nested ones. The same number of comparisons is allowed. */
+  /** The default and the largest limit on the keys and values of one request to the built-in store. */
+  defaultStoreRequestBytes: 1536 * KIB,
+  storeRequestBytes: 10 * MIB,
+  /** The default and the largest limit on the operations in a branch of a transaction, and on its comparisons. */
   txnOperations: 128,
+  txnBranchOperations: 32_768,
+  /** Operations in all branches of a transaction together, and the levels of nested transactions. */
+  txnTotalOperations: 100_000,
+  txnDepth: 128,
   /** Entries in one response of the store. It ends with the entry that reaches `rangeBytes`. */
   rangeKeys: 10_000,
   rangeBytes: 2 * MIB,
-  /** Keys that one request deletes or compares, and keys attached to one lease. */
+  /**
+   * The largest `limit` of a delete. Below feature version 3, it also limits the keys that one request deletes or
+   * compares, and the keys of one lease.
+   */
   deleteKeys: 50_000,
+  /** Keys that one request deletes or compares, and keys attached to one lease. */
+  requestKeys: 10_000_000,
   leases: 100_000,
-  leaseSeconds: 10 * 365 * 24 * 60 * 60,
+  leaseSeconds: 9_000_000_000,
   /** The highest revision that a backup may contain. */
   savedRevision: 2 ** 46,
   /** The default and the largest quota of the built-in store. */

@@ -1,6 +1,6 @@
 /** @file Conversions between etcd's keys and 64-bit numbers and those of the store. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import type { KeyEntry, KeyRange } from '@hypersync/kv-model';
+import { etcdLeaseId, narrowLeaseId, type KeyEntry, type KeyRange } from '@hypersync/kv-model';
 import { etcdError } from './errors.ts';
 import type { KeyValueSchema } from './generated/rpc_pb.ts';
 
@@ -14,9 +14,9 @@ export function clamp(value: bigint): number {
   return Math.min(Math.max(Number(value), 0), UNREACHED);
 }
 
-/** Converts a lease ID. One that the store cannot have becomes that of a lease that does not exist. */
+/** Converts a lease ID. The ID 0 becomes that of a lease that does not exist. */
 export function leaseOf(id: bigint): number {
-  return id > 0n ? clamp(id) : UNREACHED;
+  return id === 0n ? UNREACHED : narrowLeaseId(id);
 }
 
 /** In etcd, an empty end selects one key, and a zero byte means no upper bound. */
@@ -33,7 +33,7 @@ export function keyValueOf(entry: KeyEntry): MessageInitShape<typeof KeyValueSch
     createRevision: BigInt(entry.createRevision),
     modRevision: BigInt(entry.modRevision),
     version: BigInt(entry.version),
-    lease: BigInt(entry.lease),
+    lease: etcdLeaseId(entry),
   };
 }
 

@@ -1,6 +1,6 @@
 /** @file The statuses with which calls fail. etcd's clients recognize an error by its text, so these are etcd's. */
 import { status } from '@grpc/grpc-js';
-import { codes, errorFrom, isHyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
+import { codes, errorFrom, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 
 const STATUSES = {
   emptyKey: [status.INVALID_ARGUMENT, 'etcdserver: key is not provided'],
@@ -32,14 +32,6 @@ const STATUSES = {
   sessionExpired: [status.UNKNOWN, 'mutex: session is expired'],
   // etcd has no counterpart of the following.
   malformed: [status.INVALID_ARGUMENT, `${codes.protocolViolation}: The request is not a valid message of its method.`],
-  invalidLeaseId: [
-    status.INVALID_ARGUMENT,
-    `${codes.invalidStoreRequest}: A lease ID must be from 1 to 2^53 - 2. Send 0 to let the server choose one.`,
-  ],
-  tooManyLeaseKeys: [
-    status.RESOURCE_EXHAUSTED,
-    `${codes.limitExceeded}: The lease has too many keys to list; the limit is ${LIMITS.rangeKeys} keys or ${LIMITS.rangeBytes} bytes.`,
-  ],
 } as const satisfies Record<string, readonly [status, string]>;
 
 type Condition = keyof typeof STATUSES;
@@ -99,7 +91,8 @@ export function statusOf(thrown: unknown): EtcdError {
   if (thrown instanceof EtcdError) return thrown;
   const { code, message, details } = errorFrom(thrown);
   if (details['reason'] === 'key-missing') return etcdError('keyNotFound');
-  if (details['limit'] === 'proposalBytes') return etcdError('requestTooLarge');
+  if (details['limit'] === 'proposalBytes' || details['limit'] === 'requestBytes') return etcdError('requestTooLarge');
+  if (details['limit'] === 'txnOperations') return etcdError('tooManyOperations');
   const condition = CONDITIONS[code];
   if (condition !== undefined) return etcdError(condition);
   const fallback = isHyperSyncError(thrown) ? status.UNAVAILABLE : status.INTERNAL;

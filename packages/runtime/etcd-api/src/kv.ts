@@ -31,7 +31,7 @@ export const KV: Service = {
   ),
 
   '/etcdserverpb.KV/Txn': unary(etcd.TxnRequestSchema, etcd.TxnResponseSchema, async (request, exchange) => {
-    const result = await exchange.execute(txnOf(request));
+    const result = await exchange.execute(txnOf(request, exchange.backend.node.store.limits));
     const response = await new WriteResponses(exchange, result).txn(request, result);
     return { ...response, header: exchange.backend.header(result.revision) };
   }),

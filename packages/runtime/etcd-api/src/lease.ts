@@ -1,7 +1,8 @@
 /** @file The Lease service. */
 import { randomBytes } from 'node:crypto';
-import { codes, LIMITS } from '@hypersync/base';
-import { leaseOf, UNREACHED } from './convert.ts';
+import { codes } from '@hypersync/base';
+import { etcdLeaseId, isWideLeaseId, narrowLeaseId } from '@hypersync/kv-model';
+import { leaseOf } from './convert.ts';
 import { etcdError, hasCode } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import * as etcd from './generated/rpc_pb.ts';
@@ -19,12 +20,12 @@ export async function grant(
   { id, ttl }: Pick<etcd.LeaseGrantRequest, 'id' | 'ttl'>,
   exchange: Exchange,
 ): Promise<LeaseResponse & { readonly id: bigint }> {
-  if (ttl > LIMITS.leaseSeconds) throw etcdError('ttlTooLarge');
-  if (id < 0n || id >= UNREACHED) throw etcdError('invalidLeaseId');
-  const lease = Number(id === 0n ? (randomBytes(8).readBigUInt64BE() >> 12n) + 1n : id);
+  if (ttl > exchange.backend.node.store.limits.leaseSeconds) throw etcdError('ttlTooLarge');
+  const granted = id === 0n ? (randomBytes(8).readBigUInt64BE() >> 12n) + 1n : id;
+  const ids = { lease: narrowLeaseId(granted), ...(isWideLeaseId(granted) && { wideLease: String(granted) }) };
   const ttlSeconds = Math.max(Number(ttl), MIN_TTL_SECONDS);
-  const { revision } = await exchange.execute({ type: 'grant', lease, ttlSeconds });
-  return { header: exchange.backend.header(revision), id: BigInt(lease), ttl: BigInt(ttlSeconds) };
+  const { revision } = await exchange.execute({ type: 'grant', ...ids, ttlSeconds });
+  return { header: exchange.backend.header(revision), id: granted, ttl: BigInt(ttlSeconds) };
 }
 
 async function keepAlive({ id }: etcd.LeaseId, exchange: Exchange): Promise<LeaseResponse> {
@@ -53,13 +54,18 @@ async function timeToLive(
   { id, keys }: etcd.LeaseTimeToLiveRequest,
   exchange: Exchange,
 ): Promise<Fields<typeof etcd.LeaseTimeToLiveResponseSchema>> {
-  const lease = await exchange.execute({ type: 'lease', lease: leaseOf(id), keys }).catch(nullIfMissing);
+  const request = { type: 'lease', lease: leaseOf(id), keys } as const;
+  let lease = await exchange.execute(request).catch(nullIfMissing);
+  const attached = [...(lease?.keys ?? [])];
+  while (lease?.more === true && !exchange.isOver) {
+    lease = await exchange.execute({ ...request, after: attached.at(-1) }, exchange.backend.local).catch(nullIfMissing);
+    attached.push(...(lease?.keys ?? []));
+  }
   const header = exchange.backend.header(lease?.revision);
   if (lease === null) return { header, id, ttl: -1n };
-  if (lease.more) throw etcdError('tooManyLeaseKeys');
   // The store rounds the remaining time up, and etcd rounds it down.
   const ttl = BigInt(Math.max(0, lease.remainingSeconds - 1));
-  return { header, id, ttl, grantedTtl: BigInt(lease.ttlSeconds), keys: [...lease.keys] };
+  return { header, id, ttl, grantedTtl: BigInt(lease.ttlSeconds), keys: attached };
 }
 
 function nullIfMissing(thrown: unknown): null {
@@ -94,7 +100,7 @@ export const LEASE: Service = {
     etcd.LeaseLeasesResponseSchema,
     async (_, exchange) => {
       const { leases, revision } = await exchange.execute({ type: 'leases' });
-      return { header: exchange.backend.header(revision), leases: leases.map(({ lease }) => ({ id: BigInt(lease) })) };
+      return { header: exchange.backend.header(revision), leases: leases.map((lease) => ({ id: etcdLeaseId(lease) })) };
     },
   ),
 };

@@ -1,6 +1,6 @@
 /** @file Checks etcd's key-value requests as etcd does, and translates them for the store. */
-import { codes, LIMITS } from '@hypersync/base';
-import { checkStoreRequest } from '@hypersync/kv-model';
+import { codes } from '@hypersync/base';
+import { checkStoreRequest, type RequestLimits } from '@hypersync/kv-model';
 import type * as store from '@hypersync/network';
 import { clamp, leaseOf, NO_BYTES, rangeOf, UNREACHED } from './convert.ts';
 import { etcdError, hasCode } from './errors.ts';
@@ -30,10 +30,10 @@ export function deleteOf(request: DeleteRangeRequest): store.DeleteRequest {
   return { type: 'delete', ...rangeOf(request), previous: request.prevKv };
 }
 
-export function txnOf(request: TxnRequest): store.TxnRequest {
-  const txn = nestedTxnOf(request, { operations: 0, comparisons: 0 });
+export function txnOf(request: TxnRequest, limits: RequestLimits): store.TxnRequest {
+  const txn = nestedTxnOf(request, limits.featureVersion >= 3);
   try {
-    checkStoreRequest(txn);
+    checkStoreRequest(txn, limits);
   } catch (thrown) {
     // The translation rules out every other way of being invalid.
     throw hasCode(thrown, codes.invalidStoreRequest) ? etcdError('duplicateKey') : thrown;
@@ -41,25 +41,16 @@ export function txnOf(request: TxnRequest): store.TxnRequest {
   return txn;
 }
 
-/** The size of a transaction so far, including nested ones. */
-interface Totals {
-  operations: number;
-  comparisons: number;
-}
-
-function nestedTxnOf({ compare, success, failure }: TxnRequest, totals: Totals): store.TxnRequest {
-  totals.operations += success.length + failure.length;
-  totals.comparisons += compare.length;
-  if (Math.max(totals.operations, totals.comparisons) > LIMITS.txnOperations) throw etcdError('tooManyOperations');
+function nestedTxnOf({ compare, success, failure }: TxnRequest, hasWideLeases: boolean): store.TxnRequest {
   return {
     type: 'txn',
-    compare: compare.map(comparisonOf),
-    success: success.map((operation) => operationOf(operation, totals)),
-    failure: failure.map((operation) => operationOf(operation, totals)),
+    compare: compare.map((one) => comparisonOf(one, hasWideLeases)),
+    success: success.map((operation) => operationOf(operation, hasWideLeases)),
+    failure: failure.map((operation) => operationOf(operation, hasWideLeases)),
   };
 }
 
-function operationOf({ request }: RequestOp, totals: Totals): store.KeyRequest {
+function operationOf({ request }: RequestOp, hasWideLeases: boolean): store.KeyRequest {
   switch (request.case) {
     case 'requestRange':
       return firstPageOf(request.value);
@@ -68,20 +59,22 @@ function operationOf({ request }: RequestOp, totals: Totals): store.KeyRequest {
     case 'requestDeleteRange':
       return deleteOf(request.value);
     case 'requestTxn':
-      return nestedTxnOf(request.value, totals);
+      return nestedTxnOf(request.value, hasWideLeases);
     case undefined:
       throw etcdError('keyNotFound');
   }
 }
 
 /** As in etcd, an operand of another kind than the target counts as 0 or as empty. */
-function comparisonOf(compare: Compare): store.Comparison {
+function comparisonOf(compare: Compare, hasWideLeases: boolean): store.Comparison {
   const { targetUnion: given } = compare;
   const [range, operator, target] = [rangeOf(compare), OPERATORS[compare.result], TARGETS[compare.target]];
   if (operator === undefined || target === undefined) throw etcdError('malformed');
   if (target === 'value')
     return { ...range, operator, target, operand: given.case === target ? given.value : NO_BYTES };
   const operand = given.case === target ? given.value : 0n;
+  if (target === 'lease' && hasWideLeases)
+    return { ...range, operator, target, operand: 0, wideOperand: String(operand) };
   if (operand >= 0n) return { ...range, operator, target, operand: clamp(operand) };
   // The store has no negative numbers. Every key is greater than one, so the result is the same for all keys.
   return { ...range, operator: operator === '>' || operator === '!=' ? '<' : '>', target, operand: UNREACHED };

@@ -79,7 +79,7 @@ export type { NodeStore, StoreOptions, StoreStatus, StoreWatch } from './node/no
 export { FEATURE_VERSION } from './epoch/epoch.ts';
 export { featureVersionOf, requireUpgradePolicySupport, storeSettingsOf, withSecurity } from './epoch/features.ts';
 export type { StoreSettings } from './store/settings.ts';
-export { STORE_SETTING_RANGES } from './store/settings.ts';
+export { requestLimitsOf, STORE_SETTING_RANGES } from './store/settings.ts';
 export type { StateUsage } from './lifecycle/state-usage.ts';
 export { executeFor } from './service/execute-for.ts';
 export { IdempotentOperation } from './requests/client-operation.ts';

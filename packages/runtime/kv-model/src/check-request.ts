@@ -4,23 +4,34 @@
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { rangeContains } from './model.ts';
-import type { KeyRange, KeyRequest, KeyWatchRequest, StoreRequest, TxnRequest } from './model.ts';
+import type {
+  Comparison,
+  GrantRequest,
+  KeyRange,
+  KeyRequest,
+  KeyWatchRequest,
+  StoreRequest,
+  TxnRequest,
+} from './model.ts';
+import { checkSize, HIGHEST_LIMITS, RAISE_FEATURE_VERSION, type RequestLimits } from './request-limits.ts';
+import { isInt64Text, isWideIdOf } from './wide-lease.ts';
 
 /**
+ * @param limits The default refuses only what no cluster accepts.
+ * @throws HS-2019 if the request needs a higher feature version.
  * @throws HS-1008 if the request exceeds a limit.
  * @throws HS-2400 if it is invalid in another way.
  */
-export function checkStoreRequest(request: StoreRequest): void {
+export function checkStoreRequest(request: StoreRequest, limits: RequestLimits = HIGHEST_LIMITS): void {
   switch (request.type) {
     case 'range':
     case 'put':
     case 'delete':
     case 'txn':
-      checkSize(request);
-      return void checkKeyRequest(request, false);
+      checkSize(request, limits);
+      return void checkKeyRequest(request, false, limits);
     case 'grant':
-      checkInteger('The TTL in seconds', request.ttlSeconds, 1, LIMITS.leaseSeconds);
-      return checkInteger('The lease ID', request.lease, 1);
+      return checkGrant(request, limits);
     case 'keep-alive':
     case 'revoke':
     case 'lease':
@@ -50,13 +61,46 @@ export function checkKeyWatch(request: KeyWatchRequest): void {
   if ((request.progressMs ?? 0) !== 0) checkInteger('The progress interval in ms', request.progressMs, 100, 3_600_000);
 }
 
+function checkGrant({ lease, wideLease, ttlSeconds }: GrantRequest, limits: RequestLimits): void {
+  checkInteger('The TTL in seconds', ttlSeconds, 1, LIMITS.leaseSeconds);
+  checkInteger('The lease ID', lease, 1);
+  if (ttlSeconds > limits.leaseSeconds)
+    throw new HyperSyncError(
+      codes.invalidStoreRequest,
+      `The TTL in seconds must be an integer from 1 to ${limits.leaseSeconds} below feature version 3.`,
+      { hint: RAISE_FEATURE_VERSION },
+    );
+  if (wideLease === undefined) return;
+  requireWideLeases(limits);
+  if (!isWideIdOf(wideLease, lease)) throw invalid('The wide lease ID does not map to the lease ID.');
+}
+
+function checkComparison(comparison: Comparison, limits: RequestLimits): void {
+  checkRange(comparison);
+  if (comparison.target === 'value') return;
+  checkInteger('The operand of a comparison', comparison.operand, 0);
+  if (comparison.wideOperand === undefined) return;
+  requireWideLeases(limits);
+  if (comparison.target !== 'lease' || !isInt64Text(comparison.wideOperand))
+    throw invalid('A wide operand must be a 64-bit integer that is compared with a lease.');
+}
+
+function requireWideLeases({ featureVersion }: RequestLimits): void {
+  if (featureVersion >= 3) return;
+  throw new HyperSyncError(
+    codes.unsupportedOperation,
+    'A lease ID outside 1 to 2^53 - 2 needs feature version 3, which hypersync feature-version raise selects.',
+    { hint: RAISE_FEATURE_VERSION },
+  );
+}
+
 /** The keys that a request may write. */
 interface Writes {
   readonly puts: readonly Uint8Array[];
   readonly deletes: readonly KeyRange[];
 }
 
-function checkKeyRequest(request: KeyRequest, isNested: boolean): Writes {
+function checkKeyRequest(request: KeyRequest, isNested: boolean, limits: RequestLimits): Writes {
   switch (request.type) {
     case 'range':
       checkRange(request);
@@ -73,56 +117,52 @@ function checkKeyRequest(request: KeyRequest, isNested: boolean): Writes {
       if (request.limit !== undefined) checkInteger('The limit', request.limit, 1, LIMITS.deleteKeys);
       return { puts: [], deletes: [request] };
     case 'txn':
-      return checkTxn(request);
+      return checkTxn(request, limits);
     default:
       throw invalid('A transaction can contain only range, put, delete and txn requests.');
   }
 }
 
-function checkTxn({ compare, success, failure }: TxnRequest): Writes {
-  for (const comparison of compare) {
-    checkRange(comparison);
-    if (comparison.target !== 'value') checkInteger('The operand of a comparison', comparison.operand, 0);
-  }
+function checkTxn({ compare, success, failure }: TxnRequest, limits: RequestLimits): Writes {
+  for (const comparison of compare) checkComparison(comparison, limits);
   const branches = [success, failure].flatMap((requests) => {
-    const writes = requests.map((request) => checkKeyRequest(request, true));
+    const writes = requests.map((request) => checkKeyRequest(request, true, limits));
     checkDisjoint(writes);
     return writes;
   });
   return { puts: branches.flatMap(({ puts }) => puts), deletes: branches.flatMap(({ deletes }) => deletes) };
 }
 
+/** Takes the writes of each operation of a branch. The puts are sorted, because a branch can have many thousands. */
 function checkDisjoint(all: readonly Writes[]): void {
-  const writers = new Map<string, Writes>();
-  const deleting = all.filter(({ deletes }) => deletes.length > 0);
-  for (const one of all) {
-    for (const key of one.puts) {
-      const name = Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
-      const isDeleted = deleting.some(
-        (other) => other !== one && other.deletes.some((range) => rangeContains(range, key)),
-      );
-      if (isDeleted || (writers.get(name) ?? one) !== one)
-        throw invalid('A transaction cannot put a key that it also puts or deletes elsewhere.');
-      writers.set(name, one);
-    }
+  if (all.length < 2) return;
+  const puts = all.flatMap((writer) => writer.puts.map((key) => ({ key, writer })));
+  puts.sort((a, b) => Buffer.compare(a.key, b.key));
+  // For each put, the next one of another operation.
+  const nextOfOther: (Uint8Array | undefined)[] = Array.from({ length: puts.length });
+  for (let i = puts.length - 2; i >= 0; i--) {
+    const next = puts[i + 1]!;
+    nextOfOther[i] = next.writer === puts[i]!.writer ? nextOfOther[i + 1] : next.key;
   }
+  const overlaps = (range: KeyRange, writer: Writes): boolean => {
+    const at = lowerBound(puts, range.key);
+    const first = puts[at]?.writer === writer ? nextOfOther[at] : puts[at]?.key;
+    return first !== undefined && rangeContains(range, first);
+  };
+  for (const writer of all)
+    if (writer.puts.some((key) => overlaps({ key }, writer)) || writer.deletes.some((range) => overlaps(range, writer)))
+      throw invalid('A transaction cannot put a key that it also puts or deletes elsewhere.');
 }
 
-/** Counts without recursion, so that it also bounds the depth of the checks that follow. */
-function checkSize(request: KeyRequest): void {
-  const requests = [request];
-  let comparisons = 0;
-  for (const one of requests) {
-    if (one.type !== 'txn') continue;
-    comparisons += one.compare.length;
-    const operations = requests.length - 1 + one.success.length + one.failure.length;
-    if (Math.max(operations, comparisons) > LIMITS.txnOperations)
-      throw new HyperSyncError(
-        codes.limitExceeded,
-        `A transaction may have at most ${LIMITS.txnOperations} operations and as many comparisons.`,
-      );
-    requests.push(...one.success, ...one.failure);
+/** Returns the index of the first sorted item whose key is not less than this one. */
+function lowerBound(sorted: readonly { readonly key: Uint8Array }[], key: Uint8Array): number {
+  let low = 0;
+  for (let high = sorted.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (Buffer.compare(sorted[middle]!.key, key) < 0) low = middle + 1;
+    else high = middle;
   }
+  return low;
 }
 
 /** A bound may be one byte longer than a key, to name the position after it. */

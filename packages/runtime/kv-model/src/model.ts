@@ -9,6 +9,12 @@ export interface KeyRange {
   readonly end?: Uint8Array | undefined;
 }
 
+/**
+ * An etcd lease ID that is not a positive safe integer, in decimal, so that JSON can hold it. `narrowLeaseId` maps it
+ * to the ID of the lease in the store. It needs feature version 3, and only the etcd API and backups transmit it.
+ */
+export type WideLeaseId = string;
+
 /** A key with its value, as of some revision. */
 export interface KeyEntry {
   readonly key: Uint8Array;
@@ -20,6 +26,8 @@ export interface KeyEntry {
   /** The number of writes since the key was created, starting at 1. */
   readonly version: number;
   readonly lease: number;
+  /** Present if etcd's clients know the lease by another ID. `etcdLeaseId` returns theirs in either case. */
+  readonly wideLease?: WideLeaseId | undefined;
 }
 
 export interface RangeRequest extends KeyRange {
@@ -47,7 +55,7 @@ export interface PutRequest {
 
 export interface DeleteRequest extends KeyRange {
   readonly type: 'delete';
-  /** Deletes at most this many keys, in order. Without it, more than `LIMITS.deleteKeys` keys are refused. */
+  /** Deletes at most this many keys, in order. Without it, more than `LIMITS.requestKeys` keys are refused. */
   readonly limit?: number | undefined;
   /** Returns the entries that were deleted. */
   readonly previous?: boolean | undefined;
@@ -62,7 +70,12 @@ export const COMPARISON_TARGETS = ['value', 'version', 'createRevision', 'modRev
  */
 export type Comparison = KeyRange & { readonly operator: (typeof COMPARISON_OPERATORS)[number] } & (
     | { readonly target: 'value'; readonly operand: Uint8Array }
-    | { readonly target: Exclude<(typeof COMPARISON_TARGETS)[number], 'value'>; readonly operand: number }
+    | {
+        readonly target: Exclude<(typeof COMPARISON_TARGETS)[number], 'value'>;
+        readonly operand: number;
+        /** For a lease, compares etcd's IDs with this signed 64-bit decimal instead. It needs feature version 3. */
+        readonly wideOperand?: string | undefined;
+      }
   );
 
 /**
@@ -83,6 +96,8 @@ export interface GrantRequest {
   readonly type: 'grant';
   /** The caller chooses the ID, normally at random. */
   readonly lease: number;
+  /** The ID by which etcd's clients know the lease. It must map to `lease`. */
+  readonly wideLease?: WideLeaseId | undefined;
   readonly ttlSeconds: number;
   /** Defers compaction past the revision of the response while the lease lives, for a long read such as a backup. */
   readonly holdsHistory?: boolean | undefined;
@@ -138,7 +153,13 @@ export type StoreCommand =
 /** A request that one node answers from its state, after a read barrier. */
 export type StoreQuery =
   | RangeRequest
-  | { readonly type: 'lease'; readonly lease: number; readonly keys?: boolean | undefined }
+  | {
+      readonly type: 'lease';
+      readonly lease: number;
+      readonly keys?: boolean | undefined;
+      /** Lists only the keys after this one. Only a node's own `store` supports it. */
+      readonly after?: Uint8Array | undefined;
+    }
   | { readonly type: 'leases' };
 
 export type StoreRequest = StoreCommand | StoreQuery;
@@ -185,6 +206,7 @@ export type KeyResult<Entry = KeyEntry> =
 
 export interface LeaseInfo {
   readonly lease: number;
+  readonly wideLease?: WideLeaseId | undefined;
   readonly ttlSeconds: number;
   /** The time left as the answering node measures it. */
   readonly remainingSeconds: number;

@@ -1,6 +1,6 @@
 import { sha256Hex, toUtf8 } from '@hypersync/base';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
-import type { KeyEntry } from './model.ts';
+import type { KeyEntry, WideLeaseId } from './model.ts';
 
 /** An entry of a backup. The numbers are 0 if the backup does not have them. */
 export interface SavedEntry extends KeyEntry {
@@ -8,7 +8,7 @@ export interface SavedEntry extends KeyEntry {
   readonly ttlSeconds: number;
   /**
    * If present, the entry is no key. It declares its lease with this owner, or without one if the text is empty, and
-   * comes before the keys of that lease. It needs feature version 3.
+   * comes before the keys of that lease. Only such an entry transmits `wideLease`. It needs feature version 3.
    */
   readonly owner?: string | undefined;
 }
@@ -24,13 +24,14 @@ export function encodeSavedEntry(entry: SavedEntry): Uint8Array {
   writer.bytes(value);
   for (const number of [createRevision, modRevision, version, lease, ttlSeconds]) writer.uint(number);
   if (entry.owner !== undefined) writer.text(entry.owner);
+  if (entry.owner !== undefined && entry.wideLease !== undefined) writer.text(entry.wideLease);
   const bytes = writer.written();
   new DataView(bytes.buffer, bytes.byteOffset).setUint32(0, bytes.length - LENGTH_BYTES);
   return bytes;
 }
 
 /** Encodes an entry that declares a lease. */
-export function encodeSavedLease(lease: number, ttlSeconds: number, owner = ''): Uint8Array {
+export function encodeSavedLease(lease: number, ttlSeconds: number, owner = '', wideLease?: WideLeaseId): Uint8Array {
   const none = new Uint8Array();
   return encodeSavedEntry({
     key: none,
@@ -41,6 +42,7 @@ export function encodeSavedLease(lease: number, ttlSeconds: number, owner = ''):
     lease,
     ttlSeconds,
     owner,
+    wideLease,
   });
 }
 
@@ -76,6 +78,7 @@ export function decodeSavedEntries(bytes: Uint8Array, maxBytes: number): { entri
       lease: reader.uint(),
       ttlSeconds: reader.uint(),
       ...(!reader.atEnd && { owner: reader.text() }),
+      ...(!reader.atEnd && { wideLease: reader.text() }),
     });
     reader.end();
     at = end;

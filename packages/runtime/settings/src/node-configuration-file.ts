@@ -20,7 +20,12 @@ export interface NodeConfigurationFile {
     readonly record: boolean;
     readonly join: boolean;
     readonly feature_version?: number;
-    readonly state?: { readonly quota?: string | number; readonly history?: number };
+    readonly state?: {
+      readonly quota?: string | number;
+      readonly history?: number;
+      readonly request_size?: string | number;
+      readonly txn_operations?: number;
+    };
     readonly personal_data?: { readonly enabled?: boolean; readonly key_dir?: string };
     readonly governance?: {
       readonly enabled?: boolean;

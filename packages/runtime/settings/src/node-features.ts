@@ -3,7 +3,12 @@ import type { NodeSettings } from './node-settings.ts';
 
 export interface FeatureConfiguration {
   readonly featureVersion?: number;
-  readonly store?: { readonly quotaBytes?: number; readonly historyRevisions?: number };
+  readonly store?: {
+    readonly quotaBytes?: number;
+    readonly historyRevisions?: number;
+    readonly requestBytes?: number;
+    readonly txnOperations?: number;
+  };
   /** Present if governance is enabled. */
   readonly governance?: {
     readonly minimumStake?: number;
@@ -12,18 +17,29 @@ export interface FeatureConfiguration {
   };
 }
 
-const MIN_QUOTA_BYTES = 64 * 1024;
+const SIZES = {
+  quota: { min: 64 * 1024, max: LIMITS.quotaBytes, example: '512MiB or 4GiB' },
+  request_size: { min: LIMITS.proposalBytes, max: LIMITS.storeRequestBytes, example: '3MiB' },
+} as const;
 
 /**
  * Reads `feature_version`, `state` and `governance`.
- * @throws HS-1007 if the quota is out of range, or the feature version has no such settings.
+ * @throws HS-1007 if a size is out of range, or the feature version has no such settings.
  */
 export function featuresOf(settings: NodeSettings): FeatureConfiguration {
-  const { feature_version: featureVersion, state: { quota, history } = {} } = settings.document.consensus;
+  const { feature_version: featureVersion, state = {} } = settings.document.consensus;
+  const { quota, history, request_size: requestSize, txn_operations: txnOperations } = state;
   const store = {
-    ...(quota !== undefined && { quotaBytes: quotaIn(settings, quota) }),
+    ...(quota !== undefined && { quotaBytes: sizeIn(settings, 'quota', quota) }),
     ...(history !== undefined && { historyRevisions: history }),
+    ...(requestSize !== undefined && { requestBytes: sizeIn(settings, 'request_size', requestSize) }),
+    ...(txnOperations !== undefined && { txnOperations }),
   };
+  if (featureVersion === 2 && (requestSize ?? txnOperations) !== undefined)
+    throw settings.errorAt(['consensus', 'feature_version'], {
+      message: 'is 2, but request_size and txn_operations under "state" need feature version 3.',
+      fix: 'Remove feature_version, or those settings.',
+    });
   if (featureVersion === 1 && Object.keys(store).length > 0)
     throw settings.errorAt(['consensus', 'feature_version'], {
       message: 'is 1, but the settings under "state" need feature version 2.',
@@ -50,11 +66,12 @@ function governanceOf(settings: NodeSettings): Pick<FeatureConfiguration, 'gover
   };
 }
 
-function quotaIn(settings: NodeSettings, quota: string | number): number {
-  const bytes = parseSize(String(quota));
-  if (bytes !== null && bytes >= MIN_QUOTA_BYTES && bytes <= LIMITS.quotaBytes) return bytes;
-  throw settings.errorAt(['consensus', 'state', 'quota'], {
-    message: `is not a size from ${formatSize(MIN_QUOTA_BYTES)} to ${formatSize(LIMITS.quotaBytes)}.`,
-    fix: 'Write it like 512MiB or 4GiB.',
+function sizeIn(settings: NodeSettings, name: keyof typeof SIZES, size: string | number): number {
+  const { min, max, example } = SIZES[name];
+  const bytes = parseSize(String(size));
+  if (bytes !== null && bytes >= min && bytes <= max) return bytes;
+  throw settings.errorAt(['consensus', 'state', name], {
+    message: `is not a size from ${formatSize(min)} to ${formatSize(max)}.`,
+    fix: `Write it like ${example}.`,
   });
 }

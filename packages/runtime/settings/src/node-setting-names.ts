@@ -37,6 +37,8 @@ export const NODE_SETTINGS: readonly NodeSetting[] = [
   setting('feature-version', 'feature_version', 'number'),
   setting('state-quota', 'state.quota'),
   setting('state-history', 'state.history', 'number'),
+  setting('state-request-size', 'state.request_size'),
+  setting('state-txn-operations', 'state.txn_operations', 'number'),
   setting('protocol-type', 'protocol.type'),
   setting('protocol-timeout', 'protocol.timeout'),
   setting('protocol-retries', 'protocol.retries', 'number'),

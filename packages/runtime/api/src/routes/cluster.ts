@@ -3,6 +3,7 @@ import {
   reportOf,
   describeEvent,
   featureVersionOf,
+  requestLimitsOf,
   storeSettingsOf,
   type Epoch,
   type IntegrityReport,
@@ -55,7 +56,9 @@ export const getMechanismInUse: Handler = async (_call, { node }) => {
 /** Returns an epoch's feature version, and the settings of the store that are in force in it. */
 function featuresAsJson(epoch: Epoch): object {
   const featureVersion = featureVersionOf(epoch);
-  return featureVersion === 1 ? { featureVersion } : { featureVersion, store: storeSettingsOf(epoch) };
+  if (featureVersion === 1) return { featureVersion };
+  const { requestBytes, txnOperations } = requestLimitsOf(featureVersion, epoch.store);
+  return { featureVersion, store: { ...storeSettingsOf(epoch), requestBytes, txnOperations } };
 }
 
 export const listMembers: Handler = async (_call, { node }) => {

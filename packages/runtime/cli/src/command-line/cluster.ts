@@ -83,6 +83,8 @@ function addStateSettings(add: Add): void {
       async (context, flags, [size]) => (await online()).quota(context, flags, size),
     )
       .option('--history <revisions>', 'set the number of revisions that automatic compaction keeps')
+      .option('--request-size <size>', 'set the limit on the keys and values of one request, up to 10MiB')
+      .option('--txn-operations <number>', 'set the limit on the operations in a branch of a transaction')
       .option('--partial', PARTIAL),
   );
 }

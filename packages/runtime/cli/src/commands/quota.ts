@@ -9,16 +9,20 @@ import { usageText } from '../state-text.ts';
 
 export interface QuotaFlags extends AuthorizerFlags {
   readonly history?: string;
+  readonly requestSize?: string;
+  readonly txnOperations?: string;
 }
 
-/** Shows the size, the quota and the history of the state. A size or `--history` changes them in a new epoch. */
+/** Shows the size of the state and the limits of the store. A size or a flag changes a limit in a new epoch. */
 export async function quota(context: Context, flags: QuotaFlags, size?: string): Promise<number> {
-  const store = wantedSettings(size, flags.history);
+  const store = wantedSettings(size, flags);
   const remote = remoteOf(context, flags);
   if (Object.keys(store).length > 0) {
     const cluster = await remote.request<NodeReport>('GET', '/v1/cluster');
     requireStore(cluster);
-    const change = { words: size === undefined ? ['quota'] : ['quota', size], flags: { history: flags.history } };
+    if ((store.requestBytes ?? store.txnOperations) !== undefined) requireRequestLimits(cluster);
+    const given = { history: flags.history, 'request-size': flags.requestSize, 'txn-operations': flags.txnOperations };
+    const change = { words: size === undefined ? ['quota'] : ['quota', size], flags: given };
     await changeEpoch(context, flags, change, { mechanism: cluster.mechanism.id, fromEpoch: cluster.epoch, store });
   }
   return showQuota(context, remote);
@@ -34,29 +38,52 @@ async function showQuota({ report }: Context, remote: Remote): Promise<number> {
     bytes: state?.bytes ?? null,
     quotaBytes: state?.quotaBytes ?? store?.quotaBytes ?? null,
     historyRevisions: store?.historyRevisions ?? null,
+    requestBytes: store?.requestBytes ?? null,
+    txnOperations: store?.txnOperations ?? null,
   };
   const lines = [
     state === null ? 'This node does not report the size of its state.' : usageText(state),
     ...(store === undefined ? [] : [`The history keeps up to ${store.historyRevisions} revisions.`]),
+    ...(store?.requestBytes === undefined
+      ? []
+      : [`A request may have ${formatSize(store.requestBytes)}, and a transaction ${store.txnOperations} operations.`]),
   ];
   report.result({ schemaVersion: 1, kind: 'quota', ...facts }, lines.join('\n'));
   return 0;
 }
 
-function wantedSettings(size: string | undefined, history: string | undefined): Partial<StoreSettings> {
-  const { min: least, max: most } = STORE_SETTING_RANGES.historyRevisions;
+function wantedSettings(size: string | undefined, flags: QuotaFlags): Partial<StoreSettings> {
+  const { history, requestSize, txnOperations } = flags;
   return {
-    ...(size !== undefined && { quotaBytes: quotaIn(size) }),
-    ...(history !== undefined && { historyRevisions: integerFlag(history, '--history', { least, most }) }),
+    ...(size !== undefined && { quotaBytes: sizeIn(size, 'quotaBytes', 'The quota', '512MiB or 4GiB') }),
+    ...(history !== undefined && { historyRevisions: integerIn(history, 'historyRevisions', '--history') }),
+    ...(requestSize !== undefined && { requestBytes: sizeIn(requestSize, 'requestBytes', '--request-size', '3MiB') }),
+    ...(txnOperations !== undefined && {
+      txnOperations: integerIn(txnOperations, 'txnOperations', '--txn-operations'),
+    }),
   };
 }
 
-function quotaIn(size: string): number {
-  const { min, max } = STORE_SETTING_RANGES.quotaBytes;
+function integerIn(text: string, setting: keyof StoreSettings, flag: string): number {
+  const { min: least, max: most } = STORE_SETTING_RANGES[setting];
+  return integerFlag(text, flag, { least, most });
+}
+
+function sizeIn(size: string, setting: keyof StoreSettings, subject: string, example: string): number {
+  const { min, max } = STORE_SETTING_RANGES[setting];
   const bytes = parseSize(size);
   if (bytes !== null && bytes >= min && bytes <= max) return bytes;
   throw usageError(
-    `The quota must be a size from ${formatSize(min)} to ${formatSize(max)}, such as 512MiB or 4GiB, not ${JSON.stringify(size.slice(0, 40))}.`,
+    `${subject} must be a size from ${formatSize(min)} to ${formatSize(max)}, such as ${example}, not ${JSON.stringify(size.slice(0, 40))}.`,
+  );
+}
+
+function requireRequestLimits({ featureVersion = 1 }: NodeReport): void {
+  if (featureVersion >= 3) return;
+  throw new HyperSyncError(
+    codes.unsupportedOperation,
+    `Changing the limits on a request needs feature version 3, and this cluster is at ${featureVersion}.`,
+    { hint: 'Upgrade every member, and then run hypersync feature-version raise.' },
   );
 }
 

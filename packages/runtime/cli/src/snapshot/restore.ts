@@ -144,7 +144,8 @@ async function leasesToDeclare(
     if (owners.size > 0 || errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
     return {};
   })) as Pick<NodeReport, 'featureVersion'>;
-  if (featureVersion >= 3) return leases.map(([id, ttl]) => encodeSavedLease(Number(id), ttl, owners.get(Number(id))));
+  if (featureVersion >= 3)
+    return leases.map(([id, ttl]) => encodeSavedLease(Number(id), ttl, owners.get(Number(id)), head.wideLeases?.[id]));
   if (owners.size > 0) report.note('The leases are restored without their owners, which need feature version 3.');
   return [];
 }

@@ -8,7 +8,8 @@
  * 3. The deduplication table keeps an operation when it drops its result. Leases keep their remaining time across
  *    restarts, and disk space returns without further writes. Leases can have an owner, and the ranges of
  *    commands skip the reserved keys. The epoch record can hold an upgrade policy and
- *    the security settings. A genesis holds the members and weights of earlier epochs.
+ *    the security settings. A genesis holds the members and weights of earlier epochs. Requests have etcd's limits:
+ *    a command can span several log entries, and a lease can have a 64-bit ID.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';
@@ -49,6 +50,8 @@ export function nextFeatures(
     throw invalid(`The feature version must be from ${lowest} to ${FEATURE_VERSION}; it cannot be lowered.`);
   if (Object.keys(store).length === 0) return featureVersion === 1 ? {} : { featureVersion };
   if (featureVersion === 1) throw invalid('The settings of the store need feature version 2.');
+  if (featureVersion === 2 && (store.requestBytes ?? store.txnOperations) !== undefined)
+    throw invalid('The limits on the size of a request and of a transaction need feature version 3.');
   if (isStoreSettings(store)) return { featureVersion, store };
   const ranges = Object.entries(STORE_SETTING_RANGES).map(([name, { min, max }]) => `${name} from ${min} to ${max}`);
   throw invalid(`The settings of the store are invalid. They are integers: ${ranges.join(', and ')}.`);

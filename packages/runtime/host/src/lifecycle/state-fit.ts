@@ -43,8 +43,12 @@ export function exportProblem(machine: StateMachine, { config }: Epoch, to: Desc
     `The state has ${found}, but mechanism "${to.id}" can import only ${most}. Delete keys first.`;
   if (bytes > maxBytes) return refusal(formatSize(bytes), formatSize(maxBytes));
   if (keys > maxKeys) return refusal(`${keys} keys`, String(maxKeys));
-  for (const [name] of keyspace.scan({ from: '', to: null })) {
+  for (const [name, { size }] of keyspace.scan({ from: '', to: null })) {
     const key = bytesOfKey(name);
+    if (size > LIMITS.proposalBytes) {
+      const found = `a value of ${size} bytes under a key that starts with ${JSON.stringify(key.toString('utf8', 0, 40))}`;
+      return refusal(found, `values of up to ${formatSize(LIMITS.proposalBytes)}`);
+    }
     if (key.length <= LIMITS.keyBytes && isUtf8(key)) continue;
     const found = `a key of ${key.length} bytes that starts with ${JSON.stringify(key.toString('utf8', 0, 40))}`;
     return refusal(found, `keys of up to ${LIMITS.keyBytes} bytes of UTF-8`);

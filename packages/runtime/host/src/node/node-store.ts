@@ -1,3 +1,4 @@
+import { LIMITS } from '@hypersync/base';
 import type { ReadLevel } from '@hypersync/interface';
 import {
   checkKeyWatch,
@@ -9,12 +10,14 @@ import {
   type LeaseActor,
   type LeaseInfo,
   type RangeRequest,
+  type RequestLimits,
   type StoreCommand,
   type StoreQuery,
   type StoreRequest,
   type StoreResponse,
   type TxnRequest,
 } from '@hypersync/kv-model';
+import { FEATURE_VERSION } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import { complete, type Work } from '../state/work.ts';
@@ -23,9 +26,11 @@ import { countKeys, readLeasedKeys, readRange } from '../store/queries.ts';
 import { Refusal } from '../store/refusal.ts';
 import { readResponse, resultLost } from '../store/responses.ts';
 import { StepMeter } from '../store/scans.ts';
+import { requestLimitsOf } from '../store/settings.ts';
 import { Store } from '../store/store.ts';
 import type { StoreState } from '../store/store-state.ts';
 import { KeyWatch } from './key-watch.ts';
+import { LargeCommands } from './large-commands.ts';
 import { QueryScheduler } from './query-scheduler.ts';
 import { joinResults, skipsReserved, splitRanges, type CountKeys } from './split-ranges.ts';
 import { executeWithoutStore, noStoreError } from './store-fallback.ts';
@@ -69,6 +74,7 @@ const QUERY_RETRIES = 3;
 export class NodeStore {
   readonly #node: StoreHost;
   readonly #housekeeping: StoreHousekeeping;
+  readonly #largeCommands: LargeCommands;
   readonly #queries = new QueryScheduler();
   readonly #watches = new Set<KeyWatch>();
 
@@ -76,11 +82,19 @@ export class NodeStore {
   constructor(node: StoreHost, housekeeping: StoreHousekeeping) {
     this.#node = node;
     this.#housekeeping = housekeeping;
+    this.#largeCommands = new LargeCommands(node);
   }
 
   /** Whether the current epoch has the full data model. Otherwise only listing and plain writes work. */
   get isAvailable(): boolean {
     return this.#node.isMember && this.#node.member.state.machine instanceof Store;
+  }
+
+  /** The limits on a request in the current epoch. A node that waits to join has those of a new cluster. */
+  get limits(): RequestLimits {
+    if (!this.#node.isMember) return requestLimitsOf(FEATURE_VERSION);
+    const { epoch } = this.#node.member.genesis;
+    return requestLimitsOf(featureVersionOf(epoch), epoch.store);
   }
 
   /** Null if the store is not available or is being loaded. */
@@ -106,7 +120,7 @@ export class NodeStore {
     request: Request,
     options: StoreOptions = {},
   ): Promise<StoreResponse<Request>> {
-    checkStoreRequest(request);
+    checkStoreRequest(request, this.limits);
     return (await this.#execute(request, options).catch(asError)) as StoreResponse<Request>;
   }
 
@@ -160,7 +174,11 @@ export class NodeStore {
   async #propose(store: Store, command: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
     const { actor } = options;
     const op = new CommandOp(actor === undefined || this.#featureVersion < 3 ? command : { ...command, actor });
-    const { answer } = await this.#node.propose(op, options);
+    const isLarge =
+      op.value.length > LIMITS.proposalBytes && this.#featureVersion >= 3 && command.type !== 'restore-chunk';
+    const { answer } = await (isLarge
+      ? this.#largeCommands.propose(op.value, options)
+      : this.#node.propose(op, options));
     const { state } = store;
     return this.#queries.run(readResponse(state.keyspace, command, answer), () => {
       if (!store.isUsable || store.state !== state) throw resultLost();
@@ -207,12 +225,14 @@ export class NodeStore {
     const { revision } = keyspace.state;
     const describe = (lease: Lease): LeaseInfo => ({
       lease: lease.id,
+      ...(lease.wideId !== undefined && { wideLease: lease.wideId }),
       ttlSeconds: lease.ttlSeconds,
       remainingSeconds: Math.max(0, Math.ceil(this.#housekeeping.remainingMs(lease) / 1000)),
     });
     if (request.type === 'lease') {
       const lease = describe(leases.require(request.lease, actor));
-      const attached = request.keys === true ? yield* readLeasedKeys(keyspace, lease.lease) : { keys: [], more: false };
+      const attached =
+        request.keys === true ? yield* readLeasedKeys(keyspace, lease.lease, request.after) : { keys: [], more: false };
       return { type: 'lease', ...lease, ...attached, revision };
     }
     const meter = new StepMeter();

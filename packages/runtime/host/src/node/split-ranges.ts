@@ -7,6 +7,7 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import {
   aroundReserved,
   checkStoreRequest,
+  VERSION_2_LIMITS,
   RESERVED_KEYS,
   type Comparison,
   type DeleteRequest,
@@ -39,7 +40,7 @@ export function skipsReserved(request: KeyRequest): boolean {
 export function splitRanges(request: KeyRequest, count: CountKeys): KeyRequest {
   const command = split(request, count);
   try {
-    checkStoreRequest(command);
+    checkStoreRequest(command, VERSION_2_LIMITS);
   } catch (cause) {
     throw tooLarge(cause);
   }

@@ -45,6 +45,7 @@ export async function startBackup(
   const { revision } = keyspace.state;
   const saved = [...leases.values()].filter(({ holds, keys }) => holds === 0 || keys > 0);
   const owners = idsByOwner(saved);
+  const wide = saved.flatMap(({ id, wideId }) => (wideId === undefined ? [] : [[id, wideId] as const]));
   const head: SnapshotHead = {
     mechanism: node.descriptor.id,
     position: { class: 'total-order', epoch: node.epoch.number, index: node.member.state.applied },
@@ -54,6 +55,7 @@ export async function startBackup(
     leases: Object.fromEntries(saved.map(({ id, ttlSeconds }) => [id, ttlSeconds])),
     security: securityToSave(node),
     ...(owners.size > 0 && { leaseOwners: Object.fromEntries(owners) }),
+    ...(wide.length > 0 && { wideLeases: Object.fromEntries(wide) }),
   };
   return { head, text: textOf(node, head, { revision, hold, skip: 0 }) };
 }

@@ -3,7 +3,7 @@ import type { Decision } from '@hypersync/interface';
 import { isReserved, RESERVED_PREFIX, type KeyRequest } from '@hypersync/kv-model';
 import { decodeWrite } from '@hypersync/network';
 import { isOffer } from '../state/state-offers.ts';
-import { decodeCommand, isCommand, isRestoreChunk } from '../store/command.ts';
+import { decodeCommand, isCommand, isSlice } from '../store/command.ts';
 
 const NOTHING = new Uint8Array();
 
@@ -16,7 +16,7 @@ export function withoutReserved(decision: Decision, maySee: () => boolean): Deci
 function canHoldReserved({ position, key, value }: Decision): boolean {
   if (position.class !== 'total-order') return isReserved(key);
   // These are cut at any byte, so the prefix may be in another part.
-  if (isOffer(value) || isRestoreChunk(value)) return true;
+  if (isOffer(value) || isSlice(value)) return true;
   if (!Buffer.from(value.buffer, value.byteOffset, value.length).includes(RESERVED_PREFIX)) return false;
   if (!isCommand(value)) return isReserved(decodeWrite(value)?.key ?? '');
   const command = decodeCommand(value);

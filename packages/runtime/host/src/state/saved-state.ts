@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { createHash, type Hash } from 'node:crypto';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import type { KeyedValues, Position } from '@hypersync/interface';
-import type { KeyEntry, SavedEntry } from '@hypersync/kv-model';
+import { isWideIdOf, type KeyEntry, type SavedEntry, type WideLeaseId } from '@hypersync/kv-model';
 
 /** A cluster's key-value state as of one position. */
 export interface SavedState {
@@ -27,6 +27,8 @@ export interface SnapshotHead {
   readonly security?: unknown;
   /** The IDs of the leases that have an owner, by owner. */
   readonly leaseOwners?: Readonly<Record<string, readonly number[]>>;
+  /** The wide IDs of the leases that have one, by lease ID. */
+  readonly wideLeases?: Readonly<Record<string, WideLeaseId>>;
 }
 
 /** An entry of a snapshot file. */
@@ -172,7 +174,10 @@ export class SnapshotReader {
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
-function isHeader({ kind, schemaVersion, revision = 0, hold = 0, leases = {}, leaseOwners = {} }: Fields): boolean {
+function isHeader(fields: Fields): boolean {
+  const { kind, schemaVersion, revision = 0, hold = 0, leases = {}, leaseOwners = {}, wideLeases = {} } = fields;
+  if (typeof wideLeases !== 'object' || wideLeases === null) return false;
+  if (!Object.entries(wideLeases).every(([id, wideId]) => isWideIdOf(wideId, Number(id)))) return false;
   const isLease = ([id, ttlSeconds]: [string, unknown]): boolean => isCount(Number(id)) && isCount(ttlSeconds);
   const isIdList = (ids: unknown): boolean => Array.isArray(ids) && ids.every(isCount);
   const hasOwners =

@@ -7,6 +7,7 @@ import {
   checkStoreRequest,
   COMPARISON_OPERATORS,
   COMPARISON_TARGETS,
+  highestLimitsAt,
   type Comparison,
   type KeyRange,
   type KeyRequest,
@@ -15,6 +16,8 @@ import {
   type StoreCommand,
 } from '@hypersync/kv-model';
 import { pooledCopy } from '../primitives/buffer-memory.ts';
+import { MAX_PARTS } from './command-parts.ts';
+import type { Locator } from './record.ts';
 import { readAgeReport, writeAgeReport, type AgeReport } from './lease-ages.ts';
 import { readUptimeReport, writeUptimeReport, type UptimeReport } from './uptime-reports.ts';
 
@@ -27,7 +30,11 @@ export type InternalCommand =
   /** The proposer's observation of the members' uptime, for governance. */
   | ({ readonly type: 'uptime' } & UptimeReport)
   /** The proposer's measurement of the leases' ages. It needs feature version 3. */
-  | { readonly type: 'lease-ages'; readonly report: AgeReport };
+  | { readonly type: 'lease-ages'; readonly report: AgeReport }
+  /** A part of a command that is too large for one proposal. It needs feature version 3. */
+  | { readonly type: 'part'; readonly bytes: Uint8Array }
+  /** Carries out the put, delete or transaction that these parts encode. `digest` is its SHA-256. */
+  | { readonly type: 'join'; readonly parts: readonly Locator[]; readonly digest: Uint8Array };
 
 export type Command = (StoreCommand | InternalCommand) & { readonly actor?: LeaseActor | undefined };
 
@@ -50,24 +57,34 @@ const TYPES = [
   'maintain',
   'uptime',
   'lease-ages',
+  'part',
+  'join',
+  // A grant with a wide ID.
+  'wide-grant',
 ] as const;
 
+const INTERNAL_TYPES: ReadonlySet<string> = new Set(['expire', 'maintain', 'uptime', 'lease-ages', 'part', 'join']);
+
+/** Takes the place of the target of a comparison that has a wide operand. */
+const WIDE_LEASE_TARGET = COMPARISON_TARGETS.length;
+
 export function isInternal(command: Command): command is InternalCommand {
-  const { type } = command;
-  return type === 'expire' || type === 'maintain' || type === 'uptime' || type === 'lease-ages';
+  return INTERNAL_TYPES.has(command.type);
 }
 
-/** Returns the lowest feature version whose log may have a command. */
-export function featureVersionFor({ type, actor }: Command): number {
-  return type === 'lease-ages' || actor !== undefined ? 3 : 2;
+/** Returns the lowest feature version whose log may have a command of this type and actor. */
+function featureVersionFor({ type, actor }: Command): number {
+  return type === 'lease-ages' || type === 'part' || type === 'join' || actor !== undefined ? 3 : 2;
 }
 
 export function isCommand(bytes: Uint8Array): boolean {
   return bytes[0] === MARK[0] && MARK.every((byte, i) => bytes[i] === byte);
 }
 
-export function isRestoreChunk(bytes: Uint8Array): boolean {
-  return isCommand(bytes) && TYPES[bytes[MARK.length] ?? 0] === 'restore-chunk';
+/** Whether a command holds a slice of a restore or of a larger command. */
+export function isSlice(bytes: Uint8Array): boolean {
+  const type = isCommand(bytes) ? TYPES[bytes[MARK.length] ?? 0] : undefined;
+  return type === 'restore-chunk' || type === 'part';
 }
 
 const scratch = new AbiWriter(Number.MAX_SAFE_INTEGER);
@@ -81,16 +98,20 @@ export function encodeCommand(command: Command): Uint8Array {
   return pooledCopy(scratch.written());
 }
 
-/** Decodes a value for which `isCommand` holds, into views. Returns null unless it is a valid command. */
-export function decodeCommand(bytes: Uint8Array): Command | null {
+/**
+ * Decodes a value for which `isCommand` holds, into views. Returns null unless it is a valid command at the feature
+ * version.
+ */
+export function decodeCommand(bytes: Uint8Array, featureVersion = Number.POSITIVE_INFINITY): Command | null {
   try {
     const reader = new AbiReader(bytes.subarray(MARK.length), false);
     const command = read(reader, 0);
     const actor = reader.atEnd ? undefined : readActor(reader);
     reader.end();
     if (command.type === 'range') return null;
-    if (!isInternal(command)) checkStoreRequest(command);
-    return actor === undefined ? command : { ...command, actor };
+    if (!isInternal(command)) checkStoreRequest(command, highestLimitsAt(featureVersion));
+    const decoded = actor === undefined ? command : { ...command, actor };
+    return featureVersion < featureVersionFor(decoded) ? null : decoded;
   } catch {
     return null;
   }
@@ -99,7 +120,8 @@ export function decodeCommand(bytes: Uint8Array): Command | null {
 function write(writer: AbiWriter, command: Command | RangeRequest): void {
   const numbers = (...all: readonly (number | boolean | undefined)[]): void =>
     all.forEach((number) => writer.uint(Number(number ?? 0)));
-  writer.byte(TYPES.indexOf(command.type));
+  const isWideGrant = command.type === 'grant' && command.wideLease !== undefined;
+  writer.byte(TYPES.indexOf(isWideGrant ? 'wide-grant' : command.type));
   switch (command.type) {
     case 'range':
       writeRange(writer, command);
@@ -116,6 +138,7 @@ function write(writer: AbiWriter, command: Command | RangeRequest): void {
       for (const branch of [command.success, command.failure]) writer.list(branch, (one) => write(writer, one));
       return;
     case 'grant':
+      if (command.wideLease !== undefined) writer.text(command.wideLease);
       return numbers(command.lease, command.ttlSeconds, command.holdsHistory);
     case 'keep-alive':
     case 'revoke':
@@ -135,6 +158,11 @@ function write(writer: AbiWriter, command: Command | RangeRequest): void {
       return writeUptimeReport(writer, command);
     case 'lease-ages':
       return writeAgeReport(writer, command.report);
+    case 'part':
+      return writer.bytes(command.bytes);
+    case 'join':
+      writer.list(command.parts, (locator) => writer.uint(locator));
+      return writer.bytes(command.digest);
     case 'maintain':
   }
 }
@@ -160,7 +188,10 @@ function read(reader: AbiReader, depth: number): Command | RangeRequest {
       return { type, compare: reader.list(() => readComparison(reader)), success: branch(), failure: branch() };
     }
     case 'grant':
-      return { type, lease: reader.uint(), ttlSeconds: reader.uint(), holdsHistory: reader.flag() };
+    case 'wide-grant': {
+      const wide = type === 'wide-grant' && { wideLease: reader.text() };
+      return { type: 'grant', ...wide, lease: reader.uint(), ttlSeconds: reader.uint(), holdsHistory: reader.flag() };
+    }
     case 'keep-alive':
     case 'revoke':
       return { type, lease: reader.uint() };
@@ -178,6 +209,13 @@ function read(reader: AbiReader, depth: number): Command | RangeRequest {
       return { type, ...readUptimeReport(reader) };
     case 'lease-ages':
       return { type, report: readAgeReport(reader) };
+    case 'part':
+      return { type, bytes: reader.bytes() };
+    case 'join': {
+      const parts = reader.list(() => reader.uint());
+      if (parts.length > MAX_PARTS) throw new RangeError('too many parts');
+      return { type, parts, digest: reader.bytes() };
+    }
     case 'maintain':
       return { type };
   }
@@ -196,17 +234,22 @@ function readActor(reader: AbiReader): LeaseActor {
 function writeComparison(writer: AbiWriter, comparison: Comparison): void {
   writeRange(writer, comparison);
   writer.byte(COMPARISON_OPERATORS.indexOf(comparison.operator));
+  if (comparison.target === 'lease' && comparison.wideOperand !== undefined) {
+    writer.byte(WIDE_LEASE_TARGET);
+    return writer.text(comparison.wideOperand);
+  }
   writer.byte(COMPARISON_TARGETS.indexOf(comparison.target));
   if (comparison.target === 'value') writer.bytes(comparison.operand);
   else writer.uint(comparison.operand);
 }
 
 function readComparison(reader: AbiReader): Comparison {
-  const [range, operator, target] = [
-    readRange(reader),
-    COMPARISON_OPERATORS[reader.byte()],
-    COMPARISON_TARGETS[reader.byte()],
-  ];
+  const range = readRange(reader);
+  const operator = COMPARISON_OPERATORS[reader.byte()];
+  const targetIndex = reader.byte();
+  if (operator !== undefined && targetIndex === WIDE_LEASE_TARGET)
+    return { ...range, operator, target: 'lease', operand: 0, wideOperand: reader.text() };
+  const target = COMPARISON_TARGETS[targetIndex];
   if (operator === undefined || target === undefined) throw new RangeError('invalid comparison');
   return target === 'value'
     ? { ...range, operator, target, operand: reader.bytes() }

@@ -1,4 +1,4 @@
-import type { KeyEntry, KeyRange } from '@hypersync/kv-model';
+import type { KeyEntry, KeyRange, WideLeaseId } from '@hypersync/kv-model';
 import type { BlobStore } from '../checkpoint/blob-store.ts';
 import type { Obsolete } from './index-root.ts';
 import { KeyIndex } from './key-index.ts';
@@ -154,7 +154,7 @@ export class Keyspace {
   }
 
   /** Puts or deletes a key as part of the current revision. Returns the version that it replaces, if any. */
-  write(key: Key, value: Uint8Array | null, lease: number): Version | undefined {
+  write(key: Key, value: Uint8Array | null, lease: number, wideLease?: WideLeaseId): Version | undefined {
     const { revision, active, former, staged, compactRevision } = this.state;
     const latest = this.#latest(key);
     const old = latest?.size === DELETED ? undefined : latest;
@@ -170,6 +170,7 @@ export class Keyspace {
       createRevision: value === null ? 0 : (old?.createRevision ?? revision),
       version: value === null ? 0 : (old?.version ?? 0) + 1,
       lease,
+      wideLease,
       previous,
     });
     count(old?.space === former.id ? former : active, -1, key, old);
@@ -255,10 +256,10 @@ export class Keyspace {
 /** Converts a record for a caller. The value is copied, because a view would keep a whole segment alive. */
 export function entryOf(
   key: Key,
-  { createRevision, modRevision, version, lease }: Version,
+  { createRevision, modRevision, version, lease, wideLease }: Version & Pick<NewRecord, 'wideLease'>,
   value: Uint8Array = NO_VALUE,
 ): KeyEntry {
-  return {
+  const entry = {
     key: new Uint8Array(bytesOfKey(key)),
     value: new Uint8Array(value),
     createRevision,
@@ -266,4 +267,5 @@ export function entryOf(
     version,
     lease,
   };
+  return wideLease === undefined ? entry : { ...entry, wideLease };
 }

@@ -1,6 +1,6 @@
 import { LIMITS } from '@hypersync/base';
 import type { AbiReader, AbiWriter, NodeId } from '@hypersync/interface';
-import type { LeaseActor } from '@hypersync/kv-model';
+import type { LeaseActor, WideLeaseId } from '@hypersync/kv-model';
 import { AgeReports, condenseAges, reportedAge, type AgeReport, type LeaseVoters } from './lease-ages.ts';
 import { Refusal } from './refusal.ts';
 
@@ -9,6 +9,8 @@ export const CLUSTER_OWNER = 'cluster';
 
 export interface Lease {
   readonly id: number;
+  /** The ID by which etcd's clients know it, if that is another one. */
+  wideId: WideLeaseId | undefined;
   /** The `owner` of the actor that granted it. It is empty if there was none, as always at feature version 2. */
   owner: string;
   readonly ttlSeconds: number;
@@ -95,15 +97,15 @@ export class LeaseTable {
     return lease;
   }
 
-  grant(id: number, ttlSeconds: number, holds = 0, owner = ''): Lease {
+  grant(id: number, ttlSeconds: number, holds = 0, owner = '', wideId?: WideLeaseId): Lease {
     if (this.#leases.has(id)) throw new Refusal('lease-exists', id);
     if (this.size >= LIMITS.leases) throw new Refusal('too-many-leases');
-    return this.add({ id, owner, ttlSeconds, holds, keys: 0 });
+    return this.add({ id, wideId, owner, ttlSeconds, holds, keys: 0 });
   }
 
   /** Adds a lease without any check. Its TTL starts now. */
-  add({ id, owner, ttlSeconds, holds, keys }: Pick<Lease, 'id' | 'owner' | 'ttlSeconds' | 'holds' | 'keys'>): Lease {
-    return this.#insert({ id, owner, ttlSeconds, holds, renewals: ++this.#renewals, keys, votes: [] });
+  add(fields: Pick<Lease, 'id' | 'wideId' | 'owner' | 'ttlSeconds' | 'holds' | 'keys'>): Lease {
+    return this.#insert({ ...fields, renewals: ++this.#renewals, votes: [] });
   }
 
   renew(lease: Lease): void {
@@ -190,6 +192,7 @@ export class LeaseTable {
     reader.list(() =>
       table.#insert({
         id: reader.uint(),
+        wideId: undefined,
         owner: '',
         ttlSeconds: reader.uint(),
         holds: reader.uint(),
@@ -236,9 +239,23 @@ export class LeaseTable {
     });
   }
 
+  /** Whether `writeWideIds` has anything to write, which it never has at feature version 2. */
+  get hasWideIds(): boolean {
+    return this.#leases.values().some(({ wideId }) => wideId !== undefined);
+  }
+
+  writeWideIds(writer: AbiWriter): void {
+    for (const { wideId = '' } of this.#leases.values()) writer.text(wideId);
+  }
+
+  readWideIds(reader: AbiReader): void {
+    for (const lease of this.#leases.values()) lease.wideId = reader.text() || undefined;
+  }
+
   #insert(fields: Omit<Lease, 'ageMs' | 'renewedAt'>): Lease {
-    const { id, owner, ttlSeconds, holds, renewals, keys, votes } = fields;
-    const lease = { id, owner, ttlSeconds, holds, renewals, keys, votes, ageMs: 0, renewedAt: this.#startOf(fields) };
+    const { id, wideId, owner, ttlSeconds, holds, renewals, keys, votes } = fields;
+    const renewedAt = this.#startOf(fields);
+    const lease = { id, wideId, owner, ttlSeconds, holds, renewals, keys, votes, ageMs: 0, renewedAt };
     this.#leases.set(lease.id, lease);
     if (lease.holds !== 0) this.#holding.add(lease);
     this.#earliestEnd = Math.min(this.#earliestEnd, endOf(lease));

@@ -2,11 +2,17 @@
  * @file Answers the requests that do not go through the log. Each reads one revision, which must stay available while
  * it is paused.
  */
-import type { KeyEntry, KeyRange, RangeRequest, StoreResponse } from '@hypersync/kv-model';
+import {
+  FIRST_NARROWED_ID,
+  type KeyEntry,
+  type KeyRange,
+  type RangeRequest,
+  type StoreResponse,
+} from '@hypersync/kv-model';
 import type { Work } from '../state/work.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { boundsOf, entryOf } from './keyspace.ts';
-import { bytesOfKey, type Key, type Version } from './record.ts';
+import { bytesOfKey, keyOf, type Key, type Version } from './record.ts';
 import { ResponseBudget, StepMeter, visitKeys, visitPage, visitRange } from './scans.ts';
 
 /**
@@ -20,8 +26,9 @@ export function* readPage(keyspace: IsolatedKeyspace, request: RangeRequest): Wo
   const entries: KeyEntry[] = [];
   const scope = { revision, skipsReserved: true, budget: new ResponseBudget() };
   const more = yield* visitPage(keyspace, request, scope, (key, version) => {
-    const value = request.keysOnly === true ? undefined : keyspace.recordAt(version.locator)!.value;
-    entries.push(entryOf(key, version, value));
+    const keysOnly = request.keysOnly === true;
+    const record = keysOnly && version.lease < FIRST_NARROWED_ID ? null : keyspace.recordAt(version.locator)!;
+    entries.push(entryOf(key, record ?? version, keysOnly ? undefined : record?.value));
   });
   return { type: 'range', entries, more, revision };
 }
@@ -52,10 +59,16 @@ export function* countKeys(keyspace: IsolatedKeyspace, range: KeyRange, limit: n
  * Visits the keys that have a lease, in order, while `visit` returns true. No command may be paused when it starts,
  * because the index knows only the latest lease of each key.
  */
-export function* visitLeased(keyspace: IsolatedKeyspace, lease: number, visit: (key: Key) => boolean): Work {
+export function* visitLeased(
+  keyspace: IsolatedKeyspace,
+  lease: number,
+  visit: (key: Key) => boolean,
+  after?: Key,
+): Work {
   const { revision } = keyspace.state;
   const meter = new StepMeter();
   for (const key of keyspace.index.leased(lease)) {
+    if (after !== undefined && key <= after) continue;
     const version = yield* readKey(keyspace, key, revision);
     if (version?.lease === lease && !visit(key)) return;
     if (meter.isFullAfter()) yield;
@@ -66,15 +79,17 @@ export function* visitLeased(keyspace: IsolatedKeyspace, lease: number, visit: (
 export function* readLeasedKeys(
   keyspace: IsolatedKeyspace,
   lease: number,
+  after?: Uint8Array,
 ): Work<{ readonly keys: readonly Uint8Array[]; readonly more: boolean }> {
   const budget = new ResponseBudget();
   const keys: Uint8Array[] = [];
   let more = false;
-  yield* visitLeased(keyspace, lease, (key) => {
+  const visit = (key: Key): boolean => {
     more = !budget.take(key.length);
     if (!more) keys.push(new Uint8Array(bytesOfKey(key)));
     return !more;
-  });
+  };
+  yield* visitLeased(keyspace, lease, visit, after && keyOf(after));
   return { keys, more };
 }
 

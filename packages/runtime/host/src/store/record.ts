@@ -7,17 +7,18 @@
  *      0      4  CRC-32 of the rest of the record
  *      4      4  length of the value
  *      8      2  length of the key
- *     10      1  kind: the index in KINDS
+ *     10      1  kind: the index in KINDS, plus WIDE_LEASE from feature version 3 on
  *     11      4  key space
  *     15      6  mod revision, or 0 for the revision at which the key space became active
  *     21      6  create revision, likewise
  *     27      6  version
- *     33      8  lease ID, as a double
+ *     33      8  lease ID, as a double; with WIDE_LEASE, the wide ID as a signed integer
  *     41      8  locator of the key's previous record, as a double, or 0
  *     49         key, then value
  * ```
  */
 import { crc32 } from 'node:zlib';
+import { narrowLeaseId, type WideLeaseId } from '@hypersync/kv-model';
 
 export const HEADER_BYTES = 49;
 
@@ -27,6 +28,8 @@ export const HEADER_BYTES = 49;
  */
 const KINDS = ['put', 'delete', 'staged', 'moved'] as const;
 export type RecordKind = (typeof KINDS)[number];
+
+const WIDE_LEASE = 0x80;
 
 /** A key as a Latin-1 string with one character per byte. Such strings compare in the order of their bytes. */
 export type Key = string;
@@ -63,6 +66,8 @@ export interface NewRecord extends Omit<Version, 'locator' | 'size'> {
   readonly key: Key;
   readonly value: Uint8Array;
   readonly previous: Locator;
+  /** The history outlives a lease, so each record has its wide ID. The index does not. */
+  readonly wideLease?: WideLeaseId | undefined;
 }
 
 /** A decoded record. Its value is a view. */
@@ -91,15 +96,16 @@ export const lengthAt = (bytes: Buffer, at: number): number =>
   HEADER_BYTES + bytes.readUInt32LE(at + 4) + bytes.readUInt16LE(at + 8);
 
 export function writeRecord(bytes: Buffer, at: number, record: NewRecord): void {
-  const { key, value } = record;
+  const { key, value, wideLease } = record;
   bytes.writeUInt32LE(value.length, at + 4);
   bytes.writeUInt16LE(key.length, at + 8);
-  bytes[at + 10] = KINDS.indexOf(record.kind);
+  bytes[at + 10] = KINDS.indexOf(record.kind) + (wideLease === undefined ? 0 : WIDE_LEASE);
   bytes.writeUInt32LE(record.space, at + 11);
   bytes.writeUIntLE(record.modRevision, at + 15, 6);
   bytes.writeUIntLE(record.createRevision, at + 21, 6);
   bytes.writeUIntLE(record.version, at + 27, 6);
-  bytes.writeDoubleLE(record.lease, at + 33);
+  if (wideLease === undefined) bytes.writeDoubleLE(record.lease, at + 33);
+  else bytes.writeBigInt64LE(BigInt(wideLease), at + 33);
   bytes.writeDoubleLE(record.previous, at + 41);
   bytes.write(key, at + HEADER_BYTES, 'latin1');
   bytes.set(value, at + HEADER_BYTES + key.length);
@@ -109,7 +115,9 @@ export function writeRecord(bytes: Buffer, at: number, record: NewRecord): void 
 export function readRecord(bytes: Buffer, at: number, locator: Locator): LogRecord {
   const length = lengthAt(bytes, at);
   const valueAt = at + HEADER_BYTES + bytes.readUInt16LE(at + 8);
-  const kind = KINDS[bytes[at + 10]!]!;
+  const flags = bytes[at + 10]!;
+  const kind = KINDS[flags % WIDE_LEASE]!;
+  const wideLease = flags < WIDE_LEASE ? undefined : bytes.readBigInt64LE(at + 33);
   const value = bytes.subarray(valueAt, at + length);
   return {
     locator,
@@ -117,7 +125,8 @@ export function readRecord(bytes: Buffer, at: number, locator: Locator): LogReco
     createRevision: bytes.readUIntLE(at + 21, 6),
     modRevision: bytes.readUIntLE(at + 15, 6),
     version: bytes.readUIntLE(at + 27, 6),
-    lease: bytes.readDoubleLE(at + 33),
+    lease: wideLease === undefined ? bytes.readDoubleLE(at + 33) : narrowLeaseId(wideLease),
+    wideLease: wideLease?.toString(),
     size: kind === 'delete' ? DELETED : value.length,
     kind,
     key: bytes.toString('latin1', at + HEADER_BYTES, valueAt),

@@ -9,9 +9,10 @@ const REASONS = {
   full: (quota) => [codes.stateFull, `The write would grow the state beyond its quota of ${quota} bytes.`],
   'key-too-long': () => [codes.limitExceeded, `The key is longer than ${LIMITS.storeKeyBytes} bytes.`],
   'key-missing': () => [codes.invalidStoreRequest, 'The key does not exist, so its value or lease cannot be kept.'],
-  'too-many-keys': () => [
+  'too-many-keys': (most) => [
     codes.limitExceeded,
-    `The request covers more than ${LIMITS.deleteKeys} keys. Use a smaller range, or delete with a limit.`,
+    // At feature version 2, the refusal does not hold the limit.
+    `The request covers more than ${most || LIMITS.deleteKeys} keys. Use a smaller range, or delete with a limit.`,
   ],
   compacted: (oldest) => [
     codes.revisionCompacted,
@@ -21,8 +22,12 @@ const REASONS = {
   'lease-missing': (lease) => [codes.leaseNotFound, `Lease ${lease} does not exist.`],
   'lease-exists': (lease) => [codes.leaseExists, `Lease ${lease} already exists.`],
   'lease-forbidden': (lease) => [codes.clientForbidden, `Lease ${lease} has a key that the client may not delete.`],
-  'lease-full': (lease) => [codes.limitExceeded, `Lease ${lease} would have more than ${LIMITS.deleteKeys} keys.`],
+  'lease-full': (lease) => [codes.limitExceeded, `Lease ${lease} would have more keys than one request may delete.`],
   'too-many-leases': () => [codes.limitExceeded, `The store would have more than ${LIMITS.leases} leases.`],
+  'part-missing': () => [
+    codes.operationRejected,
+    'A part of the large request was discarded before the rest arrived. Nothing was written, so send it again.',
+  ],
   'restore-missing': () => [codes.restoreFailed, 'The restore was abandoned, or another one has replaced it.'],
   'restore-merging': () => [codes.restoreFailed, 'The previous restore is still being merged.'],
   'restore-invalid': (offset) => [codes.restoreFailed, `The data of the restore is invalid or ends at byte ${offset}.`],

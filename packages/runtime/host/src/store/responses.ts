@@ -14,12 +14,22 @@ import type { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { entryOf, type Keyspace } from './keyspace.ts';
 import { readPage } from './queries.ts';
 import type { Locator } from './record.ts';
-import { throwIfRefused } from './refusal.ts';
+import { Refusal, throwIfRefused } from './refusal.ts';
 import { StepMeter } from './scans.ts';
 
+/** The result of a command in the log. */
+export type CommandResult = StoreResult<Locator> | { readonly type: 'part'; readonly locator: Locator };
+
 /** Encodes a result for the deduplication table, which is part of the state's digest. */
-export function encodeResult(result: StoreResult<Locator>, revision: number): Uint8Array {
+export function encodeResult(result: CommandResult, revision: number): Uint8Array {
   return new Uint8Array(Buffer.from(JSON.stringify([revision, result])));
+}
+
+/** Returns the locator of a part of a large command. */
+export function decodePartResult(encoded: Uint8Array | null): Locator {
+  const [, result] = encoded === null ? [] : (JSON.parse(Buffer.from(encoded).toString()) as [number, CommandResult]);
+  if (result?.type !== 'part') throw new Refusal('part-missing').toError();
+  return result.locator;
 }
 
 /**

@@ -3,6 +3,8 @@ import type { AbiReader, AbiWriter } from '@hypersync/interface';
 import {
   alternativeLeaseId,
   decodeSavedEntries,
+  highestLimitsAt,
+  isWideIdOf,
   KEY_BACKUP_RECORDS,
   type RestoreBeginRequest,
   type SavedEntry,
@@ -14,9 +16,10 @@ import { LeaseTable, type Lease } from './leases.ts';
 import { bytesOfKey, keyOf, type Locator } from './record.ts';
 import { Refusal } from './refusal.ts';
 import { visitKeys } from './scans.ts';
+import { maxKeysAt } from './settings.ts';
 
-/** The longest encoded entry. */
-const ENTRY_BYTES = LIMITS.proposalBytes + LIMITS.storeKeyBytes + 64;
+/** What an encoded entry may have beyond the size of a request. */
+const ENTRY_OVERHEAD = LIMITS.storeKeyBytes + 64;
 
 /**
  * A restore in progress. Its entries go into a key space of their own, which no request sees until `commit`. A refusal
@@ -51,9 +54,10 @@ export class Restore {
   }
 
   *add(keyspace: Keyspace, bytes: Uint8Array, quotaBytes: number, featureVersion: number): Work {
+    const maxEntryBytes = highestLimitsAt(featureVersion).requestBytes + ENTRY_OVERHEAD;
     let decoded: ReturnType<typeof decodeSavedEntries>;
     try {
-      decoded = decodeSavedEntries(concatBytes([this.#partial, bytes]), ENTRY_BYTES);
+      decoded = decodeSavedEntries(concatBytes([this.#partial, bytes]), maxEntryBytes);
     } catch {
       throw new Refusal('restore-invalid', this.offset);
     }
@@ -61,7 +65,7 @@ export class Restore {
     if (featureVersion < 3 && decoded.entries.some(({ owner }) => owner !== undefined))
       throw new Refusal('restore-invalid', this.offset);
     for (const entry of decoded.entries) {
-      this.#stage(keyspace, entry);
+      this.#stage(keyspace, entry, featureVersion);
       yield;
     }
     this.#partial = Uint8Array.from(decoded.rest);
@@ -83,15 +87,17 @@ export class Restore {
     if (length !== this.offset || this.#partial.length > 0) throw new Refusal('restore-invalid', this.offset);
     const { keys } = keyspace.state.staged!.space;
     if (this.declaresLeases && !this.exact) yield* this.#separateOwners(keyspace, leases);
-    if (featureVersion >= 3) yield* this.#keepKeyBackupRecords(keyspace);
+    if (featureVersion >= 3) yield* this.#keepKeyBackupRecords(keyspace, featureVersion);
     this.#activate(keyspace, leases, quotaBytes);
     return keys;
   }
 
-  /** Moves each saved lease to another ID if a live lease of another owner has its own. */
+  /** Moves each saved lease to another ID if a live lease of another owner, or with another wide ID, has its own. */
   *#separateOwners(keyspace: Keyspace, live: LeaseTable): Work {
     const isForeign = (id: number, owner: string): boolean => (live.find(id)?.owner ?? owner) !== owner;
-    const colliding = [...this.leases.values()].filter(({ id, owner }) => isForeign(id, owner));
+    const collides = ({ id, wideId, owner }: Lease): boolean =>
+      isForeign(id, owner) || (live.find(id) ?? { wideId }).wideId !== wideId;
+    const colliding = [...this.leases.values()].filter(collides);
     for (const lease of colliding) {
       let id = alternativeLeaseId(lease.id, lease.owner);
       while (isForeign(id, lease.owner) || this.leases.find(id) !== undefined) id++;
@@ -105,22 +111,28 @@ export class Restore {
     for (const key of keyspace.index.leased(lease.id)) {
       const staged = keyspace.index.get(space.id, key);
       if (staged?.lease !== lease.id) continue;
-      keyspace.append({ ...keyspace.log.read(staged.locator)!, kind: 'staged', lease: id, previous: 0 });
+      keyspace.append({
+        ...keyspace.log.read(staged.locator)!,
+        kind: 'staged',
+        lease: id,
+        wideLease: undefined,
+        previous: 0,
+      });
       yield;
     }
     this.leases.remove(lease);
-    this.leases.add({ ...lease, id });
+    this.leases.add({ ...lease, id, wideId: undefined });
   }
 
   /** Stages the live records of key backups over the saved ones, because a restore does not change those files. */
-  *#keepKeyBackupRecords(keyspace: IsolatedKeyspace): Work {
+  *#keepKeyBackupRecords(keyspace: IsolatedKeyspace, featureVersion: number): Work {
     const locators: Locator[] = [];
     const bounds = boundsOf(KEY_BACKUP_RECORDS);
     yield* visitKeys(keyspace, bounds, keyspace.state.revision, (_, { locator }) => locators.push(locator) > 0);
     const unversioned = { createRevision: 0, modRevision: 0, version: 0, lease: 0, ttlSeconds: 0 };
     for (const locator of locators) {
       const { key, value } = keyspace.recordAt(locator)!;
-      this.#stage(keyspace, { key: bytesOfKey(key), value, ...unversioned });
+      this.#stage(keyspace, { key: bytesOfKey(key), value, ...unversioned }, featureVersion);
       yield;
     }
   }
@@ -167,19 +179,19 @@ export class Restore {
     return restore;
   }
 
-  #stage(keyspace: Keyspace, entry: SavedEntry): void {
-    if (!isValid(entry)) throw new Refusal('restore-invalid', this.offset);
+  #stage(keyspace: Keyspace, entry: SavedEntry, featureVersion: number): void {
+    if (!isValid(entry, featureVersion)) throw new Refusal('restore-invalid', this.offset);
     const { space, overlap } = keyspace.state.staged!;
     const { value, lease, ttlSeconds, owner } = entry;
     if (owner !== undefined) {
-      this.leases.grant(lease, ttlSeconds, 0, owner);
+      this.leases.grant(lease, ttlSeconds, 0, owner, entry.wideLease);
       this.declaresLeases = true;
       return;
     }
     const key = keyOf(entry.key);
     if (lease !== 0) {
       const attached = this.leases.find(lease) ?? this.leases.grant(lease, ttlSeconds);
-      if (++attached.keys > LIMITS.deleteKeys) throw new Refusal('lease-full', lease);
+      if (++attached.keys > maxKeysAt(featureVersion)) throw new Refusal('lease-full', lease);
     }
     const { createRevision, modRevision, version } =
       this.exact && entry.modRevision !== 0 ? entry : { createRevision: 0, modRevision: 0, version: 1 };
@@ -187,7 +199,8 @@ export class Restore {
     const repeated = keyspace.index.get(space.id, key);
     if (repeated === undefined) count(overlap, 1, key, keyspace.get(key));
     count(space, -1, key, repeated);
-    const record = { key, value, createRevision, modRevision, version, lease, previous: 0 };
+    const wideLease = this.leases.find(lease)?.wideId;
+    const record = { key, value, createRevision, modRevision, version, lease, wideLease, previous: 0 };
     count(space, 1, key, keyspace.append({ kind: 'staged', space: space.id, ...record }));
   }
 
@@ -197,12 +210,14 @@ export class Restore {
   }
 }
 
-function isValid({ key, createRevision, modRevision, version, lease, ttlSeconds, owner }: SavedEntry): boolean {
+function isValid(entry: SavedEntry, featureVersion: number): boolean {
+  const { key, createRevision, modRevision, version, lease, wideLease, ttlSeconds, owner } = entry;
   const hasRevisions = createRevision >= 1 && createRevision <= modRevision && version >= 1;
   return (
     key.length <= LIMITS.storeKeyBytes &&
     Math.max(modRevision, version) <= LIMITS.savedRevision &&
     (modRevision === 0 || hasRevisions) &&
-    (lease === 0 ? owner === undefined : ttlSeconds >= 1 && ttlSeconds <= LIMITS.leaseSeconds)
+    (wideLease === undefined || isWideIdOf(wideLease, lease)) &&
+    (lease === 0 ? owner === undefined : ttlSeconds >= 1 && ttlSeconds <= highestLimitsAt(featureVersion).leaseSeconds)
   );
 }

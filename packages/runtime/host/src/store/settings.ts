@@ -1,4 +1,5 @@
 import { LIMITS } from '@hypersync/base';
+import { highestLimitsAt, type RequestLimits } from '@hypersync/kv-model';
 
 /** The limits of the built-in store. They affect the results of commands, so all members must use the same. */
 export interface StoreSettings {
@@ -6,6 +7,10 @@ export interface StoreSettings {
   readonly quotaBytes: number;
   /** The number of revisions that automatic compaction keeps. */
   readonly historyRevisions: number;
+  /** Limit on the keys and values of one request. It needs feature version 3. */
+  readonly requestBytes?: number;
+  /** Limit on the operations in a branch of a transaction. It needs feature version 3. */
+  readonly txnOperations?: number;
 }
 
 export const DEFAULT_STORE_SETTINGS: StoreSettings = {
@@ -17,7 +22,22 @@ export const DEFAULT_STORE_SETTINGS: StoreSettings = {
 export const STORE_SETTING_RANGES = {
   quotaBytes: { min: 64 * 1024, max: LIMITS.quotaBytes },
   historyRevisions: { min: 1, max: 10_000_000 },
+  requestBytes: { min: LIMITS.proposalBytes, max: LIMITS.storeRequestBytes },
+  txnOperations: { min: LIMITS.txnOperations, max: LIMITS.txnBranchOperations },
 } as const satisfies Record<keyof StoreSettings, object>;
+
+/** Returns the limits that a member checks before it proposes a request. */
+export function requestLimitsOf(featureVersion: number, settings: Partial<StoreSettings> = {}): RequestLimits {
+  const highest = highestLimitsAt(featureVersion);
+  if (featureVersion < 3) return highest;
+  const { requestBytes = LIMITS.defaultStoreRequestBytes, txnOperations = LIMITS.txnOperations } = settings;
+  return { ...highest, requestBytes, txnOperations };
+}
+
+/** Returns the most keys that one request may delete or compare, and that one lease may hold. */
+export function maxKeysAt(featureVersion: number): number {
+  return featureVersion >= 3 ? LIMITS.requestKeys : LIMITS.deleteKeys;
+}
 
 export const KEY_OVERHEAD = 16;
 

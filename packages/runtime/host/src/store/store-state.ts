@@ -6,15 +6,18 @@ import type { BlobRef, BlobStore } from '../checkpoint/blob-store.ts';
 import { CHANGED, UNCHANGED } from '../state/key-value.ts';
 import { complete, type Work } from '../state/work.ts';
 import { clean, continueMerge, needsCleaning } from './cleaner.ts';
-import type { Command, InternalCommand } from './command.ts';
+import { decodeCommand, isCommand, type Command, type InternalCommand } from './command.ts';
+import { CommandParts } from './command-parts.ts';
 import { IsolatedKeyspace } from './isolated-keyspace.ts';
-import { count, emptyKeyspace, quotaSize, type KeyspaceState, type Space } from './keyspace.ts';
+import { count, emptyKeyspace, quotaSize, type KeyspaceState } from './keyspace.ts';
+import { readKeyspace, writeKeyspace } from './keyspace-encoding.ts';
 import type { LeaseVoters } from './lease-ages.ts';
 import { CLUSTER_OWNER, LeaseTable, type Lease } from './leases.ts';
 import { visitLeased } from './queries.ts';
 import { reclaim } from './reclaimer.ts';
-import { bytesOfKey, keyOf, keyOfText, type Key, type Locator } from './record.ts';
+import { bytesOfKey, keyOfText, type Key, type Locator } from './record.ts';
 import { Refusal } from './refusal.ts';
+import type { CommandResult } from './responses.ts';
 import { Restore } from './restore.ts';
 import { StepMeter } from './scans.ts';
 import type { Geometry, StoreSettings } from './settings.ts';
@@ -48,6 +51,7 @@ export class StoreState {
   readonly keyspace: IsolatedKeyspace;
   readonly leases: LeaseTable;
   readonly uptimeReports = new UptimeReports();
+  readonly #parts = new CommandParts();
   readonly #geometry: Geometry;
   #restore: Restore | null = null;
   /** The revision up to which compaction is wanted. Leases that hold history can keep it from getting there. */
@@ -139,7 +143,7 @@ export class StoreState {
   }
 
   /** @throws Refusal */
-  *execute(command: Command, proposer: NodeId, rules: EpochRules): Work<StoreResult<Locator> | null> {
+  *execute(command: Command, proposer: NodeId, rules: EpochRules): Work<CommandResult | null> {
     try {
       return yield* this.keyspace.isolate(this.#execute(command, proposer, rules));
     } finally {
@@ -182,7 +186,8 @@ export class StoreState {
     this.keyspace.log.write(writer);
     // Each of the remaining parts is written only if it or a later one has content.
     const { relocations } = this.keyspace;
-    const hasOwners = this.leases.hasOwners || this.#restore?.declaresLeases === true;
+    const hasWideIdsOrParts = this.#parts.size > 0 || this.#leaseTables.some((table) => table.hasWideIds);
+    const hasOwners = hasWideIdsOrParts || this.leases.hasOwners || this.#restore?.declaresLeases === true;
     const hasReclaiming = hasOwners || this.#reclaimBefore !== 0 || relocations.size > 0;
     const hasAges = hasReclaiming || this.leases.hasAges;
     if (hasAges || this.uptimeReports.size > 0) this.uptimeReports.write(writer);
@@ -192,7 +197,12 @@ export class StoreState {
       relocations.write(writer);
     }
     if (hasOwners) for (const table of this.#leaseTables) table.writeOwners(writer);
-    if (this.#restore?.declaresLeases === true) writer.flag(true);
+    if (this.#restore !== null && (hasWideIdsOrParts || this.#restore.declaresLeases))
+      writer.flag(this.#restore.declaresLeases);
+    if (hasWideIdsOrParts) {
+      for (const table of this.#leaseTables) table.writeWideIds(writer);
+      this.#parts.write(writer);
+    }
     return writer.written();
   }
 
@@ -211,6 +221,10 @@ export class StoreState {
     }
     if (!reader.atEnd) for (const table of store.#leaseTables) table.readOwners(reader);
     if (!reader.atEnd && store.#restore !== null) store.#restore.declaresLeases = reader.flag();
+    if (!reader.atEnd) {
+      for (const table of store.#leaseTables) table.readWideIds(reader);
+      store.#parts.read(reader);
+    }
     reader.end();
     return store;
   }
@@ -219,7 +233,7 @@ export class StoreState {
     return this.#restore === null ? [this.leases] : [this.leases, this.#restore.leases];
   }
 
-  *#execute(command: Command, proposer: NodeId, rules: EpochRules): Work<StoreResult<Locator> | null> {
+  *#execute(command: Command, proposer: NodeId, rules: EpochRules): Work<CommandResult | null> {
     const { keyspace, leases } = this;
     switch (command.type) {
       case 'put':
@@ -232,7 +246,7 @@ export class StoreState {
       case 'grant': {
         const { lease, ttlSeconds, holdsHistory } = command;
         const owner = command.actor?.owner ?? (holdsHistory === true ? clusterOwner(rules) : '');
-        leases.grant(lease, ttlSeconds, holdsHistory === true ? keyspace.state.revision : 0, owner);
+        leases.grant(lease, ttlSeconds, holdsHistory === true ? keyspace.state.revision : 0, owner, command.wideLease);
         return { type: 'grant', lease, ttlSeconds };
       }
       case 'keep-alive': {
@@ -264,11 +278,22 @@ export class StoreState {
       case 'lease-ages':
         leases.addAgeReport(proposer, command.report, rules);
         return null;
+      case 'part':
+        return { type: 'part', locator: this.#parts.add(keyspace, proposer, command.bytes, rules.isMember) };
+      case 'join':
+        return yield* this.#execute(this.#join(command, proposer, rules), proposer, rules);
       case 'maintain':
         if (this.isMerging) yield* continueMerge(keyspace, this.#geometry);
         else this.#wantsCleaning = this.needsCleaning;
         return null;
     }
+  }
+
+  #join({ parts, digest }: Extract<Command, { type: 'join' }>, proposer: NodeId, rules: EpochRules): Command {
+    const encoded = this.#parts.join(this.keyspace, proposer, parts, digest);
+    const command = isCommand(encoded) ? decodeCommand(encoded, rules.featureVersion) : null;
+    if (command?.type === 'put' || command?.type === 'delete' || command?.type === 'txn') return command;
+    throw new Refusal('malformed');
   }
 
   #compact({ historyRevisions }: EpochRules): void {
@@ -382,33 +407,3 @@ export class StoreState {
 }
 
 const clusterOwner = ({ featureVersion }: EpochRules): string => (featureVersion >= 3 ? CLUSTER_OWNER : '');
-
-function writeKeyspace(writer: AbiWriter, state: KeyspaceState): void {
-  const { revision, compactRevision, nextSpace, active, former, mergeCursor, staged } = state;
-  const fieldsOf = (space: Space): number[] => [space.id, space.revision, space.keys, space.bytes];
-  for (const number of [revision, compactRevision, nextSpace, ...fieldsOf(active), ...fieldsOf(former)])
-    writer.uint(number);
-  writer.flag(mergeCursor !== null);
-  if (mergeCursor !== null) writer.bytes(bytesOfKey(mergeCursor));
-  writer.flag(staged !== null);
-  if (staged === null) return;
-  for (const number of [...fieldsOf(staged.space), staged.overlap.keys, staged.overlap.bytes]) writer.uint(number);
-}
-
-function readKeyspace(reader: AbiReader): KeyspaceState {
-  const space = (): Space => ({
-    id: reader.uint(),
-    revision: reader.uint(),
-    keys: reader.uint(),
-    bytes: reader.uint(),
-  });
-  return {
-    revision: reader.uint(),
-    compactRevision: reader.uint(),
-    nextSpace: reader.uint(),
-    active: space(),
-    former: space(),
-    mergeCursor: reader.flag() ? keyOf(reader.bytes()) : null,
-    staged: reader.flag() ? { space: space(), overlap: { keys: reader.uint(), bytes: reader.uint() } } : null,
-  };
-}

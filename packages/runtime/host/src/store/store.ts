@@ -8,7 +8,7 @@ import { UNCHANGED } from '../state/key-value.ts';
 import type { RecentValues } from '../state/recent-values.ts';
 import { BuiltInMachine } from '../state/state-machine.ts';
 import { complete, type Work } from '../state/work.ts';
-import { decodeCommand, featureVersionFor, isCommand, type Command } from './command.ts';
+import { decodeCommand, isCommand, type Command } from './command.ts';
 import type { KeyIndex } from './key-index.ts';
 import { LeaseClock } from './lease-clock.ts';
 import { readKey } from './queries.ts';
@@ -93,8 +93,8 @@ export class Store extends BuiltInMachine implements Persistence {
         const write = decodeWrite(value);
         return write === null ? null : state.write(write, this.rules);
       }
-      const command = decodeCommand(value);
-      if (command === null || this.rules.featureVersion < featureVersionFor(command)) throw new Refusal('malformed');
+      const command = decodeCommand(value, this.rules.featureVersion);
+      if (command === null) throw new Refusal('malformed');
       if (command.type !== 'put') return this.#run(state, this.#execute(state, command, proposer));
       const result = state.put(command, this.rules);
       this.onCommand();

@@ -1,4 +1,3 @@
-import { LIMITS } from '@hypersync/base';
 import type {
   Comparison,
   DeleteRequest,
@@ -9,12 +8,14 @@ import type {
   RangeRequest,
 } from '@hypersync/kv-model';
 import type { Work } from '../state/work.ts';
+import { checkKeyCount, Deletions, type PlannedDelete } from './deletions.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { quotaSize } from './keyspace.ts';
 import type { LeaseTable } from './leases.ts';
 import { keyOf, type Key, type Locator, type Version } from './record.ts';
 import { Refusal } from './refusal.ts';
-import { ResponseBudget, StepMeter, visitPage, visitRange, type ReadScope } from './scans.ts';
+import { ResponseBudget, visitPage, visitRange, type ReadScope } from './scans.ts';
+import { maxKeysAt } from './settings.ts';
 
 export { ResponseBudget };
 
@@ -22,7 +23,7 @@ export { ResponseBudget };
 type Step =
   | RangeRequest
   | PutRequest
-  | DeleteRequest
+  | ({ readonly type: 'delete' } & PlannedDelete)
   | { readonly type: 'txn'; readonly succeeded: boolean; readonly steps: readonly Step[] };
 
 /** The revision at which a command reads, so that it sees its own writes. */
@@ -39,9 +40,9 @@ export class Transaction {
   readonly #budget = new ResponseBudget();
   readonly #revision: number;
   readonly #scope: ReadScope;
-  /** The keys that each delete will remove. */
-  readonly #deletes = new Map<DeleteRequest, { readonly keys: readonly Key[]; readonly more: boolean }>();
-  readonly #deleted = new Set<Key>();
+  readonly #featureVersion: number;
+  /** Null until the first delete, because most commands have none. */
+  #deletions: Deletions | null = null;
   /** The number of keys that each lease will gain. */
   readonly #attached = new Map<number, number>();
   /** The number of keys that each lease has gained or lost. The leases are updated last, so that no reader sees it. */
@@ -51,6 +52,7 @@ export class Transaction {
 
   constructor(keyspace: IsolatedKeyspace, leases: LeaseTable, featureVersion: number, actor?: LeaseActor) {
     this.#actor = actor;
+    this.#featureVersion = featureVersion;
     this.#keyspace = keyspace;
     this.#leases = leases;
     this.#revision = keyspace.state.revision + 1;
@@ -100,8 +102,8 @@ export class Transaction {
       return { type: 'txn', succeeded, steps };
     }
     if (request.type === 'put') return this.#planPut(request);
-    if (request.type === 'delete') yield* this.#planDelete(request);
-    else if (request.revision) this.#keyspace.checkRevision(request.revision);
+    if (request.type === 'delete') return yield* this.#planDelete(request);
+    if (request.revision) this.#keyspace.checkRevision(request.revision);
     return request;
   }
 
@@ -116,37 +118,33 @@ export class Transaction {
     if (lease === old?.lease) return request;
     const attached = (this.#attached.get(lease) ?? 0) + 1;
     this.#attached.set(lease, attached);
-    if (this.#leases.require(lease).keys + attached > LIMITS.deleteKeys) throw new Refusal('lease-full', lease);
+    if (this.#leases.require(lease).keys + attached > maxKeysAt(this.#featureVersion))
+      throw new Refusal('lease-full', lease);
     return request;
   }
 
-  *#planDelete(request: DeleteRequest): Work {
-    const keys: Key[] = [];
-    let more = false;
-    yield* visitRange(this.#keyspace, request, this.#scope, (key, { size }) => {
-      if (this.#deleted.has(key)) return true;
-      more = keys.length === request.limit;
-      if (more) return false;
-      if (this.#deleted.add(key).size > LIMITS.deleteKeys) throw new Refusal('too-many-keys');
-      keys.push(key);
-      this.#growth -= quotaSize(key, size);
-      return true;
-    });
-    this.#deletes.set(request, { keys, more });
+  *#planDelete(request: DeleteRequest): Work<Step> {
+    this.#deletions ??= new Deletions(this.#keyspace, this.#scope, this.#featureVersion);
+    const planned = yield* this.#deletions.plan(request);
+    this.#growth -= planned.bytes;
+    return { type: 'delete', ...planned };
   }
 
   *#holds(comparison: Comparison): Work<boolean> {
     let holds = holdsWithoutKeys(comparison);
     yield* visitRange(this.#keyspace, comparison, this.#scope, (_, version) => {
-      if (++this.#compared > LIMITS.deleteKeys) throw new Refusal('too-many-keys');
-      const order =
-        comparison.target === 'value'
-          ? Buffer.compare(this.#valueOf(version), comparison.operand)
-          : version[comparison.target] - comparison.operand;
-      holds = satisfies(order, comparison.operator);
+      checkKeyCount(++this.#compared, this.#featureVersion);
+      holds = satisfies(this.#compare(version, comparison), comparison.operator);
       return holds;
     });
     return holds;
+  }
+
+  #compare(version: Version, comparison: Comparison): number {
+    if (comparison.target === 'value') return Buffer.compare(this.#valueOf(version), comparison.operand);
+    if (comparison.wideOperand === undefined) return version[comparison.target] - comparison.operand;
+    const etcdId = this.#leases.find(version.lease)?.wideId ?? version.lease;
+    return Number(BigInt(etcdId) - BigInt(comparison.wideOperand));
   }
 
   *#perform(step: Step): Work<KeyResult<Locator>> {
@@ -168,15 +166,12 @@ export class Transaction {
       case 'put':
         return this.#put(step);
       case 'delete': {
-        const { keys, more } = this.#deletes.get(step)!;
-        const meter = new StepMeter();
         const previous: Locator[] = [];
-        for (const key of keys) {
+        yield* this.#deletions!.perform(step, (key) => {
           const old = this.#write(key, null, 0)!;
-          if (step.previous === true && this.#budget.take(key.length + old.size)) previous.push(old.locator);
-          if (meter.isFullAfter(key.length)) yield;
-        }
-        return { type: 'delete', deleted: keys.length, more, previous };
+          if (step.request.previous === true && this.#budget.take(key.length + old.size)) previous.push(old.locator);
+        });
+        return { type: 'delete', deleted: step.count, more: step.more, previous };
       }
     }
   }
@@ -193,7 +188,7 @@ export class Transaction {
 
   #write(key: Key, value: Uint8Array | null, lease: number): Version | undefined {
     this.#keyspace.state.revision = this.#revision;
-    const old = this.#keyspace.write(key, value, lease);
+    const old = this.#keyspace.write(key, value, lease, lease === 0 ? undefined : this.#leases.find(lease)?.wideId);
     this.#gain(old?.lease ?? 0, -1);
     this.#gain(lease, 1);
     return old;
@@ -209,8 +204,9 @@ export class Transaction {
 }
 
 /** Returns the outcome of a comparison for a range without keys. */
-export function holdsWithoutKeys({ target, operand, operator }: Comparison): boolean {
-  return target !== 'value' && satisfies(-operand, operator);
+export function holdsWithoutKeys(comparison: Comparison): boolean {
+  if (comparison.target === 'value') return false;
+  return satisfies(-Number(comparison.wideOperand ?? comparison.operand), comparison.operator);
 }
 
 function satisfies(order: number, operator: Comparison['operator']): boolean {

@@ -106,6 +106,8 @@ export class Model {
         return null;
       case 'uptime':
       case 'lease-ages':
+      case 'part':
+      case 'join':
       case 'maintain':
         return null;
       case 'restore-begin':

@@ -175,7 +175,7 @@ describe('a lease', () => {
   it('has no more keys than one command may delete', async () => {
     const replica = new Single(GEOMETRY);
     await replica.fill(LIMITS.deleteKeys, '', 7);
-    expect(() => replica.respond(put('more', 'v', 7))).toThrow('Lease 7 would have more than');
+    expect(() => replica.respond(put('more', 'v', 7))).toThrow('Lease 7 would have more keys than');
     await replica.run(put('more'));
     expect(() => replica.respond({ type: 'delete', ...ALL })).toThrow('covers more than');
   });

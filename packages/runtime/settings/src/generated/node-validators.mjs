@@ -3,7 +3,7 @@
 // oxfmt-ignore
 export const NODE_VALIDATORS = (() => {
 
-const schema34 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"etcd_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the etcd v3 API, or off (default: off); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"multi_signatures":{"type":"object","required":["key_file","members_file"],"properties":{"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's ML-DSA-87 key, from hypersync multisig keygen; takes effect at a restart"},"members_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file with the ML-DSA-87 public key of every member; new lines are read without a restart, and another path takes effect at a restart"}},"additionalProperties":false,"description":"post-quantum certificates of epochs and checkpoints, on the QM tiers"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":3,"description":"the cluster feature version (default: the newest); it must match on all members; 1 lets nodes of release 0.1.0 take part, and 2 those of 0.2.0; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"audit":{"description":"what the audit log records, its retention, signed checkpoints and full-disk policy","type":"object","properties":{"retention_days":{"type":"integer","minimum":1,"maximum":36500,"description":"a number of days from 1 to 36500, after which audit files are removed unless a legal hold is in force; by default they are kept; takes effect at a restart"},"when_full":{"enum":["continue","refuse-writes","refuse-all"],"description":"continue (the default), refuse-writes or refuse-all: what the node does with requests while its audit log cannot be written; takes effect at a restart"},"checkpoint_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the Ed25519 key that signs checkpoints of the audit log; takes effect at a restart"},"checkpoint_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory for signed checkpoints, preferably on another host; takes effect at a restart"},"checkpoint_interval":{"type":"string","pattern":"^[1-9][0-9]{0,5}(s|m|h)$","description":"a duration such as 30s, 10m (the default) or 1h: the interval between checkpoints; takes effect at a restart"},"record_reads":{"type":"array","maxItems":32,"items":{"type":"string","maxLength":256},"description":"a list of up to 32 key prefixes under which reads are recorded with their client; takes effect at a restart"},"record_writes":{"type":"array","maxItems":32,"items":{"type":"string","maxLength":256},"description":"a list of up to 32 key prefixes under which writes are recorded with their client; takes effect at a restart"}},"additionalProperties":false},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"access_policy_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of roles and rules that decide what each client may do; without it, the role of the token or certificate decides; reloaded on SIGHUP"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"},"recovery_admin":{"type":"string","minLength":1,"maxLength":256,"description":"the name of a client with the role admin that may change the access policy through this node whatever the policy says; set it only to end a lock-out; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
+const schema34 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/node-configuration.schema.json","title":"node-configuration","description":"The configuration file of hypersync serve. Each key's description says when a change takes effect.","type":"object","required":["consensus"],"properties":{"consensus":{"type":"object","required":["node_id"],"properties":{"node_id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the name of this node, which must match its certificate; never changes"},"cluster_name":{"type":"string","pattern":"^[A-Za-z0-9._-]{1,64}$","default":"hypersync","description":"1 to 64 characters of A-Z a-z 0-9 . _ -: the name that distinguishes this cluster from others; takes effect at a restart"},"bind_address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","default":"0.0.0.0:7000","description":"host:port on which this node listens for peers; takes effect at a restart"},"client_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves gRPC clients, or off (default: loopback, at the port of bind_address + 100); takes effect at a restart"},"api_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the REST API and dashboard, or off (default: loopback, at the port of bind_address + 1000); takes effect at a restart"},"etcd_address":{"type":"string","pattern":"^(off|(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5})$","description":"host:port on which this node serves the etcd v3 API, or off (default: off); takes effect at a restart"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory, which no other node may share (default: nodes/NODE_ID in the installation); takes effect at a restart"},"peers":{"type":"array","maxItems":1024,"default":[],"description":"the other members; the list may include this node, so that all nodes can share it; used only at bootstrap, so change a running cluster with hypersync members","items":{"type":"object","properties":{"address":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):[0-9]{1,5}$","description":"host:port at which this node reaches the member: its bind_address, or a NAT or proxy in front of it; optional with discovery"},"id":{"type":"string","pattern":"^[a-z0-9._-]{1,64}$","description":"1 to 64 characters of a-z 0-9 . _ -: the member's node_id (default: the first label of its host name; for an IP address or localhost, the name in its certificate)"},"weight":{"type":"integer","minimum":1,"maximum":4294967296,"default":1,"description":"the member's voting weight, for mechanisms with weighted voting"},"public_key":{"type":"string","pattern":"^[0-9a-f]{64}$","description":"64 hex digits: the member's Ed25519 public key, for mechanisms that sign messages"}},"additionalProperties":false,"description":"a member of the cluster"}},"personal_data":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether this node keeps data keys and serves personal data; set it on all members; takes effect at a restart"},"key_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory of the data keys, by default personal-data in the data directory; keep it out of file system backups; takes effect at a restart"}},"additionalProperties":false,"description":"personal data that can be erased from every copy"},"multi_signatures":{"type":"object","required":["key_file","members_file"],"properties":{"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's ML-DSA-87 key, from hypersync multisig keygen; takes effect at a restart"},"members_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file with the ML-DSA-87 public key of every member; new lines are read without a restart, and another path takes effect at a restart"}},"additionalProperties":false,"description":"post-quantum certificates of epochs and checkpoints, on the QM tiers"},"discovery":{"type":"string","pattern":"^(dns:[^\\s:/\\[\\]]{1,253}:[0-9]{1,5}|srv:[^\\s:/\\[\\]]{1,253}|kubernetes:[a-z0-9-]{1,63})$","description":"dns:name:port, srv:name or kubernetes:service (using the port named peers): a source that is polled for member addresses; it overrides the addresses in peers but never changes membership; takes effect at a restart"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the minimum level of the log on stderr; takes effect at a restart"},"traces_endpoint":{"type":"string","pattern":"^https?://[^\\s]{1,2000}$","description":"the URL of an OpenTelemetry collector for request traces (OTLP over HTTP, such as http://127.0.0.1:4318/v1/traces); if unset, the OTEL_EXPORTER_OTLP variables apply; takes effect at a restart"},"record":{"type":"boolean","default":false,"description":"whether to record the latest 64 MiB of calls to the mechanism, for hypersync replay; takes effect at a restart"},"join":{"type":"boolean","default":false,"description":"whether this node joins a running cluster: instead of bootstrapping, it waits for hypersync members add; takes effect at a restart"},"feature_version":{"type":"integer","minimum":1,"maximum":3,"description":"the cluster feature version (default: the newest); it must match on all members; 1 lets nodes of release 0.1.0 take part, and 2 those of 0.2.0; used only at bootstrap, so raise it in a running cluster with hypersync feature-version"},"governance":{"type":"object","properties":{"enabled":{"type":"boolean","description":"whether voting weights come from stake, reputation and uptime (default: false); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"minimum_stake":{"type":"integer","minimum":1,"maximum":1000000000,"description":"the stake that every member must hold (default: 1000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"slash_percent":{"type":"integer","minimum":1,"maximum":90,"description":"the percentage of its stake that a convicted member loses (default: 50); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"},"epoch_seconds":{"type":"integer","minimum":5,"maximum":604800,"description":"the number of seconds after which the weights are recomputed (default: 3600); it must match on all members; used only at bootstrap, so change a running cluster with hypersync governance enable"}},"additionalProperties":false,"description":"the governance settings, which need a Byzantine total-order mechanism and feature version 2"},"state":{"type":"object","properties":{"quota":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 64KiB to 8GiB (default: 2GiB): the limit on the keys and values under a total-order mechanism; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"history":{"type":"integer","minimum":1,"maximum":10000000,"description":"the number of revisions that automatic compaction keeps (default: 100000); it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"request_size":{"anyOf":[{"type":"string","maxLength":32},{"type":"integer"}],"description":"a size from 1MiB to 10MiB (default: 1.5MiB): the limit on the keys and values of one request, which needs feature version 3; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"},"txn_operations":{"type":"integer","minimum":128,"maximum":32768,"description":"the limit on the operations in a branch of a transaction (default: 128), which needs feature version 3; it must match on all members; used only at bootstrap, so change a running cluster with hypersync quota"}},"additionalProperties":false,"description":"the limits of the built-in store, which need feature version 2"},"protocol":{"type":"object","default":{},"properties":{"type":{"type":"string","pattern":"^[a-z][a-z0-9-]{0,63}$","description":"a mechanism ID, such as raft; if unset, the node waits for hypersync select if api_address is given, and otherwise uses the first installed of raft, paxos, quorum and vector-clock; used only at bootstrap, so change a running cluster with hypersync migrate"},"timeout":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"5s","description":"a duration such as 500ms, 5s or 1m: the timeout after which a proposal or read is retried; takes effect at a restart"},"retries":{"type":"integer","minimum":0,"maximum":100,"default":3,"description":"the number of retries before a request fails; a write is never applied twice; takes effect at a restart"},"config":{"type":"object","maxProperties":64,"default":{},"propertyNames":{"pattern":"^[a-z][A-Za-z0-9_]{0,63}$"},"additionalProperties":{"type":["string","number","boolean"]},"description":"overrides of the tier's defaults for the mechanism, which hypersync info lists, in camelCase or snake_case; used only at bootstrap, so change a running cluster with hypersync migrate"}},"additionalProperties":false,"description":"the consensus mechanism of the cluster"},"audit":{"description":"what the audit log records, its retention, signed checkpoints and full-disk policy","type":"object","properties":{"retention_days":{"type":"integer","minimum":1,"maximum":36500,"description":"a number of days from 1 to 36500, after which audit files are removed unless a legal hold is in force; by default they are kept; takes effect at a restart"},"when_full":{"enum":["continue","refuse-writes","refuse-all"],"description":"continue (the default), refuse-writes or refuse-all: what the node does with requests while its audit log cannot be written; takes effect at a restart"},"checkpoint_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the Ed25519 key that signs checkpoints of the audit log; takes effect at a restart"},"checkpoint_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the directory for signed checkpoints, preferably on another host; takes effect at a restart"},"checkpoint_interval":{"type":"string","pattern":"^[1-9][0-9]{0,5}(s|m|h)$","description":"a duration such as 30s, 10m (the default) or 1h: the interval between checkpoints; takes effect at a restart"},"record_reads":{"type":"array","maxItems":32,"items":{"type":"string","maxLength":256},"description":"a list of up to 32 key prefixes under which reads are recorded with their client; takes effect at a restart"},"record_writes":{"type":"array","maxItems":32,"items":{"type":"string","maxLength":256},"description":"a list of up to 32 key prefixes under which writes are recorded with their client; takes effect at a restart"}},"additionalProperties":false},"security":{"type":"object","default":{},"properties":{"tls_enabled":{"type":"boolean","default":true,"description":"whether members authenticate each other with mutual TLS; false is allowed only for loopback addresses; takes effect at a restart"},"cert_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's certificate; reloaded on SIGHUP"},"key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the certificate's private key; reloaded on SIGHUP"},"ca_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP"},"api_tokens_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP"},"access_policy_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the file of roles and rules that decide what each client may do; without it, the role of the token or certificate decides; reloaded on SIGHUP"},"signing_key_file":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM file with this node's Ed25519 key, for mechanisms that sign messages; takes effect at a restart"},"recovery_admin":{"type":"string","minLength":1,"maxLength":256,"description":"the name of a client with the role admin that may change the access policy through this node whatever the policy says; set it only to end a lock-out; takes effect at a restart"}},"additionalProperties":false,"description":"authentication of members and clients"},"fault_tolerance":{"type":"object","default":{},"properties":{"failure_detector":{"const":"phi_accrual","default":"phi_accrual","description":"the failure detector (only one is available); takes effect at a restart"},"suspect_threshold":{"type":"number","minimum":0.5,"maximum":100,"default":8,"description":"the phi value at which a peer is suspected; 8 means a false suspicion once in a hundred million; takes effect at a restart"},"heartbeat_interval":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"1s","description":"a duration such as 500ms, 5s or 1m: the interval between heartbeats; takes effect at a restart"},"max_clock_error":{"type":"string","pattern":"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$","default":"100ms","description":"a duration such as 500ms, 5s or 1m: the maximum error of this machine's clock, for mechanisms that depend on time; takes effect at a restart"}},"additionalProperties":false,"description":"failure detection and clock assumptions"}},"additionalProperties":false,"description":"the settings of this node"}},"additionalProperties":false};
 const func1 = Object.prototype.hasOwnProperty;
 const pattern44 = new RegExp("^[a-z0-9._-]{1,64}$", "u");
 const pattern45 = new RegExp("^[A-Za-z0-9._-]{1,64}$", "u");
@@ -749,7 +749,7 @@ if(errors === _errs68){
 if(data31 && typeof data31 == "object" && !Array.isArray(data31)){
 const _errs70 = errors;
 for(const key6 in data31){
-if(!((key6 === "quota") || (key6 === "history"))){
+if(!((((key6 === "quota") || (key6 === "history")) || (key6 === "request_size")) || (key6 === "txn_operations"))){
 validate86.errors = [{instancePath:instancePath+"/consensus/state",schemaPath:"#/properties/consensus/properties/state/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.state,data:data31}];
 return false;
 break;
@@ -856,6 +856,109 @@ var valid7 = _errs77 === errors;
 else {
 var valid7 = true;
 }
+if(valid7){
+if(data31.request_size !== undefined){
+let data34 = data31.request_size;
+const _errs79 = errors;
+const _errs80 = errors;
+let valid9 = false;
+const _errs81 = errors;
+if(errors === _errs81){
+if(typeof data34 === "string"){
+if(data34.length > 32){
+const err4 = {instancePath:instancePath+"/consensus/state/request_size",schemaPath:"#/properties/consensus/properties/state/properties/request_size/anyOf/0/maxLength",keyword:"maxLength",params:{limit: 32},message:"must NOT have more than 32 characters",schema:32,parentSchema:schema34.properties.consensus.properties.state.properties.request_size.anyOf[0],data:data34};
+if(vErrors === null){
+vErrors = [err4];
+}
+else {
+vErrors.push(err4);
+}
+errors++;
+}
+}
+else {
+const err5 = {instancePath:instancePath+"/consensus/state/request_size",schemaPath:"#/properties/consensus/properties/state/properties/request_size/anyOf/0/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.state.properties.request_size.anyOf[0].type,parentSchema:schema34.properties.consensus.properties.state.properties.request_size.anyOf[0],data:data34};
+if(vErrors === null){
+vErrors = [err5];
+}
+else {
+vErrors.push(err5);
+}
+errors++;
+}
+}
+var _valid1 = _errs81 === errors;
+valid9 = valid9 || _valid1;
+const _errs83 = errors;
+if(!(((typeof data34 == "number") && (!(data34 % 1) && !isNaN(data34))) && (isFinite(data34)))){
+const err6 = {instancePath:instancePath+"/consensus/state/request_size",schemaPath:"#/properties/consensus/properties/state/properties/request_size/anyOf/1/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.state.properties.request_size.anyOf[1].type,parentSchema:schema34.properties.consensus.properties.state.properties.request_size.anyOf[1],data:data34};
+if(vErrors === null){
+vErrors = [err6];
+}
+else {
+vErrors.push(err6);
+}
+errors++;
+}
+var _valid1 = _errs83 === errors;
+valid9 = valid9 || _valid1;
+if(!valid9){
+const err7 = {instancePath:instancePath+"/consensus/state/request_size",schemaPath:"#/properties/consensus/properties/state/properties/request_size/anyOf",keyword:"anyOf",params:{},message:"must match a schema in anyOf",schema:schema34.properties.consensus.properties.state.properties.request_size.anyOf,parentSchema:schema34.properties.consensus.properties.state.properties.request_size,data:data34};
+if(vErrors === null){
+vErrors = [err7];
+}
+else {
+vErrors.push(err7);
+}
+errors++;
+validate86.errors = vErrors;
+return false;
+}
+else {
+errors = _errs80;
+if(vErrors !== null){
+if(_errs80){
+vErrors.length = _errs80;
+}
+else {
+vErrors = null;
+}
+}
+}
+var valid7 = _errs79 === errors;
+}
+else {
+var valid7 = true;
+}
+if(valid7){
+if(data31.txn_operations !== undefined){
+let data35 = data31.txn_operations;
+const _errs85 = errors;
+if(!(((typeof data35 == "number") && (!(data35 % 1) && !isNaN(data35))) && (isFinite(data35)))){
+validate86.errors = [{instancePath:instancePath+"/consensus/state/txn_operations",schemaPath:"#/properties/consensus/properties/state/properties/txn_operations/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.state.properties.txn_operations.type,parentSchema:schema34.properties.consensus.properties.state.properties.txn_operations,data:data35}];
+return false;
+}
+if(errors === _errs85){
+if((typeof data35 == "number") && (isFinite(data35))){
+if(data35 > 32768 || isNaN(data35)){
+validate86.errors = [{instancePath:instancePath+"/consensus/state/txn_operations",schemaPath:"#/properties/consensus/properties/state/properties/txn_operations/maximum",keyword:"maximum",params:{comparison: "<=", limit: 32768},message:"must be <= 32768",schema:32768,parentSchema:schema34.properties.consensus.properties.state.properties.txn_operations,data:data35}];
+return false;
+}
+else {
+if(data35 < 128 || isNaN(data35)){
+validate86.errors = [{instancePath:instancePath+"/consensus/state/txn_operations",schemaPath:"#/properties/consensus/properties/state/properties/txn_operations/minimum",keyword:"minimum",params:{comparison: ">=", limit: 128},message:"must be >= 128",schema:128,parentSchema:schema34.properties.consensus.properties.state.properties.txn_operations,data:data35}];
+return false;
+}
+}
+}
+}
+var valid7 = _errs85 === errors;
+}
+else {
+var valid7 = true;
+}
+}
+}
 }
 }
 }
@@ -870,118 +973,118 @@ else {
 var valid1 = true;
 }
 if(valid1){
-let data34 = data0.protocol;
-const _errs79 = errors;
-if(errors === _errs79){
-if(data34 && typeof data34 == "object" && !Array.isArray(data34)){
-if(data34.timeout === undefined){
-data34.timeout = "5s";
+let data36 = data0.protocol;
+const _errs87 = errors;
+if(errors === _errs87){
+if(data36 && typeof data36 == "object" && !Array.isArray(data36)){
+if(data36.timeout === undefined){
+data36.timeout = "5s";
 }
-if(data34.retries === undefined){
-data34.retries = 3;
+if(data36.retries === undefined){
+data36.retries = 3;
 }
-if(data34.config === undefined){
-data34.config = {};
+if(data36.config === undefined){
+data36.config = {};
 }
-const _errs81 = errors;
-for(const key7 in data34){
+const _errs89 = errors;
+for(const key7 in data36){
 if(!((((key7 === "type") || (key7 === "timeout")) || (key7 === "retries")) || (key7 === "config"))){
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key7},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.protocol,data:data34}];
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key7},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.protocol,data:data36}];
 return false;
 break;
 }
 }
-if(_errs81 === errors){
-if(data34.type !== undefined){
-let data35 = data34.type;
-const _errs82 = errors;
-if(errors === _errs82){
-if(typeof data35 === "string"){
-if(!pattern10.test(data35)){
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema34.properties.consensus.properties.protocol.properties.type,data:data35}];
-return false;
-}
-}
-else {
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.protocol.properties.type.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.type,data:data35}];
-return false;
-}
-}
-var valid9 = _errs82 === errors;
-}
-else {
-var valid9 = true;
-}
-if(valid9){
-let data36 = data34.timeout;
-const _errs84 = errors;
-if(errors === _errs84){
-if(typeof data36 === "string"){
-if(!pattern56.test(data36)){
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema34.properties.consensus.properties.protocol.properties.timeout,data:data36}];
-return false;
-}
-}
-else {
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.protocol.properties.timeout.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.timeout,data:data36}];
-return false;
-}
-}
-var valid9 = _errs84 === errors;
-if(valid9){
-let data37 = data34.retries;
-const _errs86 = errors;
-if(!(((typeof data37 == "number") && (!(data37 % 1) && !isNaN(data37))) && (isFinite(data37)))){
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.protocol.properties.retries.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.retries,data:data37}];
-return false;
-}
-if(errors === _errs86){
-if((typeof data37 == "number") && (isFinite(data37))){
-if(data37 > 100 || isNaN(data37)){
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema34.properties.consensus.properties.protocol.properties.retries,data:data37}];
-return false;
-}
-else {
-if(data37 < 0 || isNaN(data37)){
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema34.properties.consensus.properties.protocol.properties.retries,data:data37}];
-return false;
-}
-}
-}
-}
-var valid9 = _errs86 === errors;
-if(valid9){
-let data38 = data34.config;
-const _errs88 = errors;
-if(errors === _errs88){
-if(data38 && typeof data38 == "object" && !Array.isArray(data38)){
-if(Object.keys(data38).length > 64){
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/maxProperties",keyword:"maxProperties",params:{limit: 64},message:"must NOT have more than 64 properties",schema:64,parentSchema:schema34.properties.consensus.properties.protocol.properties.config,data:data38}];
-return false;
-}
-else {
-for(const key8 in data38){
+if(_errs89 === errors){
+if(data36.type !== undefined){
+let data37 = data36.type;
 const _errs90 = errors;
+if(errors === _errs90){
+if(typeof data37 === "string"){
+if(!pattern10.test(data37)){
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/pattern",keyword:"pattern",params:{pattern: "^[a-z][a-z0-9-]{0,63}$"},message:"must match pattern \""+"^[a-z][a-z0-9-]{0,63}$"+"\"",schema:"^[a-z][a-z0-9-]{0,63}$",parentSchema:schema34.properties.consensus.properties.protocol.properties.type,data:data37}];
+return false;
+}
+}
+else {
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/type",schemaPath:"#/properties/consensus/properties/protocol/properties/type/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.protocol.properties.type.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.type,data:data37}];
+return false;
+}
+}
+var valid10 = _errs90 === errors;
+}
+else {
+var valid10 = true;
+}
+if(valid10){
+let data38 = data36.timeout;
+const _errs92 = errors;
+if(errors === _errs92){
+if(typeof data38 === "string"){
+if(!pattern56.test(data38)){
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema34.properties.consensus.properties.protocol.properties.timeout,data:data38}];
+return false;
+}
+}
+else {
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/timeout",schemaPath:"#/properties/consensus/properties/protocol/properties/timeout/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.protocol.properties.timeout.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.timeout,data:data38}];
+return false;
+}
+}
+var valid10 = _errs92 === errors;
+if(valid10){
+let data39 = data36.retries;
+const _errs94 = errors;
+if(!(((typeof data39 == "number") && (!(data39 % 1) && !isNaN(data39))) && (isFinite(data39)))){
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.protocol.properties.retries.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.retries,data:data39}];
+return false;
+}
+if(errors === _errs94){
+if((typeof data39 == "number") && (isFinite(data39))){
+if(data39 > 100 || isNaN(data39)){
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema34.properties.consensus.properties.protocol.properties.retries,data:data39}];
+return false;
+}
+else {
+if(data39 < 0 || isNaN(data39)){
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/retries",schemaPath:"#/properties/consensus/properties/protocol/properties/retries/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0},message:"must be >= 0",schema:0,parentSchema:schema34.properties.consensus.properties.protocol.properties.retries,data:data39}];
+return false;
+}
+}
+}
+}
+var valid10 = _errs94 === errors;
+if(valid10){
+let data40 = data36.config;
+const _errs96 = errors;
+if(errors === _errs96){
+if(data40 && typeof data40 == "object" && !Array.isArray(data40)){
+if(Object.keys(data40).length > 64){
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/maxProperties",keyword:"maxProperties",params:{limit: 64},message:"must NOT have more than 64 properties",schema:64,parentSchema:schema34.properties.consensus.properties.protocol.properties.config,data:data40}];
+return false;
+}
+else {
+for(const key8 in data40){
+const _errs98 = errors;
 if(typeof key8 === "string"){
 if(!pattern57.test(key8)){
-const err4 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[a-z][A-Za-z0-9_]{0,63}$"},message:"must match pattern \""+"^[a-z][A-Za-z0-9_]{0,63}$"+"\"",schema:"^[a-z][A-Za-z0-9_]{0,63}$",parentSchema:schema34.properties.consensus.properties.protocol.properties.config.propertyNames,data:key8,propertyName:key8};
+const err8 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[a-z][A-Za-z0-9_]{0,63}$"},message:"must match pattern \""+"^[a-z][A-Za-z0-9_]{0,63}$"+"\"",schema:"^[a-z][A-Za-z0-9_]{0,63}$",parentSchema:schema34.properties.consensus.properties.protocol.properties.config.propertyNames,data:key8,propertyName:key8};
 if(vErrors === null){
-vErrors = [err4];
+vErrors = [err8];
 }
 else {
-vErrors.push(err4);
+vErrors.push(err8);
 }
 errors++;
 }
 }
-var valid10 = _errs90 === errors;
-if(!valid10){
-const err5 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames",keyword:"propertyNames",params:{propertyName: key8},message:"property name must be valid",schema:schema34.properties.consensus.properties.protocol.properties.config.propertyNames,parentSchema:schema34.properties.consensus.properties.protocol.properties.config,data:data38};
+var valid11 = _errs98 === errors;
+if(!valid11){
+const err9 = {instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/propertyNames",keyword:"propertyNames",params:{propertyName: key8},message:"property name must be valid",schema:schema34.properties.consensus.properties.protocol.properties.config.propertyNames,parentSchema:schema34.properties.consensus.properties.protocol.properties.config,data:data40};
 if(vErrors === null){
-vErrors = [err5];
+vErrors = [err9];
 }
 else {
-vErrors.push(err5);
+vErrors.push(err9);
 }
 errors++;
 validate86.errors = vErrors;
@@ -989,242 +1092,197 @@ return false;
 break;
 }
 }
-if(valid10){
-for(const key9 in data38){
-let data39 = data38[key9];
-const _errs92 = errors;
-if(((typeof data39 !== "string") && (!((typeof data39 == "number") && (isFinite(data39))))) && (typeof data39 !== "boolean")){
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol/config/" + key9.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/consensus/properties/protocol/properties/config/additionalProperties/type",keyword:"type",params:{type: schema34.properties.consensus.properties.protocol.properties.config.additionalProperties.type},message:"must be string,number,boolean",schema:schema34.properties.consensus.properties.protocol.properties.config.additionalProperties.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.config.additionalProperties,data:data39}];
-return false;
-}
-var valid11 = _errs92 === errors;
-if(!valid11){
-break;
-}
-}
-}
-}
-}
-else {
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.protocol.properties.config.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.config,data:data38}];
-return false;
-}
-}
-var valid9 = _errs88 === errors;
-}
-}
-}
-}
-}
-else {
-validate86.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.protocol.type,parentSchema:schema34.properties.consensus.properties.protocol,data:data34}];
-return false;
-}
-}
-var valid1 = _errs79 === errors;
-if(valid1){
-if(data0.audit !== undefined){
-let data40 = data0.audit;
-const _errs94 = errors;
-if(errors === _errs94){
-if(data40 && typeof data40 == "object" && !Array.isArray(data40)){
-const _errs96 = errors;
-for(const key10 in data40){
-if(!(((((((key10 === "retention_days") || (key10 === "when_full")) || (key10 === "checkpoint_key_file")) || (key10 === "checkpoint_dir")) || (key10 === "checkpoint_interval")) || (key10 === "record_reads")) || (key10 === "record_writes"))){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.audit,data:data40}];
-return false;
-break;
-}
-}
-if(_errs96 === errors){
-if(data40.retention_days !== undefined){
-let data41 = data40.retention_days;
-const _errs97 = errors;
-if(!(((typeof data41 == "number") && (!(data41 % 1) && !isNaN(data41))) && (isFinite(data41)))){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.audit.properties.retention_days.type,parentSchema:schema34.properties.consensus.properties.audit.properties.retention_days,data:data41}];
-return false;
-}
-if(errors === _errs97){
-if((typeof data41 == "number") && (isFinite(data41))){
-if(data41 > 36500 || isNaN(data41)){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/maximum",keyword:"maximum",params:{comparison: "<=", limit: 36500},message:"must be <= 36500",schema:36500,parentSchema:schema34.properties.consensus.properties.audit.properties.retention_days,data:data41}];
-return false;
-}
-else {
-if(data41 < 1 || isNaN(data41)){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema34.properties.consensus.properties.audit.properties.retention_days,data:data41}];
-return false;
-}
-}
-}
-}
-var valid12 = _errs97 === errors;
-}
-else {
-var valid12 = true;
-}
-if(valid12){
-if(data40.when_full !== undefined){
-let data42 = data40.when_full;
-const _errs99 = errors;
-if(!(((data42 === "continue") || (data42 === "refuse-writes")) || (data42 === "refuse-all"))){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/when_full",schemaPath:"#/properties/consensus/properties/audit/properties/when_full/enum",keyword:"enum",params:{allowedValues: schema34.properties.consensus.properties.audit.properties.when_full.enum},message:"must be equal to one of the allowed values",schema:schema34.properties.consensus.properties.audit.properties.when_full.enum,parentSchema:schema34.properties.consensus.properties.audit.properties.when_full,data:data42}];
-return false;
-}
-var valid12 = _errs99 === errors;
-}
-else {
-var valid12 = true;
-}
-if(valid12){
-if(data40.checkpoint_key_file !== undefined){
-let data43 = data40.checkpoint_key_file;
+if(valid11){
+for(const key9 in data40){
+let data41 = data40[key9];
 const _errs100 = errors;
-if(errors === _errs100){
-if(typeof data43 === "string"){
-if(data43.length > 4096){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
+if(((typeof data41 !== "string") && (!((typeof data41 == "number") && (isFinite(data41))))) && (typeof data41 !== "boolean")){
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/config/" + key9.replace(/~/g, "~0").replace(/\//g, "~1"),schemaPath:"#/properties/consensus/properties/protocol/properties/config/additionalProperties/type",keyword:"type",params:{type: schema34.properties.consensus.properties.protocol.properties.config.additionalProperties.type},message:"must be string,number,boolean",schema:schema34.properties.consensus.properties.protocol.properties.config.additionalProperties.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.config.additionalProperties,data:data41}];
 return false;
-}
-else {
-if(data43.length < 1){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
-return false;
-}
-}
-}
-else {
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file.type,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data43}];
-return false;
-}
 }
 var valid12 = _errs100 === errors;
+if(!valid12){
+break;
+}
+}
+}
+}
 }
 else {
-var valid12 = true;
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol/config",schemaPath:"#/properties/consensus/properties/protocol/properties/config/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.protocol.properties.config.type,parentSchema:schema34.properties.consensus.properties.protocol.properties.config,data:data40}];
+return false;
 }
-if(valid12){
-if(data40.checkpoint_dir !== undefined){
-let data44 = data40.checkpoint_dir;
+}
+var valid10 = _errs96 === errors;
+}
+}
+}
+}
+}
+else {
+validate86.errors = [{instancePath:instancePath+"/consensus/protocol",schemaPath:"#/properties/consensus/properties/protocol/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.protocol.type,parentSchema:schema34.properties.consensus.properties.protocol,data:data36}];
+return false;
+}
+}
+var valid1 = _errs87 === errors;
+if(valid1){
+if(data0.audit !== undefined){
+let data42 = data0.audit;
 const _errs102 = errors;
 if(errors === _errs102){
-if(typeof data44 === "string"){
-if(data44.length > 4096){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
-return false;
-}
-else {
-if(data44.length < 1){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
-return false;
-}
-}
-}
-else {
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir.type,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir,data:data44}];
-return false;
-}
-}
-var valid12 = _errs102 === errors;
-}
-else {
-var valid12 = true;
-}
-if(valid12){
-if(data40.checkpoint_interval !== undefined){
-let data45 = data40.checkpoint_interval;
+if(data42 && typeof data42 == "object" && !Array.isArray(data42)){
 const _errs104 = errors;
-if(errors === _errs104){
-if(typeof data45 === "string"){
-if(!pattern58.test(data45)){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/pattern",keyword:"pattern",params:{pattern: "^[1-9][0-9]{0,5}(s|m|h)$"},message:"must match pattern \""+"^[1-9][0-9]{0,5}(s|m|h)$"+"\"",schema:"^[1-9][0-9]{0,5}(s|m|h)$",parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_interval,data:data45}];
+for(const key10 in data42){
+if(!(((((((key10 === "retention_days") || (key10 === "when_full")) || (key10 === "checkpoint_key_file")) || (key10 === "checkpoint_dir")) || (key10 === "checkpoint_interval")) || (key10 === "record_reads")) || (key10 === "record_writes"))){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key10},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.audit,data:data42}];
+return false;
+break;
+}
+}
+if(_errs104 === errors){
+if(data42.retention_days !== undefined){
+let data43 = data42.retention_days;
+const _errs105 = errors;
+if(!(((typeof data43 == "number") && (!(data43 % 1) && !isNaN(data43))) && (isFinite(data43)))){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema34.properties.consensus.properties.audit.properties.retention_days.type,parentSchema:schema34.properties.consensus.properties.audit.properties.retention_days,data:data43}];
 return false;
 }
+if(errors === _errs105){
+if((typeof data43 == "number") && (isFinite(data43))){
+if(data43 > 36500 || isNaN(data43)){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/maximum",keyword:"maximum",params:{comparison: "<=", limit: 36500},message:"must be <= 36500",schema:36500,parentSchema:schema34.properties.consensus.properties.audit.properties.retention_days,data:data43}];
+return false;
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.checkpoint_interval.type,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_interval,data:data45}];
+if(data43 < 1 || isNaN(data43)){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/retention_days",schemaPath:"#/properties/consensus/properties/audit/properties/retention_days/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema34.properties.consensus.properties.audit.properties.retention_days,data:data43}];
 return false;
 }
 }
-var valid12 = _errs104 === errors;
 }
-else {
-var valid12 = true;
 }
-if(valid12){
-if(data40.record_reads !== undefined){
-let data46 = data40.record_reads;
-const _errs106 = errors;
-if(errors === _errs106){
-if(Array.isArray(data46)){
-if(data46.length > 32){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_reads",schemaPath:"#/properties/consensus/properties/audit/properties/record_reads/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.consensus.properties.audit.properties.record_reads,data:data46}];
-return false;
+var valid13 = _errs105 === errors;
 }
 else {
 var valid13 = true;
-const len1 = data46.length;
-for(let i1=0; i1<len1; i1++){
-let data47 = data46[i1];
+}
+if(valid13){
+if(data42.when_full !== undefined){
+let data44 = data42.when_full;
+const _errs107 = errors;
+if(!(((data44 === "continue") || (data44 === "refuse-writes")) || (data44 === "refuse-all"))){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/when_full",schemaPath:"#/properties/consensus/properties/audit/properties/when_full/enum",keyword:"enum",params:{allowedValues: schema34.properties.consensus.properties.audit.properties.when_full.enum},message:"must be equal to one of the allowed values",schema:schema34.properties.consensus.properties.audit.properties.when_full.enum,parentSchema:schema34.properties.consensus.properties.audit.properties.when_full,data:data44}];
+return false;
+}
+var valid13 = _errs107 === errors;
+}
+else {
+var valid13 = true;
+}
+if(valid13){
+if(data42.checkpoint_key_file !== undefined){
+let data45 = data42.checkpoint_key_file;
 const _errs108 = errors;
 if(errors === _errs108){
-if(typeof data47 === "string"){
-if(data47.length > 256){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_reads/" + i1,schemaPath:"#/properties/consensus/properties/audit/properties/record_reads/items/maxLength",keyword:"maxLength",params:{limit: 256},message:"must NOT have more than 256 characters",schema:256,parentSchema:schema34.properties.consensus.properties.audit.properties.record_reads.items,data:data47}];
+if(typeof data45 === "string"){
+if(data45.length > 4096){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data45}];
+return false;
+}
+else {
+if(data45.length < 1){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data45}];
 return false;
 }
 }
+}
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_reads/" + i1,schemaPath:"#/properties/consensus/properties/audit/properties/record_reads/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.record_reads.items.type,parentSchema:schema34.properties.consensus.properties.audit.properties.record_reads.items,data:data47}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_key_file",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file.type,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_key_file,data:data45}];
 return false;
 }
 }
 var valid13 = _errs108 === errors;
-if(!valid13){
-break;
-}
-}
-}
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_reads",schemaPath:"#/properties/consensus/properties/audit/properties/record_reads/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.consensus.properties.audit.properties.record_reads.type,parentSchema:schema34.properties.consensus.properties.audit.properties.record_reads,data:data46}];
+var valid13 = true;
+}
+if(valid13){
+if(data42.checkpoint_dir !== undefined){
+let data46 = data42.checkpoint_dir;
+const _errs110 = errors;
+if(errors === _errs110){
+if(typeof data46 === "string"){
+if(data46.length > 4096){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir,data:data46}];
+return false;
+}
+else {
+if(data46.length < 1){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir,data:data46}];
 return false;
 }
 }
-var valid12 = _errs106 === errors;
 }
 else {
-var valid12 = true;
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_dir",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir.type,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_dir,data:data46}];
+return false;
 }
-if(valid12){
-if(data40.record_writes !== undefined){
-let data48 = data40.record_writes;
-const _errs110 = errors;
-if(errors === _errs110){
+}
+var valid13 = _errs110 === errors;
+}
+else {
+var valid13 = true;
+}
+if(valid13){
+if(data42.checkpoint_interval !== undefined){
+let data47 = data42.checkpoint_interval;
+const _errs112 = errors;
+if(errors === _errs112){
+if(typeof data47 === "string"){
+if(!pattern58.test(data47)){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/pattern",keyword:"pattern",params:{pattern: "^[1-9][0-9]{0,5}(s|m|h)$"},message:"must match pattern \""+"^[1-9][0-9]{0,5}(s|m|h)$"+"\"",schema:"^[1-9][0-9]{0,5}(s|m|h)$",parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_interval,data:data47}];
+return false;
+}
+}
+else {
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/checkpoint_interval",schemaPath:"#/properties/consensus/properties/audit/properties/checkpoint_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.checkpoint_interval.type,parentSchema:schema34.properties.consensus.properties.audit.properties.checkpoint_interval,data:data47}];
+return false;
+}
+}
+var valid13 = _errs112 === errors;
+}
+else {
+var valid13 = true;
+}
+if(valid13){
+if(data42.record_reads !== undefined){
+let data48 = data42.record_reads;
+const _errs114 = errors;
+if(errors === _errs114){
 if(Array.isArray(data48)){
 if(data48.length > 32){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_writes",schemaPath:"#/properties/consensus/properties/audit/properties/record_writes/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.consensus.properties.audit.properties.record_writes,data:data48}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_reads",schemaPath:"#/properties/consensus/properties/audit/properties/record_reads/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.consensus.properties.audit.properties.record_reads,data:data48}];
 return false;
 }
 else {
 var valid14 = true;
-const len2 = data48.length;
-for(let i2=0; i2<len2; i2++){
-let data49 = data48[i2];
-const _errs112 = errors;
-if(errors === _errs112){
+const len1 = data48.length;
+for(let i1=0; i1<len1; i1++){
+let data49 = data48[i1];
+const _errs116 = errors;
+if(errors === _errs116){
 if(typeof data49 === "string"){
 if(data49.length > 256){
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_writes/" + i2,schemaPath:"#/properties/consensus/properties/audit/properties/record_writes/items/maxLength",keyword:"maxLength",params:{limit: 256},message:"must NOT have more than 256 characters",schema:256,parentSchema:schema34.properties.consensus.properties.audit.properties.record_writes.items,data:data49}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_reads/" + i1,schemaPath:"#/properties/consensus/properties/audit/properties/record_reads/items/maxLength",keyword:"maxLength",params:{limit: 256},message:"must NOT have more than 256 characters",schema:256,parentSchema:schema34.properties.consensus.properties.audit.properties.record_reads.items,data:data49}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_writes/" + i2,schemaPath:"#/properties/consensus/properties/audit/properties/record_writes/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.record_writes.items.type,parentSchema:schema34.properties.consensus.properties.audit.properties.record_writes.items,data:data49}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_reads/" + i1,schemaPath:"#/properties/consensus/properties/audit/properties/record_reads/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.record_reads.items.type,parentSchema:schema34.properties.consensus.properties.audit.properties.record_reads.items,data:data49}];
 return false;
 }
 }
-var valid14 = _errs112 === errors;
+var valid14 = _errs116 === errors;
 if(!valid14){
 break;
 }
@@ -1232,359 +1290,404 @@ break;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_writes",schemaPath:"#/properties/consensus/properties/audit/properties/record_writes/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.consensus.properties.audit.properties.record_writes.type,parentSchema:schema34.properties.consensus.properties.audit.properties.record_writes,data:data48}];
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_reads",schemaPath:"#/properties/consensus/properties/audit/properties/record_reads/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.consensus.properties.audit.properties.record_reads.type,parentSchema:schema34.properties.consensus.properties.audit.properties.record_reads,data:data48}];
 return false;
 }
 }
-var valid12 = _errs110 === errors;
+var valid13 = _errs114 === errors;
 }
 else {
-var valid12 = true;
+var valid13 = true;
 }
-}
-}
-}
-}
-}
-}
-}
+if(valid13){
+if(data42.record_writes !== undefined){
+let data50 = data42.record_writes;
+const _errs118 = errors;
+if(errors === _errs118){
+if(Array.isArray(data50)){
+if(data50.length > 32){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_writes",schemaPath:"#/properties/consensus/properties/audit/properties/record_writes/maxItems",keyword:"maxItems",params:{limit: 32},message:"must NOT have more than 32 items",schema:32,parentSchema:schema34.properties.consensus.properties.audit.properties.record_writes,data:data50}];
+return false;
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.audit.type,parentSchema:schema34.properties.consensus.properties.audit,data:data40}];
+var valid15 = true;
+const len2 = data50.length;
+for(let i2=0; i2<len2; i2++){
+let data51 = data50[i2];
+const _errs120 = errors;
+if(errors === _errs120){
+if(typeof data51 === "string"){
+if(data51.length > 256){
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_writes/" + i2,schemaPath:"#/properties/consensus/properties/audit/properties/record_writes/items/maxLength",keyword:"maxLength",params:{limit: 256},message:"must NOT have more than 256 characters",schema:256,parentSchema:schema34.properties.consensus.properties.audit.properties.record_writes.items,data:data51}];
 return false;
 }
 }
-var valid1 = _errs94 === errors;
+else {
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_writes/" + i2,schemaPath:"#/properties/consensus/properties/audit/properties/record_writes/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.audit.properties.record_writes.items.type,parentSchema:schema34.properties.consensus.properties.audit.properties.record_writes.items,data:data51}];
+return false;
+}
+}
+var valid15 = _errs120 === errors;
+if(!valid15){
+break;
+}
+}
+}
+}
+else {
+validate86.errors = [{instancePath:instancePath+"/consensus/audit/record_writes",schemaPath:"#/properties/consensus/properties/audit/properties/record_writes/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema34.properties.consensus.properties.audit.properties.record_writes.type,parentSchema:schema34.properties.consensus.properties.audit.properties.record_writes,data:data50}];
+return false;
+}
+}
+var valid13 = _errs118 === errors;
+}
+else {
+var valid13 = true;
+}
+}
+}
+}
+}
+}
+}
+}
+}
+else {
+validate86.errors = [{instancePath:instancePath+"/consensus/audit",schemaPath:"#/properties/consensus/properties/audit/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.audit.type,parentSchema:schema34.properties.consensus.properties.audit,data:data42}];
+return false;
+}
+}
+var valid1 = _errs102 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
-let data50 = data0.security;
-const _errs114 = errors;
-if(errors === _errs114){
-if(data50 && typeof data50 == "object" && !Array.isArray(data50)){
-if(data50.tls_enabled === undefined){
-data50.tls_enabled = true;
+let data52 = data0.security;
+const _errs122 = errors;
+if(errors === _errs122){
+if(data52 && typeof data52 == "object" && !Array.isArray(data52)){
+if(data52.tls_enabled === undefined){
+data52.tls_enabled = true;
 }
-const _errs116 = errors;
-for(const key11 in data50){
+const _errs124 = errors;
+for(const key11 in data52){
 if(!((((((((key11 === "tls_enabled") || (key11 === "cert_file")) || (key11 === "key_file")) || (key11 === "ca_file")) || (key11 === "api_tokens_file")) || (key11 === "access_policy_file")) || (key11 === "signing_key_file")) || (key11 === "recovery_admin"))){
-validate86.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key11},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.security,data:data50}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key11},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.security,data:data52}];
 return false;
 break;
 }
 }
-if(_errs116 === errors){
-let data51 = data50.tls_enabled;
-const _errs117 = errors;
-if(typeof data51 !== "boolean"){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema34.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema34.properties.consensus.properties.security.properties.tls_enabled,data:data51}];
+if(_errs124 === errors){
+let data53 = data52.tls_enabled;
+const _errs125 = errors;
+if(typeof data53 !== "boolean"){
+validate86.errors = [{instancePath:instancePath+"/consensus/security/tls_enabled",schemaPath:"#/properties/consensus/properties/security/properties/tls_enabled/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema34.properties.consensus.properties.security.properties.tls_enabled.type,parentSchema:schema34.properties.consensus.properties.security.properties.tls_enabled,data:data53}];
 return false;
 }
-var valid15 = _errs117 === errors;
-if(valid15){
-if(data50.cert_file !== undefined){
-let data52 = data50.cert_file;
-const _errs119 = errors;
-if(errors === _errs119){
-if(typeof data52 === "string"){
-if(data52.length > 4096){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.cert_file,data:data52}];
-return false;
-}
-else {
-if(data52.length < 1){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.cert_file,data:data52}];
-return false;
-}
-}
-}
-else {
-validate86.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.cert_file,data:data52}];
-return false;
-}
-}
-var valid15 = _errs119 === errors;
-}
-else {
-var valid15 = true;
-}
-if(valid15){
-if(data50.key_file !== undefined){
-let data53 = data50.key_file;
-const _errs121 = errors;
-if(errors === _errs121){
-if(typeof data53 === "string"){
-if(data53.length > 4096){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.key_file,data:data53}];
-return false;
-}
-else {
-if(data53.length < 1){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.key_file,data:data53}];
-return false;
-}
-}
-}
-else {
-validate86.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.key_file,data:data53}];
-return false;
-}
-}
-var valid15 = _errs121 === errors;
-}
-else {
-var valid15 = true;
-}
-if(valid15){
-if(data50.ca_file !== undefined){
-let data54 = data50.ca_file;
-const _errs123 = errors;
-if(errors === _errs123){
+var valid16 = _errs125 === errors;
+if(valid16){
+if(data52.cert_file !== undefined){
+let data54 = data52.cert_file;
+const _errs127 = errors;
+if(errors === _errs127){
 if(typeof data54 === "string"){
 if(data54.length > 4096){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.ca_file,data:data54}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.cert_file,data:data54}];
 return false;
 }
 else {
 if(data54.length < 1){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.ca_file,data:data54}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.cert_file,data:data54}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.ca_file,data:data54}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/cert_file",schemaPath:"#/properties/consensus/properties/security/properties/cert_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.cert_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.cert_file,data:data54}];
 return false;
 }
 }
-var valid15 = _errs123 === errors;
+var valid16 = _errs127 === errors;
 }
 else {
-var valid15 = true;
+var valid16 = true;
 }
-if(valid15){
-if(data50.api_tokens_file !== undefined){
-let data55 = data50.api_tokens_file;
-const _errs125 = errors;
-if(errors === _errs125){
+if(valid16){
+if(data52.key_file !== undefined){
+let data55 = data52.key_file;
+const _errs129 = errors;
+if(errors === _errs129){
 if(typeof data55 === "string"){
 if(data55.length > 4096){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.api_tokens_file,data:data55}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.key_file,data:data55}];
 return false;
 }
 else {
 if(data55.length < 1){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.api_tokens_file,data:data55}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.key_file,data:data55}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.api_tokens_file,data:data55}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/key_file",schemaPath:"#/properties/consensus/properties/security/properties/key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.key_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.key_file,data:data55}];
 return false;
 }
 }
-var valid15 = _errs125 === errors;
+var valid16 = _errs129 === errors;
 }
 else {
-var valid15 = true;
+var valid16 = true;
 }
-if(valid15){
-if(data50.access_policy_file !== undefined){
-let data56 = data50.access_policy_file;
-const _errs127 = errors;
-if(errors === _errs127){
+if(valid16){
+if(data52.ca_file !== undefined){
+let data56 = data52.ca_file;
+const _errs131 = errors;
+if(errors === _errs131){
 if(typeof data56 === "string"){
 if(data56.length > 4096){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.access_policy_file,data:data56}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.ca_file,data:data56}];
 return false;
 }
 else {
 if(data56.length < 1){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.access_policy_file,data:data56}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.ca_file,data:data56}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.access_policy_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.access_policy_file,data:data56}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/ca_file",schemaPath:"#/properties/consensus/properties/security/properties/ca_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.ca_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.ca_file,data:data56}];
 return false;
 }
 }
-var valid15 = _errs127 === errors;
+var valid16 = _errs131 === errors;
 }
 else {
-var valid15 = true;
+var valid16 = true;
 }
-if(valid15){
-if(data50.signing_key_file !== undefined){
-let data57 = data50.signing_key_file;
-const _errs129 = errors;
-if(errors === _errs129){
+if(valid16){
+if(data52.api_tokens_file !== undefined){
+let data57 = data52.api_tokens_file;
+const _errs133 = errors;
+if(errors === _errs133){
 if(typeof data57 === "string"){
 if(data57.length > 4096){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.signing_key_file,data:data57}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.api_tokens_file,data:data57}];
 return false;
 }
 else {
 if(data57.length < 1){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.signing_key_file,data:data57}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.api_tokens_file,data:data57}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.signing_key_file,data:data57}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/api_tokens_file",schemaPath:"#/properties/consensus/properties/security/properties/api_tokens_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.api_tokens_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.api_tokens_file,data:data57}];
 return false;
 }
 }
-var valid15 = _errs129 === errors;
+var valid16 = _errs133 === errors;
 }
 else {
-var valid15 = true;
+var valid16 = true;
 }
-if(valid15){
-if(data50.recovery_admin !== undefined){
-let data58 = data50.recovery_admin;
-const _errs131 = errors;
-if(errors === _errs131){
+if(valid16){
+if(data52.access_policy_file !== undefined){
+let data58 = data52.access_policy_file;
+const _errs135 = errors;
+if(errors === _errs135){
 if(typeof data58 === "string"){
-if(data58.length > 256){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/recovery_admin",schemaPath:"#/properties/consensus/properties/security/properties/recovery_admin/maxLength",keyword:"maxLength",params:{limit: 256},message:"must NOT have more than 256 characters",schema:256,parentSchema:schema34.properties.consensus.properties.security.properties.recovery_admin,data:data58}];
+if(data58.length > 4096){
+validate86.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.access_policy_file,data:data58}];
 return false;
 }
 else {
 if(data58.length < 1){
-validate86.errors = [{instancePath:instancePath+"/consensus/security/recovery_admin",schemaPath:"#/properties/consensus/properties/security/properties/recovery_admin/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.recovery_admin,data:data58}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.access_policy_file,data:data58}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/security/recovery_admin",schemaPath:"#/properties/consensus/properties/security/properties/recovery_admin/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.recovery_admin.type,parentSchema:schema34.properties.consensus.properties.security.properties.recovery_admin,data:data58}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/access_policy_file",schemaPath:"#/properties/consensus/properties/security/properties/access_policy_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.access_policy_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.access_policy_file,data:data58}];
 return false;
 }
 }
-var valid15 = _errs131 === errors;
+var valid16 = _errs135 === errors;
 }
 else {
-var valid15 = true;
+var valid16 = true;
 }
-}
-}
-}
-}
-}
-}
-}
-}
-}
-else {
-validate86.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.security.type,parentSchema:schema34.properties.consensus.properties.security,data:data50}];
-return false;
-}
-}
-var valid1 = _errs114 === errors;
-if(valid1){
-let data59 = data0.fault_tolerance;
-const _errs133 = errors;
-if(errors === _errs133){
-if(data59 && typeof data59 == "object" && !Array.isArray(data59)){
-if(data59.failure_detector === undefined){
-data59.failure_detector = "phi_accrual";
-}
-if(data59.suspect_threshold === undefined){
-data59.suspect_threshold = 8;
-}
-if(data59.heartbeat_interval === undefined){
-data59.heartbeat_interval = "1s";
-}
-if(data59.max_clock_error === undefined){
-data59.max_clock_error = "100ms";
-}
-const _errs135 = errors;
-for(const key12 in data59){
-if(!((((key12 === "failure_detector") || (key12 === "suspect_threshold")) || (key12 === "heartbeat_interval")) || (key12 === "max_clock_error"))){
-validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key12},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.fault_tolerance,data:data59}];
-return false;
-break;
-}
-}
-if(_errs135 === errors){
-let data60 = data59.failure_detector;
-const _errs136 = errors;
-if("phi_accrual" !== data60){
-validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data60}];
-return false;
-}
-var valid16 = _errs136 === errors;
 if(valid16){
-let data61 = data59.suspect_threshold;
+if(data52.signing_key_file !== undefined){
+let data59 = data52.signing_key_file;
 const _errs137 = errors;
 if(errors === _errs137){
-if((typeof data61 == "number") && (isFinite(data61))){
-if(data61 > 100 || isNaN(data61)){
-validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data61}];
+if(typeof data59 === "string"){
+if(data59.length > 4096){
+validate86.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema34.properties.consensus.properties.security.properties.signing_key_file,data:data59}];
 return false;
 }
 else {
-if(data61 < 0.5 || isNaN(data61)){
-validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data61}];
+if(data59.length < 1){
+validate86.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.signing_key_file,data:data59}];
 return false;
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data61}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/signing_key_file",schemaPath:"#/properties/consensus/properties/security/properties/signing_key_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.signing_key_file.type,parentSchema:schema34.properties.consensus.properties.security.properties.signing_key_file,data:data59}];
 return false;
 }
 }
 var valid16 = _errs137 === errors;
+}
+else {
+var valid16 = true;
+}
 if(valid16){
-let data62 = data59.heartbeat_interval;
+if(data52.recovery_admin !== undefined){
+let data60 = data52.recovery_admin;
 const _errs139 = errors;
 if(errors === _errs139){
-if(typeof data62 === "string"){
-if(!pattern56.test(data62)){
-validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data62}];
+if(typeof data60 === "string"){
+if(data60.length > 256){
+validate86.errors = [{instancePath:instancePath+"/consensus/security/recovery_admin",schemaPath:"#/properties/consensus/properties/security/properties/recovery_admin/maxLength",keyword:"maxLength",params:{limit: 256},message:"must NOT have more than 256 characters",schema:256,parentSchema:schema34.properties.consensus.properties.security.properties.recovery_admin,data:data60}];
+return false;
+}
+else {
+if(data60.length < 1){
+validate86.errors = [{instancePath:instancePath+"/consensus/security/recovery_admin",schemaPath:"#/properties/consensus/properties/security/properties/recovery_admin/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema34.properties.consensus.properties.security.properties.recovery_admin,data:data60}];
 return false;
 }
 }
+}
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data62}];
+validate86.errors = [{instancePath:instancePath+"/consensus/security/recovery_admin",schemaPath:"#/properties/consensus/properties/security/properties/recovery_admin/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.security.properties.recovery_admin.type,parentSchema:schema34.properties.consensus.properties.security.properties.recovery_admin,data:data60}];
 return false;
 }
 }
 var valid16 = _errs139 === errors;
-if(valid16){
-let data63 = data59.max_clock_error;
+}
+else {
+var valid16 = true;
+}
+}
+}
+}
+}
+}
+}
+}
+}
+}
+else {
+validate86.errors = [{instancePath:instancePath+"/consensus/security",schemaPath:"#/properties/consensus/properties/security/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.security.type,parentSchema:schema34.properties.consensus.properties.security,data:data52}];
+return false;
+}
+}
+var valid1 = _errs122 === errors;
+if(valid1){
+let data61 = data0.fault_tolerance;
 const _errs141 = errors;
 if(errors === _errs141){
-if(typeof data63 === "string"){
-if(!pattern56.test(data63)){
-validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data63}];
+if(data61 && typeof data61 == "object" && !Array.isArray(data61)){
+if(data61.failure_detector === undefined){
+data61.failure_detector = "phi_accrual";
+}
+if(data61.suspect_threshold === undefined){
+data61.suspect_threshold = 8;
+}
+if(data61.heartbeat_interval === undefined){
+data61.heartbeat_interval = "1s";
+}
+if(data61.max_clock_error === undefined){
+data61.max_clock_error = "100ms";
+}
+const _errs143 = errors;
+for(const key12 in data61){
+if(!((((key12 === "failure_detector") || (key12 === "suspect_threshold")) || (key12 === "heartbeat_interval")) || (key12 === "max_clock_error"))){
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key12},message:"must NOT have additional properties",schema:false,parentSchema:schema34.properties.consensus.properties.fault_tolerance,data:data61}];
+return false;
+break;
+}
+}
+if(_errs143 === errors){
+let data62 = data61.failure_detector;
+const _errs144 = errors;
+if("phi_accrual" !== data62){
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/failure_detector",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/failure_detector/const",keyword:"const",params:{allowedValue: "phi_accrual"},message:"must be equal to constant",schema:"phi_accrual",parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.failure_detector,data:data62}];
+return false;
+}
+var valid17 = _errs144 === errors;
+if(valid17){
+let data63 = data61.suspect_threshold;
+const _errs145 = errors;
+if(errors === _errs145){
+if((typeof data63 == "number") && (isFinite(data63))){
+if(data63 > 100 || isNaN(data63)){
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/maximum",keyword:"maximum",params:{comparison: "<=", limit: 100},message:"must be <= 100",schema:100,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data63}];
+return false;
+}
+else {
+if(data63 < 0.5 || isNaN(data63)){
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.5},message:"must be >= 0.5",schema:0.5,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data63}];
+return false;
+}
+}
+}
+else {
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/suspect_threshold",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/suspect_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.suspect_threshold,data:data63}];
+return false;
+}
+}
+var valid17 = _errs145 === errors;
+if(valid17){
+let data64 = data61.heartbeat_interval;
+const _errs147 = errors;
+if(errors === _errs147){
+if(typeof data64 === "string"){
+if(!pattern56.test(data64)){
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data64}];
 return false;
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data63}];
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/heartbeat_interval",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/heartbeat_interval/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.heartbeat_interval,data:data64}];
 return false;
 }
 }
-var valid16 = _errs141 === errors;
+var valid17 = _errs147 === errors;
+if(valid17){
+let data65 = data61.max_clock_error;
+const _errs149 = errors;
+if(errors === _errs149){
+if(typeof data65 === "string"){
+if(!pattern56.test(data65)){
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"},message:"must match pattern \""+"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$"+"\"",schema:"^[0-9]{1,9}(\\.[0-9]{1,3})?(ms|s|m|h)$",parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data65}];
+return false;
+}
+}
+else {
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance/max_clock_error",schemaPath:"#/properties/consensus/properties/fault_tolerance/properties/max_clock_error/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema34.properties.consensus.properties.fault_tolerance.properties.max_clock_error.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance.properties.max_clock_error,data:data65}];
+return false;
+}
+}
+var valid17 = _errs149 === errors;
 }
 }
 }
 }
 }
 else {
-validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.fault_tolerance.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance,data:data59}];
+validate86.errors = [{instancePath:instancePath+"/consensus/fault_tolerance",schemaPath:"#/properties/consensus/properties/fault_tolerance/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema34.properties.consensus.properties.fault_tolerance.type,parentSchema:schema34.properties.consensus.properties.fault_tolerance,data:data61}];
 return false;
 }
 }
-var valid1 = _errs133 === errors;
+var valid1 = _errs141 === errors;
 }
 }
 }

@@ -92,7 +92,7 @@ export const KEYS = {
     path: '/v1/values',
     tag: 'data',
     summary: 'Delete keys by prefix or range',
-    description: `The keys are deleted under one revision. Without \`limit\`, more than ${LIMITS.deleteKeys} keys are refused.`,
+    description: `The keys are deleted under one revision. Without \`limit\`, more than ${LIMITS.requestKeys} keys are refused, or more than ${LIMITS.deleteKeys} below feature version 3.`,
     role: 'write',
     action: 'keys:delete',
     checksKeys: true,

@@ -56,6 +56,8 @@ const FEATURES = {
   store: object('Settings of the built-in store. Absent at feature version 1.', {
     quotaBytes: count('Limit on the size of the current keys and values.'),
     historyRevisions: count('Number of revisions that automatic compaction keeps.'),
+    requestBytes: count('Limit on the keys and values of one request.'),
+    txnOperations: count('Limit on the operations in a branch of a transaction.'),
   }),
 };
 
@@ -239,8 +241,13 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         {
           quotaBytes: setting('quotaBytes', 'Limit on the size of the current keys and values.'),
           historyRevisions: setting('historyRevisions', 'Number of revisions that automatic compaction keeps.'),
+          requestBytes: setting('requestBytes', 'Limit on the keys and values of one request. It needs version 3.'),
+          txnOperations: setting(
+            'txnOperations',
+            'Limit on the operations in a branch of a transaction. It needs version 3.',
+          ),
         },
-        ['quotaBytes', 'historyRevisions'],
+        ['quotaBytes', 'historyRevisions', 'requestBytes', 'txnOperations'],
       ),
       fromEpoch: {
         type: 'integer',

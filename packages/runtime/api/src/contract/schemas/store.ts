@@ -79,7 +79,7 @@ export const STORE_SCHEMAS: Properties = {
   Written: sparse('Result of a write.', { ...WRITTEN, ...REVISION }, ['revision']),
   Deleted: object('Result of a delete.', { ...DELETED, ...REVISION }, ['deleted']),
   Transaction: sparse(
-    `Runs \`success\` if all comparisons hold, and otherwise \`failure\`, under one revision. It may have ${LIMITS.txnOperations} operations and as many comparisons, and cannot put a key that it also writes elsewhere.`,
+    `Runs \`success\` if all comparisons hold, and otherwise \`failure\`, under one revision. By default it may have ${LIMITS.txnOperations} operations in each branch and as many comparisons. It cannot put a key that it also writes elsewhere.`,
     {
       compare: list(ref('Condition'), 'The conditions.'),
       success: list(ref('Operation'), 'Carried out if all conditions hold.'),
