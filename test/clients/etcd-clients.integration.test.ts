@@ -138,12 +138,7 @@ describe('etcd clients, with mutual TLS to an installed runtime', () => {
   it('etcdctl cannot write without a certificate, and is told what is not implemented', async () => {
     expect((await run('etcdctl', [...server(), 'put', 'anonymous', 'yes'])).stderr).toContain('user name is empty');
     expect(await etcdctl('get anonymous')).toBe('');
-    for (const words of [
-      ['user', 'list'],
-      ['alarm', 'list'],
-      ['defrag'],
-      ['snapshot', 'save', join(host.folder, 'db')],
-    ])
+    for (const words of [['user', 'list'], ['alarm', 'list'], ['defrag']])
       expect((await run('etcdctl', [...flags(), ...words])).stderr).toContain('code = Unimplemented');
   });
 

@@ -101,6 +101,8 @@ export const LIMITS = {
   leaseSeconds: 9_000_000_000,
   /** The highest revision that a backup may contain. */
   savedRevision: 2 ** 46,
+  /** A page of an etcd snapshot with its overflow pages. It holds up to four large values. */
+  etcdPageBytes: 256 * MIB,
   /** The default and the largest quota of the built-in store. */
   defaultQuotaBytes: 2048 * MIB,
   quotaBytes: 8192 * MIB,

@@ -22,6 +22,7 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   migration: async () => (await import('./cluster/migration.ts')).migrationRows(),
   security: async () => (await import('./cluster/security.ts')).securityRows(),
   state: async () => (await import('./cluster/state.ts')).stateRows(),
+  'etcd-import': async () => (await import('./cluster/etcd-import.ts')).etcdImportRows(),
   'small-state': async () => (await import('./cluster/small-state.ts')).smallStateRows(),
   raft: async () => (await import('./mechanisms/raft-core.ts')).raftCoreRows(),
   pbft: async () => (await import('./mechanisms/pbft.ts')).pbftRows(),

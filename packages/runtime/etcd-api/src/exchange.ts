@@ -55,6 +55,10 @@ export class Exchange implements Reader {
     return this.#outcome !== null;
   }
 
+  get clientName(): string {
+    return this.#deps.client.name;
+  }
+
   /** The status with which the call has ended, or null. */
   get outcome(): status | null {
     return this.#outcome;

@@ -17,6 +17,7 @@ import { LEASE } from './lease.ts';
 import { CallMetrics } from './metrics.ts';
 import { OpenCalls } from './open-calls.ts';
 import { listen } from './transport/listener.ts';
+import { snapshotService } from './snapshot/service.ts';
 import { watchService } from './watch-stream.ts';
 
 export interface EtcdApiOptions extends Omit<ClientServiceOptions, 'handler'> {
@@ -25,8 +26,10 @@ export interface EtcdApiOptions extends Omit<ClientServiceOptions, 'handler'> {
   readonly clusterName?: string;
   /** The `host:port` at which members reach this node. `MemberList` names its host if `listen` has a wildcard. */
   readonly peerAddress?: string;
-  /** Records compactions. */
+  /** Records compactions and snapshots. */
   readonly audit?: AuditLog | null;
+  /** Where a snapshot is sorted. @default The system's temporary directory */
+  readonly spoolDirectory?: string | null;
   /** The interval of a watch's progress notifications, in ms. @default 5000 */
   readonly progressMs?: number;
 }
@@ -67,7 +70,15 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
   const backend = new Backend(node, clusterName, audit);
   const metrics = new CallMetrics();
   const url = (): string => urlOf(listener.address, options);
-  const handlers = { ...KV, ...watchService(progressMs), ...LEASE, ...LOCK, ...ELECTION, ...clusterService(url) };
+  const handlers = {
+    ...KV,
+    ...watchService(progressMs),
+    ...LEASE,
+    ...LOCK,
+    ...ELECTION,
+    ...clusterService(url),
+    ...snapshotService(options),
+  };
   const methodOf = authenticated(options, { backend, access, refusals, calls, metrics });
   const methods = new Map<string, Method>([
     [AUTHENTICATE, authenticateMethod(access, refusals, metrics)],

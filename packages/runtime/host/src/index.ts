@@ -79,11 +79,11 @@ export type { NodeStore, StoreOptions, StoreStatus, StoreWatch } from './node/no
 export { FEATURE_VERSION } from './epoch/epoch.ts';
 export { featureVersionOf, requireUpgradePolicySupport, storeSettingsOf, withSecurity } from './epoch/features.ts';
 export type { StoreSettings } from './store/settings.ts';
-export { requestLimitsOf, STORE_SETTING_RANGES } from './store/settings.ts';
+export { KEY_OVERHEAD, maxKeysAt, requestLimitsOf, STORE_SETTING_RANGES } from './store/settings.ts';
 export type { StateUsage } from './lifecycle/state-usage.ts';
 export { executeFor } from './service/execute-for.ts';
 export { IdempotentOperation } from './requests/client-operation.ts';
-export { resumeBackup, securityToSave, startBackup } from './service/backup.ts';
+export { holdRevision, type HeldRevision, resumeBackup, securityToSave, startBackup } from './service/backup.ts';
 export { readEntry } from './service/local-store.ts';
 export { GOVERNANCE_RANGES, MAX_STAKE, type GovernanceSettings } from './epoch/governance-record.ts';
 export {

@@ -8,11 +8,12 @@ export function addSnapshot(add: Add): void {
   viaApi(
     add<SnapshotFlags>(
       'snapshot <action> <file>',
-      'back up all keys and values: save, verify or restore a snapshot file',
+      'back up all keys and values: save, verify or restore a snapshot file; verify and restore also take one of etcd',
       async (context, flags, args) => (await import('../commands/online.ts')).snapshot(context, flags, args),
     )
       .option('--clients <list>', 'for restore: comma-separated host:port of client services')
       .option('--exact', 'for restore: replace all keys and leases with the saved ones, instead of merging')
+      .option('--skip-unfit', 'for restore of an etcd snapshot: go on without the keys that the cluster cannot take')
       .addOption(
         new Option(
           '--security <settings>',

@@ -1,6 +1,7 @@
 import { absolute, usageError, type Context } from '../context.ts';
 import { remoteOf, withClient } from '../remote/endpoints.ts';
-import { keysText, verifyFile, type SnapshotSummary } from '../snapshot/file.ts';
+import { detectFileKind } from '../snapshot/file-kind.ts';
+import { keysText, verifyFile, type SnapshotResult } from '../snapshot/file.ts';
 import { reportMovedLeases } from '../snapshot/moved-leases.ts';
 import { prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
 import { restoreSecurity, type SecurityFlags } from '../snapshot/restore-security.ts';
@@ -9,12 +10,7 @@ import { reportRestoredValues } from './personal-data/missing-values.ts';
 
 export interface SnapshotFlags extends SecurityFlags {
   readonly exact?: boolean;
-}
-
-interface Done extends SnapshotSummary {
-  readonly outcome: string;
-  /** Further fields of the JSON result. */
-  readonly fields?: object;
+  readonly skipUnfit?: boolean;
 }
 
 /** Runs a snapshot subcommand: `save` all keys and values, `verify` a file, or `restore` it into a running cluster. */
@@ -26,6 +22,8 @@ export async function snapshot(context: Context, flags: SnapshotFlags, args: rea
   if (flags.exact === true && perform !== restore) throw usageError('--exact applies only to snapshot restore.');
   if (flags.security !== undefined && perform !== restore)
     throw usageError('--security applies only to snapshot restore.');
+  if (flags.skipUnfit === true && (perform !== restore || (await detectFileKind(file)) === 'snapshot'))
+    throw usageError('--skip-unfit applies only to snapshot restore of a snapshot of etcd.');
   const { head, entries, outcome, fields } = await perform(context, flags, file);
   const { mechanism, position, at, revision } = head;
   context.report.result(
@@ -35,15 +33,21 @@ export async function snapshot(context: Context, flags: SnapshotFlags, args: rea
   return 0;
 }
 
-async function save(context: Context, flags: SnapshotFlags, file: string): Promise<Done> {
+async function save(context: Context, flags: SnapshotFlags, file: string): Promise<SnapshotResult> {
   return { ...(await saveSnapshot(context, remoteOf(context, flags), file)), outcome: 'was saved' };
 }
 
-async function verify(context: Context, _flags: SnapshotFlags, file: string): Promise<Done> {
-  return { ...(await verifyFile(context, file)), outcome: 'is intact' };
+async function verify(context: Context, _flags: SnapshotFlags, file: string): Promise<SnapshotResult> {
+  if ((await detectFileKind(file)) !== 'etcd') return { ...(await verifyFile(context, file)), outcome: 'is intact' };
+  const { verifyEtcdSnapshot } = await import('../snapshot/etcd/import.ts');
+  return verifyEtcdSnapshot(context, file);
 }
 
-async function restore(context: Context, flags: SnapshotFlags, file: string): Promise<Done> {
+async function restore(context: Context, flags: SnapshotFlags, file: string): Promise<SnapshotResult> {
+  if ((await detectFileKind(file)) === 'etcd') {
+    const { importEtcdSnapshot } = await import('../snapshot/etcd/import.ts');
+    return withClient(context, flags, (client) => importEtcdSnapshot(context, client, file, flags));
+  }
   const { exact = false } = flags;
   const source = await prepareRestore(context, file);
   const security = await restoreSecurity(context, flags, source);

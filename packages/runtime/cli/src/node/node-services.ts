@@ -110,6 +110,7 @@ export async function serveEtcd(
     roster: () => rosterOf(configuration, node.peers),
     policy,
     audit,
+    spoolDirectory: configuration.dataDir,
     ...(advertisedAddress == null ? {} : { peerAddress: advertisedAddress }),
     ...(credentials === null ? { insecure: true } : { credentials }),
   });

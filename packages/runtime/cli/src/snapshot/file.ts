@@ -12,6 +12,14 @@ export interface SnapshotSummary {
   readonly sha256: string;
 }
 
+/** What a subcommand has done with a file. */
+export interface SnapshotResult extends SnapshotSummary {
+  /** Continues a sentence that starts with the file's name. */
+  readonly outcome: string;
+  /** Further fields of the JSON result. */
+  readonly fields?: object;
+}
+
 /** Yields the lines of a file until the process is interrupted. */
 export async function* linesIn({ environment }: Context, file: string): AsyncGenerator<string> {
   try {
@@ -58,7 +66,7 @@ async function refuseOtherKinds(file: string): Promise<void> {
     });
   if (kind === 'other')
     throw new HyperSyncError(codes.snapshotCorrupt, `${file} is not a snapshot, or its start is damaged.`, {
-      hint: 'Name a file that hypersync snapshot save has written. Decompress or decrypt it first if necessary.',
+      hint: 'Name a file that hypersync snapshot save or etcdctl snapshot save has written. Decompress or decrypt it first if necessary.',
     });
 }
 

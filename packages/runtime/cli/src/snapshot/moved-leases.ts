@@ -5,7 +5,7 @@ import { alternativeLeaseId } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
 import { plain } from '../report.ts';
 import { leaseOwnersIn } from './file.ts';
-import type { Restorable } from './restore.ts';
+import type { SavedLeases } from './restore.ts';
 
 /** The text names this many leases, and the JSON result all of them. */
 const NAMED_LEASES = 10;
@@ -17,7 +17,7 @@ interface MovedLease {
 }
 
 /** Warns of moved leases, and returns the fields for the JSON result. The restore is done, so a failure only warns. */
-export async function reportMovedLeases({ report }: Context, client: Client, source: Restorable) {
+export async function reportMovedLeases({ report }: Context, client: Client, source: SavedLeases) {
   if (source.survey.usedLeases.size === 0) return {};
   const movedLeases = await findMovedLeases(client, source).catch((thrown: unknown) => {
     report.note(`It is unknown whether a restored lease has got another ID. ${errorFrom(thrown).message}`);
@@ -34,7 +34,7 @@ export async function reportMovedLeases({ report }: Context, client: Client, sou
   return { movedLeases };
 }
 
-async function findMovedLeases(client: Client, { head, survey }: Restorable): Promise<readonly MovedLease[]> {
+async function findMovedLeases(client: Client, { head, survey }: SavedLeases): Promise<readonly MovedLease[]> {
   const owners = leaseOwnersIn(head);
   const { leases } = await client.execute({ type: 'leases' });
   const live = new Set(leases.map(({ lease }) => lease));

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
-import type { NodeReport, SnapshotEntry } from '@hypersync/host';
+import type { NodeReport, SnapshotEntry, SnapshotHead } from '@hypersync/host';
 import { encodeWrite } from '@hypersync/network';
 import {
   encodeSavedEntry,
@@ -57,6 +57,12 @@ export interface Restorable extends SnapshotSummary {
   readonly survey: Survey;
 }
 
+/** What a file says about its leases. */
+export interface SavedLeases {
+  readonly head: SnapshotHead;
+  readonly survey: Pick<Survey, 'usedLeases'>;
+}
+
 /** Verifies the whole file, which must happen before the first write. */
 export async function prepareRestore(context: Context, file: string): Promise<Restorable> {
   const survey = new Survey();
@@ -100,26 +106,32 @@ type RestoreStart =
   | { readonly kind: 'atomic'; readonly offset: number }
   | { readonly kind: 'key-by-key'; readonly reason: string };
 
-/** Asks the cluster to begin an atomic restore, and waits if another one is in the way. */
-async function begin(
+async function begin(context: Context, client: Client, request: RestoreBeginRequest): Promise<RestoreStart> {
+  try {
+    return { kind: 'atomic', offset: await beginRestore(context, client, request) };
+  } catch (thrown) {
+    const { code, message, hint } = errorFrom(thrown);
+    if (code === codes.clientForbidden && !request.exact)
+      return { kind: 'key-by-key', reason: 'without the admin role' };
+    if (code !== codes.unsupportedOperation) throw thrown;
+    if (!request.exact) return { kind: 'key-by-key', reason: 'on this cluster' };
+    throw new HyperSyncError(code, `This cluster cannot restore with --exact. ${message}`, {
+      hint: `${hint} Or merge the file, without --exact.`,
+    });
+  }
+}
+
+/** Begins an atomic restore, and waits if another one is in the way. Returns the offset from which to upload. */
+export async function beginRestore(
   { environment, report }: Context,
   client: Client,
   request: RestoreBeginRequest,
-): Promise<RestoreStart> {
+): Promise<number> {
   for (let waitedMs = 0; ; waitedMs += MERGE_POLL_MS) {
     try {
-      const { offset } = await client.execute(request);
-      return { kind: 'atomic', offset };
+      return (await client.execute(request)).offset;
     } catch (thrown) {
-      const { code, message, hint } = errorFrom(thrown);
-      if (code === codes.clientForbidden && !request.exact)
-        return { kind: 'key-by-key', reason: 'without the admin role' };
-      if (code === codes.unsupportedOperation) {
-        if (!request.exact) return { kind: 'key-by-key', reason: 'on this cluster' };
-        throw new HyperSyncError(code, `This cluster cannot restore with --exact. ${message}`, {
-          hint: `${hint} Or merge the file, without --exact.`,
-        });
-      }
+      const { code, message } = errorFrom(thrown);
       if (code !== codes.restoreFailed || waitedMs >= MERGE_WAIT_MS) throw thrown;
       if (waitedMs === 0) report.note(`${message} Waiting for it to finish.`);
       await sleep(MERGE_POLL_MS, undefined, { signal: environment.interrupted });
@@ -163,7 +175,7 @@ async function* encoded(
 }
 
 /** A restore that declares no leases creates only those that have keys. */
-function grantEmptyLeases(client: Client, { head, survey }: Restorable): Promise<void> {
+export function grantEmptyLeases(client: Client, { head, survey }: SavedLeases): Promise<void> {
   const empty = Object.entries(head.leases ?? {}).filter(([id]) => !survey.usedLeases.has(Number(id)));
   return concurrently(empty, ([id, ttlSeconds]) =>
     client.execute({ type: 'grant', lease: Number(id), ttlSeconds }).catch((thrown: unknown) => {

@@ -29,6 +29,7 @@ export async function saveSnapshot(context: Context, remote: Remote, file: strin
   const replaced = await checkReplaceable(file);
   await checkReplaceable(partial);
   if (replaced === 'other') context.report.note(plain(`Warning: ${file} is not a snapshot, and will be replaced.`));
+  if (replaced === 'etcd') context.report.note(plain(`Warning: ${file} is a snapshot of etcd, and will be replaced.`));
   const summary = (await resume(context, remote, partial)) ?? (await start(context, remote, partial));
   await writing(file, () => rename(partial, file));
   return summary;

@@ -2,12 +2,12 @@
 import { randomInt } from 'node:crypto';
 import { codes, isHyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import { keyAfter, RESERVED_KEYS, type KeyEntry } from '@hypersync/kv-model';
+import { keyAfter, RESERVED_KEYS, type KeyEntry, type KeyRange, type LeaseInfo } from '@hypersync/kv-model';
 import { DEFAULT_SECURITY, securityDigest, unpackSecurity, type SecuritySettings } from '../epoch/security-settings.ts';
 import type { Node } from '../node/node.ts';
 import { endOfTurn } from '../primitives/time.ts';
 import { SnapshotWriter, type SnapshotHead } from '../state/saved-state.ts';
-import { idsByOwner } from '../store/leases.ts';
+import { CLUSTER_OWNER, idsByOwner } from '../store/leases.ts';
 import { localPage, localState } from './local-store.ts';
 
 const onHoldFailed = bestEffortErrorHandler('Updating the lease of a backup');
@@ -18,6 +18,9 @@ const RENEW_MS = 30_000;
 /** Keys per turn of the event loop. `LIMITS.rangeBytes` also bounds a page. */
 const PAGE_KEYS = 256;
 const NO_BOUND = new Uint8Array();
+/** A backup lists the reserved keys between these, because a single range would skip them. */
+const BEFORE_RESERVED: KeyRange = { key: NO_BOUND, end: RESERVED_KEYS.key };
+const AFTER_RESERVED: KeyRange = { key: RESERVED_KEYS.end, end: NO_BOUND };
 
 /** Where an interrupted backup continues. */
 export interface BackupCursor {
@@ -81,6 +84,42 @@ export async function resumeBackup(node: Node, cursor: BackupCursor): Promise<As
   return textOf(node, null, { ...cursor, hold: isHold ? lease.id : undefined });
 }
 
+/** The store at one revision, as its clients see it. Disposing it lets compaction go on. */
+export interface HeldRevision extends AsyncDisposable {
+  readonly epoch: number;
+  readonly revision: number;
+  /** All but those of backups and restores. */
+  readonly leases: readonly Omit<LeaseInfo, 'remainingSeconds'>[];
+  /** Yields all keys in order, except the reserved ones. It throws HS-2401 as a backup does. */
+  pages(): AsyncIterable<readonly KeyEntry[]>;
+}
+
+/**
+ * Holds a revision that is at least as recent as this call, for an export in another format.
+ *
+ * @throws The errors of `NodeStore.execute`.
+ */
+export async function holdRevision(node: Node): Promise<HeldRevision> {
+  const hold = new Hold(node, await holdHistory(node), RENEW_MS);
+  // Nothing is awaited from here on, so the revision and the leases belong together.
+  const { keyspace, leases } = localState(node);
+  const { revision } = keyspace.state;
+  return {
+    epoch: node.epoch.number,
+    revision,
+    leases: [...leases.values()]
+      .filter(({ holds, owner, keys }) => (holds === 0 && owner !== CLUSTER_OWNER) || keys > 0)
+      .map(({ id, wideId, ttlSeconds }) => ({ lease: id, wideLease: wideId, ttlSeconds })),
+    async *pages() {
+      for await (const entries of pagesOf(node, revision, [BEFORE_RESERVED, AFTER_RESERVED])) {
+        yield entries;
+        hold.renewIfDue();
+      }
+    },
+    [Symbol.asyncDispose]: () => hold.release(),
+  };
+}
+
 /** Returns the lease that defers compaction. A store that has no room for another lease is saved without one. */
 async function holdHistory(node: Node): Promise<number | undefined> {
   const lease = randomInt(1, 2 ** 48);
@@ -94,32 +133,54 @@ async function holdHistory(node: Node): Promise<number | undefined> {
   }
 }
 
+/** The lease of a backup, if it has one. A failure is harmless: every page checks its revision, and a lease expires. */
+class Hold {
+  readonly #node: Node;
+  readonly #lease: number | undefined;
+  #renewAt: number;
+
+  constructor(node: Node, lease: number | undefined, renewInMs: number) {
+    this.#node = node;
+    this.#lease = lease;
+    this.#renewAt = performance.now() + renewInMs;
+  }
+
+  renewIfDue(): void {
+    if (performance.now() < this.#renewAt) return;
+    this.#renewAt = performance.now() + RENEW_MS;
+    void this.#update('keep-alive');
+  }
+
+  release(): Promise<void> {
+    return this.#update('revoke');
+  }
+
+  async #update(type: 'keep-alive' | 'revoke'): Promise<void> {
+    if (this.#lease !== undefined) await this.#node.store.execute({ type, lease: this.#lease }).catch(onHoldFailed);
+  }
+}
+
 async function* textOf(node: Node, head: SnapshotHead | null, cursor: BackupCursor): AsyncGenerator<string> {
-  const { revision, hold, skip } = cursor;
-  // A failure is harmless: every page checks its revision, and the lease expires by itself.
-  const updateHold = async (type: 'keep-alive' | 'revoke'): Promise<void> => {
-    if (hold !== undefined) await node.store.execute({ type, lease: hold }).catch(onHoldFailed);
-  };
+  const { revision, skip } = cursor;
+  const hold = new Hold(node, cursor.hold, head === null ? 0 : RENEW_MS);
   const writer = new SnapshotWriter();
   if (head !== null) yield writer.header(head);
-  let renewAt = head === null ? 0 : performance.now() + RENEW_MS;
-  for await (const entries of pagesOf(node, revision)) {
+  for await (const entries of pagesOf(node, revision, [BEFORE_RESERVED, RESERVED_KEYS, AFTER_RESERVED])) {
     const skipped = Math.max(0, skip - writer.entries);
     const lines = entries.map((entry) => writer.storeEntry(entry)).slice(skipped);
     if (entries.length > 0) yield lines.length === 0 ? '\n' : lines.join('');
-    if (performance.now() < renewAt) continue;
-    renewAt = performance.now() + RENEW_MS;
-    void updateHold('keep-alive');
+    hold.renewIfDue();
   }
-  await updateHold('revoke');
+  await hold.release();
   yield writer.trailer();
 }
 
-/** All keys in order. A single range would skip the reserved ones. */
-const PARTS = [{ key: NO_BOUND, end: RESERVED_KEYS.key }, RESERVED_KEYS, { key: RESERVED_KEYS.end, end: NO_BOUND }];
-
-async function* pagesOf(node: Node, revision: number): AsyncGenerator<readonly KeyEntry[]> {
-  for (const { key: first, end } of PARTS) {
+async function* pagesOf(
+  node: Node,
+  revision: number,
+  ranges: readonly KeyRange[],
+): AsyncGenerator<readonly KeyEntry[]> {
+  for (const { key: first, end } of ranges) {
     for (let key: Uint8Array = first; ; await endOfTurn()) {
       const { entries, more } = localPage(node, { type: 'range', key, end, revision, limit: PAGE_KEYS });
       yield entries;

@@ -1,0 +1,190 @@
+/** @file Verifies a snapshot of etcd, and restores it as one upload. It is loaded only for such a file. */
+import { codes, formatSize, HyperSyncError, LIMITS, sha256Hex, toUtf8 } from '@hypersync/base';
+import type { Client } from '@hypersync/client';
+import { EtcdSnapshotFile } from '@hypersync/etcd-api/snapshot';
+import { FEATURE_VERSION, type NodeReport, type SnapshotHead, type StateUsage } from '@hypersync/host';
+import { encodeSavedEntry, encodeSavedLease, RAISE_FEATURE_VERSION } from '@hypersync/kv-model';
+import { counted } from '../../commands/personal-data/shared.ts';
+import type { Context } from '../../context.ts';
+import { keysText, progressOf, type SnapshotResult } from '../file.ts';
+import { watchingKeyBackups } from '../key-backup-records.ts';
+import { reportMovedLeases } from '../moved-leases.ts';
+import { beginRestore, grantEmptyLeases } from '../restore.ts';
+import { Upload } from '../upload.ts';
+import { reportFindings, type Findings } from './findings.ts';
+import { surveyFile, type EtcdSurvey } from './survey.ts';
+
+const MIB = 1024 * 1024;
+
+export interface ImportFlags {
+  readonly exact?: boolean;
+  /** Goes on without the keys and leases that the cluster cannot take. */
+  readonly skipUnfit?: boolean;
+}
+
+/** A file that has been surveyed. */
+interface Source {
+  readonly path: string;
+  readonly file: EtcdSnapshotFile;
+  readonly head: SnapshotHead;
+  readonly survey: EtcdSurvey;
+  readonly findings: Findings;
+}
+
+/** Checks a file, and reports what a cluster at the newest feature version would leave out. */
+export async function verifyEtcdSnapshot(context: Context, path: string): Promise<SnapshotResult> {
+  await using file = await EtcdSnapshotFile.open(path, context.environment.interrupted);
+  const { head, survey, findings } = await readSource(context, path, file, FEATURE_VERSION);
+  context.report.note(`The keys take ${formatSize(survey.bytes)} of a cluster's quota.`);
+  const entries = survey.entries + survey.unfitKeys.length;
+  const outcome = findings.checksum ? 'is an intact snapshot of etcd' : 'is a well-formed database of etcd';
+  return { head, entries, sha256: file.facts.sha256, outcome, fields: { etcd: findings } };
+}
+
+/** Restores a file. Into a cluster without keys, that is exact even without the flag, because it replaces none. */
+export async function importEtcdSnapshot(
+  context: Context,
+  client: Client,
+  path: string,
+  flags: ImportFlags,
+): Promise<SnapshotResult> {
+  await using file = await EtcdSnapshotFile.open(path, context.environment.interrupted);
+  const source = await readSource(context, path, file, (await readTarget(client)).featureVersion);
+  const { head, survey, findings } = source;
+  if (flags.skipUnfit !== true) refuseUnfit(source);
+  const { state } = await readTarget(client);
+  const exact = flags.exact === true || state.bytes === 0;
+  checkQuota(source, state);
+  if (state.bytes > 0) context.report.note(exact ? replacingText(state) : mergingText(source, state));
+
+  const commit = await upload(context, client, source, exact);
+  if (exact && flags.exact !== true && (await readTarget(client)).state.bytes > 0)
+    throw new HyperSyncError(codes.restoreFailed, 'Keys were written during the import. Nothing was restored.', {
+      hint: 'Stop the clients. Then run the command with --exact to replace their keys, or as it is to merge.',
+    });
+  await watchingKeyBackups(context, client, () => client.execute({ type: 'restore-commit', ...commit }));
+  if (exact && survey.featureVersion < 3) await grantEmptyLeases(client, source);
+  const moved = exact ? {} : await reportMovedLeases(context, client, source);
+  const fields = { exact, atomic: true, security: 'absent', ...moved, etcd: findings };
+  const outcome = `was ${exact ? 'restored' : 'merged'} from etcd's revision ${head.revision}`;
+  return { head, entries: survey.entries, sha256: file.facts.sha256, outcome, fields };
+}
+
+async function readSource(
+  context: Context,
+  path: string,
+  file: EtcdSnapshotFile,
+  featureVersion: number,
+): Promise<Source> {
+  const survey = await surveyFile(context, { path, file }, featureVersion);
+  const { revision, term, index, modifiedAt } = file.facts;
+  const head: SnapshotHead = {
+    mechanism: 'etcd',
+    position: { class: 'total-order', epoch: term, index },
+    at: modifiedAt.toISOString(),
+    revision,
+    leases: Object.fromEntries(survey.leases.values().map(({ id, ttlSeconds }) => [id, ttlSeconds])),
+  };
+  return { path, file, head, survey, findings: reportFindings(context, file, survey) };
+}
+
+/** @throws HS-2019 if the cluster has no revisions. */
+async function readTarget(client: Client): Promise<{ readonly featureVersion: number; readonly state: StateUsage }> {
+  const report = (await client.status()) as Pick<NodeReport, 'featureVersion' | 'mechanism' | 'state'>;
+  const { featureVersion = 1, mechanism, state } = report;
+  if (mechanism.guarantee !== 'total-order')
+    throw new HyperSyncError(
+      codes.unsupportedOperation,
+      `Mechanism "${mechanism.id}" has neither revisions nor leases, which a snapshot of etcd needs.`,
+      { hint: 'Migrate to a total-order mechanism, as with hypersync migrate start --to raft.' },
+    );
+  if (featureVersion < 2)
+    throw new HyperSyncError(
+      codes.unsupportedOperation,
+      'Feature version 1 has neither revisions nor leases, which a snapshot of etcd needs.',
+      { hint: RAISE_FEATURE_VERSION },
+    );
+  if (state == null)
+    throw new HyperSyncError(
+      codes.restoreFailed,
+      'The node does not know the size of its state. Nothing was restored.',
+      {
+        hint: 'Run the command again once hypersync status reports the node as ready.',
+      },
+    );
+  return { featureVersion, state };
+}
+
+function refuseUnfit({ path, survey, findings: { unfitKeys, unfitLeases } }: Source): void {
+  const parts = [
+    unfitKeys.length > 0 && keysText(unfitKeys.length),
+    unfitLeases.length > 0 && counted(unfitLeases.length, 'lease'),
+  ].filter((part) => part !== false);
+  if (parts.length === 0) return;
+  const isVersionBound = unfitLeases.length > 0 || unfitKeys.some(({ reason }) => reason === 'value-too-large');
+  const remedy =
+    survey.featureVersion < 3 && isVersionBound
+      ? `Feature version 3 takes larger values, and etcd's leases. ${RAISE_FEATURE_VERSION}`
+      : 'Change them in etcd, and take another snapshot.';
+  throw new HyperSyncError(
+    codes.limitExceeded,
+    `${path} has ${parts.join(' and ')} that this cluster cannot take. Nothing was restored.`,
+    { hint: `${remedy} Or pass --skip-unfit to restore the rest.`, details: { unfitKeys, unfitLeases } },
+  );
+}
+
+function checkQuota({ path, survey: { bytes } }: Source, { quotaBytes }: StateUsage): void {
+  if (bytes <= quotaBytes) return;
+  // A quarter more leaves room for the writes that follow.
+  const wanted = Math.min(LIMITS.quotaBytes, Math.ceil((1.25 * bytes) / MIB) * MIB);
+  const hint =
+    bytes <= wanted
+      ? `Raise it with hypersync quota ${wanted / MIB}MiB.`
+      : `The largest quota is ${formatSize(wanted)}. Delete keys in etcd, and take another snapshot.`;
+  throw new HyperSyncError(
+    codes.stateFull,
+    `The keys in ${path} take ${formatSize(bytes)}, and the quota is ${formatSize(quotaBytes)}. Nothing was restored.`,
+    { hint, details: { bytes, quotaBytes } },
+  );
+}
+
+function replacingText({ bytes }: StateUsage): string {
+  return `Warning: --exact deletes the cluster's ${formatSize(bytes)} of keys and its leases. That includes any personal data, which a snapshot of etcd does not hold. The security settings and the data keys stay.`;
+}
+
+function mergingText({ survey }: Source, { bytes, quotaBytes }: StateUsage): string {
+  const quota =
+    bytes + survey.bytes > quotaBytes
+      ? ` Both together exceed the quota of ${formatSize(quotaBytes)}, so it fails unless enough keys are overwritten.`
+      : '';
+  return `Warning: The cluster has keys, so the import merges, and etcd's revisions and versions are lost.${quota} To keep them, as a Kubernetes cluster should, pass --exact, which deletes the cluster's keys.`;
+}
+
+/** Sends what the store does not have yet, and returns the arguments of the commit. */
+async function upload(
+  context: Context,
+  client: Client,
+  source: Source,
+  exact: boolean,
+): Promise<{ readonly id: number; readonly length: number }> {
+  const { sha256, revision } = source.file.facts;
+  // The stream depends on the feature version, so an upload must not continue one from before that was raised.
+  const id = 1 + Number.parseInt(sha256Hex(toUtf8(`${sha256} ${source.survey.featureVersion}`)).slice(0, 12), 16);
+  const offset = await beginRestore(context, client, { type: 'restore-begin', id, exact, revision });
+  if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
+  return { id, length: await new Upload(client, id, offset).send(encoded(context, source, exact)) };
+}
+
+async function* encoded(context: Context, { file, survey }: Source, exact: boolean): AsyncGenerator<Uint8Array> {
+  if (survey.featureVersion >= 3)
+    for (const { id, ttlSeconds, wideId, keys } of survey.leases.values())
+      if (exact || keys > 0) yield encodeSavedLease(id, ttlSeconds, '', wideId);
+  const progress = progressOf(context, 'Sent', survey.entries);
+  let sent = 0;
+  for await (const key of file.keys()) {
+    const entry = survey.convert(key);
+    if (entry === null) continue;
+    yield encodeSavedEntry(entry);
+    progress(++sent);
+  }
+}

@@ -1,0 +1,133 @@
+/** @file Finds out what a cluster can take of an etcd snapshot. */
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import type { EtcdKey, EtcdLease, EtcdSnapshotFile } from '@hypersync/etcd-api/snapshot';
+import { KEY_OVERHEAD, maxKeysAt } from '@hypersync/host';
+import {
+  highestLimitsAt,
+  isReserved,
+  isWideLeaseId,
+  narrowLeaseId,
+  RAISE_FEATURE_VERSION,
+  type SavedEntry,
+} from '@hypersync/kv-model';
+import type { Context } from '../../context.ts';
+import { progressOf } from '../file.ts';
+import { printableKey } from './printable-key.ts';
+
+export type UnfitReason = 'key-too-long' | 'reserved' | 'value-too-large' | 'lease';
+
+export interface UnfitKey {
+  /** See {@link printableKey}. */
+  readonly key: string;
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+  readonly modRevision: number;
+  readonly reason: UnfitReason;
+}
+
+/** A lease as the store will have it. */
+export interface ImportedLease {
+  readonly id: number;
+  readonly wideId: string | undefined;
+  readonly ttlSeconds: number;
+  keys: number;
+}
+
+export class EtcdSurvey {
+  readonly featureVersion: number;
+  /** The number of keys that fit, and what they count toward the quota. */
+  entries = 0;
+  bytes = 0;
+  /** The size of the largest of them with its value. */
+  largestBytes = 0;
+  /** The keys that name a lease that the file lacks. They never expire in etcd, and are imported without one. */
+  missingLeases = 0;
+  readonly unfitKeys: UnfitKey[] = [];
+  readonly unfitLeases = new Set<bigint>();
+  /** The leases that fit, by their ID in etcd. */
+  readonly leases = new Map<bigint, ImportedLease>();
+  /** One key of each lease that has any, by its ID in the store. */
+  readonly usedLeases = new Map<number, Uint8Array>();
+
+  constructor(leases: readonly EtcdLease[], featureVersion: number) {
+    this.featureVersion = featureVersion;
+    const { leaseSeconds } = highestLimitsAt(featureVersion);
+    const taken = new Set<number>();
+    for (const { id: etcdId, ttlSeconds } of leases) {
+      const id = narrowLeaseId(etcdId);
+      const wideId = isWideLeaseId(etcdId) ? String(etcdId) : undefined;
+      if (ttlSeconds > leaseSeconds || taken.has(id) || (wideId !== undefined && featureVersion < 3)) {
+        this.unfitLeases.add(etcdId);
+        continue;
+      }
+      taken.add(id);
+      this.leases.set(etcdId, { id, wideId, ttlSeconds: Math.max(1, ttlSeconds), keys: 0 });
+    }
+  }
+
+  add(entry: EtcdKey): void {
+    const { key, value, modRevision } = entry;
+    const reason = this.#whyUnfit(entry);
+    if (reason !== null) {
+      const sizes = { keyBytes: key.length, valueBytes: value.length };
+      this.unfitKeys.push({ key: printableKey(key), ...sizes, modRevision, reason });
+      return;
+    }
+    this.entries++;
+    this.bytes += key.length + value.length + KEY_OVERHEAD;
+    this.largestBytes = Math.max(this.largestBytes, key.length + value.length);
+    const lease = this.leases.get(entry.lease);
+    if (lease !== undefined && lease.keys++ === 0) this.usedLeases.set(lease.id, Uint8Array.from(key));
+    if (lease === undefined && entry.lease !== 0n) this.missingLeases++;
+  }
+
+  /** Returns the entry for the store, or null if the key does not fit. */
+  convert(entry: EtcdKey): SavedEntry | null {
+    if (this.#whyUnfit(entry) !== null) return null;
+    const lease = this.leases.get(entry.lease);
+    return { ...entry, lease: lease?.id ?? 0, ttlSeconds: lease?.ttlSeconds ?? 0 };
+  }
+
+  #whyUnfit({ key, value, lease }: EtcdKey): UnfitReason | null {
+    if (key.length > LIMITS.storeKeyBytes) return 'key-too-long';
+    if (isReserved({ key })) return 'reserved';
+    if (key.length + value.length > highestLimitsAt(this.featureVersion).requestBytes) return 'value-too-large';
+    return this.unfitLeases.has(lease) ? 'lease' : null;
+  }
+}
+
+/**
+ * Reads all keys of a file.
+ * @throws HS-2029 if it is damaged, HS-1008 if it exceeds a limit that leaving out single keys does not lift.
+ */
+export async function surveyFile(
+  context: Context,
+  { path, file }: { readonly path: string; readonly file: EtcdSnapshotFile },
+  featureVersion: number,
+): Promise<EtcdSurvey> {
+  const { revision, leases } = file.facts;
+  const survey = new EtcdSurvey(leases, featureVersion);
+  const progress = progressOf(context, 'Verified');
+  let highest = revision;
+  for await (const entry of file.keys()) {
+    survey.add(entry);
+    highest = Math.max(highest, entry.version);
+    progress(survey.entries);
+  }
+  const refuse = (what: string, limit: number, hint: string): HyperSyncError =>
+    new HyperSyncError(codes.limitExceeded, `${path} has ${what}, and the limit is ${limit}.`, { hint });
+  if (highest > LIMITS.savedRevision)
+    throw refuse(`the revision or version ${highest}`, LIMITS.savedRevision, 'Copy the keys with etcdctl make-mirror.');
+  if (survey.leases.size > LIMITS.leases)
+    throw refuse(`${survey.leases.size} leases`, LIMITS.leases, 'Let some expire, and take another snapshot.');
+  const maxKeys = maxKeysAt(featureVersion);
+  for (const [id, { keys }] of survey.leases) {
+    if (keys <= maxKeys) continue;
+    const hint = featureVersion < 3 ? RAISE_FEATURE_VERSION : 'Move some to another lease, and take another snapshot.';
+    throw refuse(`${keys} keys on the lease ${leaseText(id)}`, maxKeys, hint);
+  }
+  return survey;
+}
+
+/** Formats a lease ID as etcdctl does. */
+export const leaseText = (id: bigint): string => id.toString(16).padStart(id < 0n ? 0 : 16, '0');

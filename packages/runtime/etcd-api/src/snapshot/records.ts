@@ -1,0 +1,111 @@
+/**
+ * @file What etcd keeps in its bbolt database. A snapshot is that database, followed by its SHA-256.
+ *
+ * | Bucket | Key | Value |
+ * |---|---|---|
+ * | `key` | Big-endian `revision u64, '_', position in the revision u64`, and `t` for a deletion | `mvccpb.KeyValue` |
+ * | `lease` | The big-endian ID | `ID = 1, TTL = 2, RemainingTTL = 3` in protobuf |
+ * | `meta` | `scheduledCompactRev`, `finishedCompactRev` | A revision, like a key of `key` |
+ * | `meta` | `consistent_index`, `term` | A big-endian u64 |
+ */
+import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
+import type { BoltEntry } from './bolt-format.ts';
+import { FormatError } from './bolt-reader.ts';
+
+export const CHECKSUM_BYTES = 32;
+
+/** The keys of the bucket `meta` that name a compaction, in their order. */
+export const COMPACTION_KEYS: readonly string[] = ['finishedCompactRev', 'scheduledCompactRev'];
+
+const REVISION_BYTES = 17;
+const SEPARATOR = '_'.charCodeAt(0);
+const TOMBSTONE = 't'.charCodeAt(0);
+const NO_BYTES = new Uint8Array();
+
+/** A key as etcd has stored it. */
+export interface EtcdKey {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly lease: bigint;
+}
+
+export interface EtcdLease {
+  readonly id: bigint;
+  readonly ttlSeconds: number;
+  /** The time that was left at the lease's last checkpoint, or 0 if there was none. */
+  readonly remainingSeconds: number;
+}
+
+export function encodeRevision(revision: number, position = 0): Buffer {
+  const bytes = Buffer.alloc(REVISION_BYTES);
+  bytes.writeUIntBE(revision, 2, 6);
+  bytes[8] = SEPARATOR;
+  bytes.writeUIntBE(position, 11, 6);
+  return bytes;
+}
+
+export const isTombstone = (bytes: Buffer): boolean =>
+  bytes.length === REVISION_BYTES + 1 && bytes[REVISION_BYTES] === TOMBSTONE;
+
+export function decodeRevision(bytes: Buffer): number {
+  if ((bytes.length !== REVISION_BYTES && !isTombstone(bytes)) || bytes[8] !== SEPARATOR)
+    throw new FormatError('has a damaged revision');
+  return bytes.readUInt32BE(0) * 2 ** 32 + bytes.readUInt32BE(4);
+}
+
+/** The key and the value are views of `bytes`. */
+export function decodeKey(bytes: Uint8Array): EtcdKey {
+  let key: Uint8Array = NO_BYTES;
+  let value: Uint8Array = NO_BYTES;
+  const numbers = readMessage(bytes, 'key', (field, content) => {
+    if (field === 1) key = content;
+    else if (field === 5) value = content;
+  });
+  const [, , created = 0n, modified = 0n, version = 0n, , lease = 0n] = numbers;
+  return {
+    key,
+    value,
+    createRevision: Number(created),
+    modRevision: Number(modified),
+    version: Number(version),
+    lease,
+  };
+}
+
+export function encodeLease({ id, ttlSeconds }: Pick<EtcdLease, 'id' | 'ttlSeconds'>): BoltEntry {
+  const key = Buffer.alloc(8);
+  key.writeBigInt64BE(id);
+  const writer = new BinaryWriter().tag(1, WireType.Varint).int64(id).tag(2, WireType.Varint).int64(ttlSeconds);
+  return { key, value: Buffer.from(writer.finish()) };
+}
+
+export function decodeLease({ key, value }: BoltEntry): EtcdLease {
+  const [, id = 0n, ttl = 0n, remaining = 0n] = readMessage(value, 'lease', () => {});
+  if (id === 0n || key.length !== 8 || key.readBigInt64BE() !== id) throw new FormatError('has a damaged lease');
+  return { id, ttlSeconds: Number(ttl), remainingSeconds: Number(remaining) };
+}
+
+const LAST_FIELD = 6;
+
+/** Returns the integers of a protobuf message by field number, and passes on its byte strings. */
+function readMessage(
+  bytes: Uint8Array,
+  what: string,
+  onBytes: (field: number, content: Uint8Array) => void,
+): readonly (bigint | undefined)[] {
+  const numbers: (bigint | undefined)[] = [];
+  try {
+    for (const reader = new BinaryReader(bytes); reader.pos < reader.len;) {
+      const [field, type] = reader.tag();
+      if (type === WireType.LengthDelimited) onBytes(field, reader.bytes());
+      else if (type === WireType.Varint && field <= LAST_FIELD) numbers[field] = BigInt(reader.int64());
+      else reader.skip(type, field);
+    }
+  } catch (cause) {
+    throw new FormatError(`has a damaged ${what}`, { cause });
+  }
+  return numbers;
+}
