@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { executeFor, type AuditLog, type Node, type StoreOptions } from '@hypersync/host';
 import type { StoreRequest, StoreResponse } from '@hypersync/kv-model';
 import { etcdError } from './errors.ts';
@@ -37,7 +37,7 @@ export class Backend {
 
   /** The size of the largest request. */
   get requestBytes(): number {
-    return LIMITS.proposalBytes;
+    return this.node.store.limits.requestBytes;
   }
 
   /** The options for a read that need not see the latest writes of other nodes. */

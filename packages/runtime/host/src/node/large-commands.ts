@@ -1,69 +1,80 @@
-import { isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { ChangeNotifier } from '../primitives/notifier.ts';
 import { CommandOp, type Committed, type ProposeOptions } from '../requests/calls.ts';
 import { digestOfCommand, PART_BYTES } from '../store/command-parts.ts';
 import type { Locator } from '../store/record.ts';
 import { decodePartResult } from '../store/responses.ts';
 import type { StoreHost } from './store-host.ts';
 
-/** Commands whose parts are being proposed or joined. Together they stay within what the store remembers. */
-const MAX_IN_FLIGHT = 4;
-/** The parts of one command that are proposed at once, which keeps the mechanism's queues short for other writes. */
-const PARTS_IN_FLIGHT = 2;
+/** A command waits while this many parts are undecided, which keeps the mechanism's queues short for other writes. */
+const PARTS_IN_FLIGHT = 8;
+/** How long a command without a timeout of its own waits for its turn. */
+const QUEUE_MS = 30_000;
 /** Parts are lost only if the history is compacted and cleaned before they are joined. */
 const ATTEMPTS = 3;
 
 /** Proposes commands that exceed the size of a proposal, so that no mechanism has to carry a larger one. */
 export class LargeCommands {
   readonly #node: StoreHost;
-  #inFlight = 0;
-  readonly #waiting: (() => void)[] = [];
+  readonly #released = new ChangeNotifier();
+  #partsInFlight = 0;
 
   constructor(node: StoreHost) {
     this.#node = node;
   }
 
   /**
-   * The command takes effect at once, with the last of several proposals. Each of them has the timeout of `options`.
+   * Proposes the parts, and then the command that joins them and alone has an effect. Without a timeout in `options`,
+   * each of the two steps has the node's default.
+   *
    * @throws The errors of `Node.propose`.
    */
   async propose(encoded: Uint8Array, options: ProposeOptions): Promise<Committed> {
-    if (this.#inFlight < MAX_IN_FLIGHT) this.#inFlight++;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    try {
-      return await this.#attempt(encoded, options, ATTEMPTS);
-    } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#inFlight--;
-      else next();
-    }
-  }
-
-  async #attempt(encoded: Uint8Array, options: ProposeOptions, attempts: number): Promise<Committed> {
-    const parts = await this.#proposeParts(encoded, options);
-    try {
-      return await this.#node.propose(
-        new CommandOp({ type: 'join', parts, digest: digestOfCommand(encoded) }),
-        options,
-      );
-    } catch (thrown) {
-      const isLost = isHyperSyncError(thrown) && thrown.details['reason'] === 'part-missing';
-      // Under the caller's session, another attempt would only fetch the same refusal.
-      if (!isLost || attempts === 1 || options.session !== undefined) throw thrown;
-      return this.#attempt(encoded, options, attempts - 1);
-    }
-  }
-
-  async #proposeParts(encoded: Uint8Array, { timeoutMs }: ProposeOptions): Promise<Locator[]> {
-    const options = timeoutMs === undefined ? {} : { timeoutMs };
-    const locators: Locator[] = [];
-    for (let at = 0; at < encoded.length;) {
-      const proposals: Promise<Committed>[] = [];
-      for (; at < encoded.length && proposals.length < PARTS_IN_FLIGHT; at += PART_BYTES) {
-        const bytes = encoded.subarray(at, at + PART_BYTES);
-        proposals.push(this.#node.propose(new CommandOp({ type: 'part', bytes }), options));
+    const deadline = options.timeoutMs === undefined ? null : performance.now() + options.timeoutMs;
+    const digest = digestOfCommand(encoded);
+    for (let attempt = 1; ; attempt++) {
+      const parts = await this.#proposeParts(split(encoded), deadline);
+      const join = new CommandOp({ type: 'join', parts, digest });
+      try {
+        return await this.#node.propose(join, { ...options, ...timeoutUntil(deadline) });
+      } catch (thrown) {
+        const isLost = isHyperSyncError(thrown) && thrown.details['reason'] === 'part-missing';
+        // Under the caller's session, another attempt would only fetch the same refusal.
+        if (!isLost || attempt === ATTEMPTS || options.session !== undefined) throw thrown;
       }
-      for (const { answer } of await Promise.all(proposals)) locators.push(decodePartResult(answer));
     }
-    return locators;
   }
+
+  async #proposeParts(parts: readonly Uint8Array[], deadline: number | null): Promise<Locator[]> {
+    const { timeoutMs = QUEUE_MS } = timeoutUntil(deadline);
+    if (!(await this.#released.until(() => this.#tryAcquire(parts.length), timeoutMs)))
+      throw new HyperSyncError(codes.requestTimeout, 'The request timed out behind other large requests.');
+    try {
+      const proposeOne = async (bytes: Uint8Array): Promise<Locator> => {
+        const { answer } = await this.#node.propose(new CommandOp({ type: 'part', bytes }), timeoutUntil(deadline));
+        return decodePartResult(answer);
+      };
+      return await Promise.all(parts.map(proposeOne));
+    } finally {
+      this.#partsInFlight -= parts.length;
+      this.#released.notify();
+    }
+  }
+
+  #tryAcquire(parts: number): boolean {
+    if (this.#partsInFlight >= PARTS_IN_FLIGHT) return false;
+    this.#partsInFlight += parts;
+    return true;
+  }
+}
+
+/** Parts of equal size fill a mechanism's blocks better than full ones and a remainder. */
+function split(encoded: Uint8Array): Uint8Array[] {
+  const count = Math.ceil(encoded.length / PART_BYTES);
+  const size = Math.ceil(encoded.length / count);
+  return Array.from({ length: count }, (_, i) => encoded.subarray(i * size, (i + 1) * size));
+}
+
+function timeoutUntil(deadline: number | null): { readonly timeoutMs?: number } {
+  return deadline === null ? {} : { timeoutMs: Math.max(1, Math.ceil(deadline - performance.now())) };
 }

@@ -44,6 +44,14 @@ it.each([
   });
 });
 
+it('the preflight names a value that only the built-in store can hold', () =>
+  inWorld({ nodes: NODES, featureVersion: 3, mechanisms: ['raft', 'crdt'] }, async (world) => {
+    await put(world, 'large', 1_400_000);
+    await appliedEverywhere(world);
+    const { problem } = await world.node('n1').migration.plan({ mechanism: 'crdt' });
+    expect(problem).toMatch(/value of 1400000 bytes.*"large".*only values of up to 1 MiB/);
+  }));
+
 it('a state that outgrows the target after the preflight stays with its mechanism, and is not loaded', () =>
   inWorld({ ...STORE, mechanisms: ['raft', 'crdt'] }, async (world) => {
     const node = world.node('n1');
