@@ -45,7 +45,19 @@ it('bootstraps with the configured quota and history', async () => {
   expect(await json('quota')).toMatchObject({ quotaBytes: 1.5 * 2 ** 30, historyRevisions: 7 });
 }, 30_000);
 
+it('bootstraps with the configured limits on a request, and keeps each when another setting changes', async () => {
+  const settings = { CONSENSUS_STATE_REQUEST_SIZE: '2MiB', CONSENSUS_STATE_TXN_OPERATIONS: '500' };
+  const { json, run } = await clusterOf(['a'], 'raft', settings);
+  expect(await json('quota 1GiB')).toMatchObject({ requestBytes: 2 ** 21, txnOperations: 500 });
+  expect(await json('quota --request-size 10MiB')).toMatchObject({ requestBytes: 10 * 2 ** 20, txnOperations: 500 });
+  expect((await run('quota --txn-operations 1024')).out).toContain('10 MiB, and a transaction 1024 operations');
+  for (const wrong of ['--request-size 11MiB', '--txn-operations 127'])
+    expect((await run(`quota ${wrong}`)).code).toBe(64);
+}, 30_000);
+
 it.each([
+  [{ CONSENSUS_STATE_REQUEST_SIZE: '11MiB' }, /CONSENSUS_STATE_REQUEST_SIZE.*1 MiB to 10 MiB/],
+  [{ CONSENSUS_FEATURE_VERSION: '2', CONSENSUS_STATE_TXN_OPERATIONS: '500' }, /need feature version 3/],
   [{ CONSENSUS_STATE_QUOTA: '9GiB' }, /CONSENSUS_STATE_QUOTA.*64 KiB to 8 GiB/],
   [{ CONSENSUS_STATE_QUOTA: '2 gigs' }, /CONSENSUS_STATE_QUOTA.*not a size/],
   [{ CONSENSUS_FEATURE_VERSION: '4' }, /CONSENSUS_FEATURE_VERSION/],
