@@ -4,8 +4,8 @@
 readonly TOOLS="${XDG_CACHE_HOME:-$HOME/.cache}/hypersync-ci"
 
 readonly DEBIAN_PACKAGES=(
-  chromium curl e2fsprogs etcd-client etcd-server g++ iproute2 jq make nats-server nginx-light openssl prometheus
-  python3-etcd3 python3-grpc-tools python3-grpcio shellcheck softhsm2 systemd
+  chromium curl e2fsprogs etcd-client etcd-server g++ iproute2 jq make nats-server nginx-light openssl patroni
+  postgresql prometheus python3-etcd python3-etcd3 python3-etcd3gw python3-grpc-tools python3-grpcio shellcheck softhsm2 systemd
 )
 # Debian has none of these, or only old ones.
 readonly LINT_PACKAGES=(actionlint=1.7.12)
@@ -16,6 +16,20 @@ readonly CLOUD_PACKAGES=(
   opentofu=1.11.5 terraform-provider-aws=6.46.0 terraform-provider-azurerm=4.74.0 moto=5.1.22 flask flask-cors seaweedfs=4.18
 )
 
+# Runs a command during which Debian's packages start no servers, unless the machine has its own policy for that.
+without_services() {
+  local policy=/usr/sbin/policy-rc.d status=0
+  if [ -e "$policy" ]; then
+    "$@"
+    return
+  fi
+  printf '#!/bin/sh\nexit 101\n' >"$policy"
+  chmod +x "$policy"
+  "$@" || status=$?
+  rm "$policy"
+  return "$status"
+}
+
 # Without root or apt, the programs must already be on the PATH.
 install_debian() {
   if ! command -v apt-get >/dev/null || [ "$(id -u)" != 0 ]; then return; fi
@@ -23,7 +37,7 @@ install_debian() {
   for package in "$@"; do dpkg -s "$package" >/dev/null 2>&1 || missing+=("$package"); done
   if [ "${#missing[@]}" = 0 ]; then return; fi
   apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "${missing[@]}" >/dev/null
+  without_services env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "${missing[@]}" >/dev/null
 }
 
 # Installs conda-forge packages into $TOOLS/NAME, and again whenever the list changes.

@@ -138,7 +138,10 @@ describe('etcd clients, with mutual TLS to an installed runtime', () => {
   it('etcdctl cannot write without a certificate, and is told what is not implemented', async () => {
     expect((await run('etcdctl', [...server(), 'put', 'anonymous', 'yes'])).stderr).toContain('user name is empty');
     expect(await etcdctl('get anonymous')).toBe('');
-    for (const words of [['user', 'list'], ['alarm', 'list'], ['defrag']])
+    for (const words of [
+      ['user', 'list'],
+      ['move-leader', '1'],
+    ])
       expect((await run('etcdctl', [...flags(), ...words])).stderr).toContain('code = Unimplemented');
   });
 

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
 import { certifiedClient, Refusals, type ClientToken, type Roster } from '@hypersync/network';
+import { requireLoopbackHost, requireSameOrigin } from '@hypersync/network/server';
 import {
   type ClientIdentity,
   type Role,
@@ -11,7 +12,6 @@ import {
   type DecisionPoint,
   ROLES,
 } from '@hypersync/access';
-import { namesLoopback } from './listen.ts';
 import { RateLimit } from './rate-limit.ts';
 import { identify, LOCAL_CALLER } from './tokens.ts';
 
@@ -93,15 +93,11 @@ export class Authenticator {
 
   #callerOf(request: RequestHead, role: Role | null): ClientIdentity {
     const { headers, address } = request;
-    if (isCrossOrigin(headers))
-      throw new HyperSyncError(
-        codes.originNotAllowed,
-        'Cross-origin requests are not allowed: the Origin header does not match the Host header.',
-      );
+    requireSameOrigin(headers.origin, headers.host);
     if (this.#tokens === null) {
       this.#rate.take(address);
-      if (namesLoopback(headers.host)) return role === null ? LOCAL_CALLER : this.#identifyIfPossible(request, role);
-      throw new HyperSyncError(codes.originNotAllowed, 'The Host header must be localhost or a loopback address.');
+      requireLoopbackHost(headers.host);
+      return role === null ? LOCAL_CALLER : this.#identifyIfPossible(request, role);
     }
     if (role === null) {
       this.#rate.take(address);
@@ -173,12 +169,4 @@ function unverifiable({ headers, socket }: RequestHead): HyperSyncError {
     'the client certificate could not be presented.',
     "Pass the cluster's CA with --ca. A node without TLS accepts only the tokens in security.api_tokens_file.",
   );
-}
-
-/**
- * Detects cross-site requests. A browser on this machine, or one with a client certificate, sends requests for any open
- * page, but names that page in Origin.
- */
-function isCrossOrigin({ origin, host }: IncomingHttpHeaders): boolean {
-  return origin !== undefined && URL.parse(origin)?.host !== host;
 }

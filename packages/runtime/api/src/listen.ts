@@ -42,12 +42,3 @@ export function safeListenAddress(
     `The API cannot listen on the non-loopback address ${text} without ${hasTokens ? 'a TLS certificate' : 'tokens'}.`,
   );
 }
-
-/**
- * Whether a Host header names loopback. This prevents DNS rebinding, in which a web page points its own host name at
- * 127.0.0.1.
- */
-export function namesLoopback(hostHeader: string | undefined): boolean {
-  const name = /^(?:\[([0-9a-f:.]+)\]|([^:[\]]+))(?::\d+)?$/i.exec(hostHeader ?? '');
-  return name !== null && isLoopback((name[1] ?? name[2]!).toLowerCase());
-}

@@ -3,29 +3,35 @@ import type { SecureContextOptions } from 'node:tls';
 import { status } from '@grpc/grpc-js';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { AuditLog, Node } from '@hypersync/host';
-import { formatAddress, loopbackHost, parseAddress, Refusals, tlsOptions } from '@hypersync/network';
+import { Refusals, tlsOptions } from '@hypersync/network';
 import type { ClientService, ClientServiceOptions, Credentials } from '@hypersync/network';
 import { ClientAuthenticator } from '@hypersync/network/server';
 import { authenticated, identifiesClient } from './admission.ts';
 import { AUTHENTICATE, authenticateMethod } from './authenticate.ts';
 import { Backend } from './backend.ts';
 import type { Call, Method } from './call.ts';
-import { clusterService } from './cluster.ts';
+import { advertisedAddressOf, isCertifiedFor, type AddressSources } from './cluster/advertised-address.ts';
+import { MemberDirectory } from './cluster/member-directory.ts';
+import { clusterService } from './cluster/service.ts';
 import { ELECTION, LOCK } from './concurrency.ts';
+import { GrpcHealth } from './grpc-health.ts';
+import { httpHandler } from './http/handler.ts';
+import { Probes } from './http/probes.ts';
 import { KV } from './kv.ts';
 import { LEASE } from './lease.ts';
+import type { Service } from './methods.ts';
 import { CallMetrics } from './metrics.ts';
 import { OpenCalls } from './open-calls.ts';
 import { listen } from './transport/listener.ts';
 import { snapshotService } from './snapshot/service.ts';
 import { watchService } from './watch-stream.ts';
 
-export interface EtcdApiOptions extends Omit<ClientServiceOptions, 'handler'> {
+export interface EtcdApiOptions extends Omit<ClientServiceOptions, 'handler'>, Omit<AddressSources, 'credentials'> {
   readonly node: Node;
   /** Determines the cluster ID in response headers. */
   readonly clusterName?: string;
-  /** The `host:port` at which members reach this node. `MemberList` names its host if `listen` has a wildcard. */
-  readonly peerAddress?: string;
+  /** The file that keeps the other members' addresses across restarts. */
+  readonly membersFile?: string;
   /** Records compactions and snapshots. */
   readonly audit?: AuditLog | null;
   /** Where a snapshot is sorted. @default The system's temporary directory */
@@ -35,6 +41,10 @@ export interface EtcdApiOptions extends Omit<ClientServiceOptions, 'handler'> {
 }
 
 export interface EtcdApi extends Omit<ClientService, 'clients'> {
+  /** The `host:port` that `MemberList` reports for this node. */
+  readonly advertisedAddress: string;
+  /** False if the node has a certificate that does not name the advertised host. */
+  readonly isAdvertisedHostCertified: boolean;
   /** Returns why the cluster's mechanism or feature version rules out the API, or null if they do not. */
   unsupported(): HyperSyncError | null;
   /** Returns the counts of calls in the Prometheus text format. */
@@ -51,13 +61,19 @@ function etcdTlsOptions(credentials: Credentials): SecureContextOptions {
   };
 }
 
+/** Returns the methods that read or change the store. */
+function storeServices(options: EtcdApiOptions): Service {
+  const { progressMs = 5000 } = options;
+  return { ...KV, ...watchService(progressMs), ...LEASE, ...LOCK, ...ELECTION, ...snapshotService(options) };
+}
+
 /**
  * Opens a listener for etcd's v3 API, with the authentication, access policy and limits of the client service.
  * @throws HS-2201 if it cannot listen, HS-2202 for invalid credentials.
  * @throws HS-2203 for plaintext without `insecure` or on a non-loopback address.
  */
 export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
-  const { node, credentials, clusterName = '', audit = null, progressMs = 5000 } = options;
+  const { node, credentials, peerAddress, clusterName = '', audit = null } = options;
   if (credentials === undefined && options.insecure !== true)
     throw new HyperSyncError(
       codes.plaintextRejected,
@@ -69,19 +85,15 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
   const calls = new OpenCalls(node);
   const backend = new Backend(node, clusterName, audit);
   const metrics = new CallMetrics();
-  const url = (): string => urlOf(listener.address, options);
-  const handlers = {
-    ...KV,
-    ...watchService(progressMs),
-    ...LEASE,
-    ...LOCK,
-    ...ELECTION,
-    ...clusterService(url),
-    ...snapshotService(options),
-  };
+  const directory = new MemberDirectory(node, options.membersFile);
+  const requiresCredentials = (): boolean => tls !== null || access.tokens !== null;
+  const cluster = clusterService({ directory, hasTls: tls !== null, peerAddress, requiresCredentials });
+  const handlers = { ...storeServices(options), ...cluster };
+  const health = new GrpcHealth(() => node.isReady && node.store.isAvailable, Object.keys(handlers));
   const methodOf = authenticated(options, { backend, access, refusals, calls, metrics });
   const methods = new Map<string, Method>([
     [AUTHENTICATE, authenticateMethod(access, refusals, metrics)],
+    ...health.methods,
     ...Object.entries(handlers).map(([path, handler]) => [path, methodOf(path, handler)] as const),
   ]);
   /** Authenticates and serves a call of any transport. */
@@ -99,16 +111,18 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
     identifiesClient: (socket) => identifiesClient(access, socket),
     refused: (reason, from) => refusals.add(codes.handshakeFailed, reason, from),
     serveCall,
-    serveHttp: (_, response) => {
-      response.statusCode = 404;
-      response.end();
-    },
+    serveHttp: httpHandler({ probes: new Probes(backend, directory), refusals, requiresCredentials, serveCall }),
   }).catch(async (thrown: unknown) => {
+    directory[Symbol.dispose]();
     await calls.close(0);
     throw thrown;
   });
+  const advertisedAddress = advertisedAddressOf(listener.address, options);
+  directory.start(advertisedAddress);
   return {
     address: listener.address,
+    advertisedAddress,
+    isAdvertisedHostCertified: credentials === undefined || isCertifiedFor(advertisedAddress, credentials),
     reload: (next) => listener.reload(etcdTlsOptions(next)),
     changeTokens(next) {
       access.tokens = next;
@@ -119,16 +133,10 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
     metrics: () => metrics.text(),
     async close({ drainMs = 1000 } = {}) {
       const until = performance.now() + drainMs;
+      health.close();
       await calls.close(drainMs);
-      await listener.close(until - performance.now());
+      directory[Symbol.dispose]();
+      await listener.close(Math.max(0, until - performance.now()));
     },
   };
-}
-
-function urlOf(address: string, { credentials, peerAddress }: EtcdApiOptions): string {
-  const bound = parseAddress(address);
-  const isWildcard = bound.host === '0.0.0.0' || bound.host === '::';
-  const reachable = peerAddress === undefined ? loopbackHost() : parseAddress(peerAddress).host;
-  const scheme = credentials === undefined ? 'http' : 'https';
-  return `${scheme}://${formatAddress({ ...bound, host: isWildcard ? reachable : bound.host })}`;
 }

@@ -156,11 +156,11 @@ describe('limits', () => {
       'etcdserver: request is too large',
     );
     await expect(client.put({ ...KEY, lease: 2n ** 60n })).rejects.toMatchObject({ code: status.NOT_FOUND });
-    const defragment = client.method(
-      '/etcdserverpb.Maintenance/Defragment',
+    const moveLeader = client.method(
+      '/etcdserverpb.Maintenance/MoveLeader',
       etcd.EmptyRequestSchema,
       etcd.HeaderResponseSchema,
     );
-    await expect(defragment({})).rejects.toMatchObject({ code: status.UNIMPLEMENTED });
+    await expect(moveLeader({})).rejects.toMatchObject({ code: status.UNIMPLEMENTED });
   });
 });

@@ -60,8 +60,10 @@ describe('a cluster that cannot serve the API', () => {
 
   it('has no leader while the node waits to be added', async () => {
     await using cluster = await startRunning({ nodes: 2, node: () => ({ joins: true }) });
-    const { client } = await open(cluster.nodes[0]);
+    const { api, client } = await open(cluster.nodes[0]);
     await expect(client.put(KEY)).rejects.toMatchObject({ details: 'etcdserver: no leader' });
+    const probe = async (path: string): Promise<number> => (await fetch(`http://${api.address}${path}`)).status;
+    expect([await probe('/livez'), await probe('/readyz'), await probe('/health')]).toEqual([200, 503, 503]);
     expect(await client.status({})).toMatchObject({ leader: 0n, errors: ['etcdserver: no leader'] });
   });
 });

@@ -14,6 +14,7 @@ export interface NodeConfigurationFile {
     readonly client_address?: string;
     readonly api_address?: string;
     readonly etcd_address?: string;
+    readonly etcd_advertised_address?: string;
     readonly data_dir?: string;
     readonly log_level: LogLevel;
     readonly traces_endpoint?: string;

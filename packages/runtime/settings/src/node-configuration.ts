@@ -18,6 +18,8 @@ export interface NodeConfiguration {
   readonly apiAddress: string | null;
   /** Where to serve the etcd v3 API. Absent if it is off. */
   readonly etcdAddress?: string;
+  /** Where etcd clients reach this node. Absent if it follows from `etcdAddress`. */
+  readonly etcdAdvertisedAddress?: string;
   /** The settings that were left out and got a default derived from the others. */
   readonly derived?: readonly DerivedSetting[];
   /** This node's address according to the member list. */
@@ -129,6 +131,9 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     clientAddress: serviceAddress(settings, 'client_address'),
     apiAddress: serviceAddress(settings, 'api_address'),
     ...etcdAddressOf(consensus.etcd_address),
+    ...(consensus.etcd_advertised_address !== undefined && {
+      etcdAdvertisedAddress: consensus.etcd_advertised_address,
+    }),
     derived: [
       ...(['client_address', 'api_address'] as const).filter((key) => consensus[key] === undefined),
       ...(protocol.type === undefined && type !== null ? (['protocol.type'] as const) : []),

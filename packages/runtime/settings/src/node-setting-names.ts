@@ -27,6 +27,7 @@ export const NODE_SETTINGS: readonly NodeSetting[] = [
   setting('client-address', 'client_address'),
   setting('api-address', 'api_address'),
   setting('etcd-address', 'etcd_address'),
+  setting('etcd-advertised-address', 'etcd_advertised_address'),
   setting('data-dir', 'data_dir'),
   setting('peers', 'peers', 'members'),
   setting('discovery', 'discovery'),

@@ -92,7 +92,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     const forClients = { audit, policy, personalData: () => services.personalData };
     const clients = await listening('client_address', () => serveClients(node, configuration, access, forClients));
     if (clients !== null) opened.defer(() => clients.close());
-    const etcd = await serveEtcd(node, configuration, { current: access, audit, policy, api, log });
+    const etcd = await serveEtcd(node, configuration, { current: access, audit, policy, api, dataDir, log });
     if (etcd !== null) opened.defer(() => etcd.close());
     access.attach({ clients, etcd });
     warnIfSmall(node, log);

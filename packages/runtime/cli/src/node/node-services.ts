@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { openApi, type Api, type Selection } from '@hypersync/api';
 import type { ErrorCode } from '@hypersync/base';
 import type { EtcdApi } from '@hypersync/etcd-api';
@@ -91,15 +92,16 @@ export async function serveClients(
 interface EtcdDeps extends Pick<ApiDeps, 'current' | 'audit' | 'policy' | 'log'> {
   /** The REST API, which exports the metrics. */
   readonly api: Api | null;
+  readonly dataDir: string;
 }
 
 /** Opens the etcd v3 API; null if it is not configured. It accepts the same clients as the client service. */
 export async function serveEtcd(
   node: Node,
   configuration: NodeConfiguration,
-  { current: { credentials, tokens }, audit, policy, api, log }: EtcdDeps,
+  { current: { credentials, tokens }, audit, policy, api, dataDir, log }: EtcdDeps,
 ): Promise<EtcdApi | null> {
-  const { etcdAddress: listen, clusterName, advertisedAddress } = configuration;
+  const { etcdAddress: listen, etcdAdvertisedAddress, clusterName, advertisedAddress } = configuration;
   if (listen === undefined) return null;
   const { openEtcdApi } = await import('@hypersync/etcd-api');
   const etcd = await openEtcdApi({
@@ -111,11 +113,18 @@ export async function serveEtcd(
     policy,
     audit,
     spoolDirectory: configuration.dataDir,
+    membersFile: join(dataDir, 'etcd-members'),
+    ...(etcdAdvertisedAddress === undefined ? {} : { advertisedAddress: etcdAdvertisedAddress }),
     ...(advertisedAddress == null ? {} : { peerAddress: advertisedAddress }),
     ...(credentials === null ? { insecure: true } : { credentials }),
   });
   api?.attachMetrics?.(() => etcd.metrics());
   log.info({ event: 'etcd.listening', address: etcd.address }, `The etcd API is listening on ${etcd.address}.`);
+  if (!etcd.isAdvertisedHostCertified)
+    log.warn(
+      { event: 'etcd.uncertified', address: etcd.advertisedAddress },
+      `The node's certificate does not name the host in ${etcd.advertisedAddress}, so etcd clients that follow the member list will reject it. Set consensus.etcd_advertised_address to a host that it names.`,
+    );
   const unsupported = etcd.unsupported();
   if (unsupported !== null) log.warn({ event: 'etcd.unsupported', code: unsupported.code }, unsupported.message);
   return etcd;

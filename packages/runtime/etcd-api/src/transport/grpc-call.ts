@@ -149,7 +149,7 @@ function frameFor(length: number, room: number): Buffer {
 }
 
 /** Converts `grpc-timeout` to ms. Without a valid one, the call has no deadline. */
-function parseTimeout(header: string): number {
+export function parseTimeout(header: string): number {
   const [, amount, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(header) ?? [];
   const unitMs = TIMEOUT_UNIT_MS[unit];
   return unitMs === undefined ? Number.POSITIVE_INFINITY : Number(amount) * unitMs;

@@ -59,6 +59,8 @@ export class NodeStats {
   /** The history buffer that watches read from. */
   readonly journal = new WatchBuffer();
   readonly traffic = new Map<NodeId, Traffic>();
+  /** @internal Called when the store has refused a write of this node for lack of space. They must not throw. */
+  readonly storeFullListeners = new Set<() => void>();
 
   constructor(time: Time) {
     this.#time = time;
@@ -132,6 +134,8 @@ export class NodeStats {
 
   notCommitted(error: unknown): void {
     this.proposals[endOf(error)]++;
+    if (isHyperSyncError(error) && error.details['reason'] === 'full')
+      for (const listener of this.storeFullListeners) listener();
   }
 
   /** Counts a successful read that started at `began`, a value of `clock()`. */

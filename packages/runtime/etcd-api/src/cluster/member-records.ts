@@ -1,0 +1,85 @@
+/** @file What a node knows about the etcd listener of each member, and the file that keeps it across restarts. */
+import { readFileSync } from 'node:fs';
+import { sha256Hex } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import { replaceFileSync } from '@hypersync/base/durable-write';
+import { shape } from '@hypersync/base/updater';
+
+export interface MemberRecord {
+  readonly id: string;
+  /** The advertised `host:port`; null if the member has no listener. */
+  readonly address: string | null;
+  /** Grows each time that the member opens its listener, so that of two records the later one is known. */
+  readonly generation: number;
+}
+
+/** A host and a port, with nothing that would change the meaning of a URL. */
+const ADDRESS = /^(\[[0-9a-f:.]{2,45}\]|[\w.-]{1,253}):\d{1,5}$/i;
+
+const isAddress = (value: unknown): value is string => typeof value === 'string' && ADDRESS.test(value);
+
+export const isMemberRecord = shape.record<MemberRecord>({
+  id: shape.text,
+  address: shape.nullable(isAddress),
+  generation: shape.count,
+});
+
+const DIGEST_LENGTH = 64;
+
+/**
+ * The file holds a JSON array of records, preceded by its SHA-256 in hex. The members can supply its content again, so
+ * a file that is damaged or cannot be written only costs the addresses of those that are down.
+ */
+export class MemberRecords {
+  readonly #file: string | undefined;
+  readonly #records = new Map<string, MemberRecord>();
+  readonly #onFileError = bestEffortErrorHandler("Storing the members' etcd addresses");
+  #isSaved = true;
+
+  /** @param file Without it, the records last as long as the process. */
+  constructor(file: string | undefined) {
+    this.#file = file;
+    for (const record of this.#read()) this.#records.set(record.id, record);
+  }
+
+  get(id: string): MemberRecord | undefined {
+    return this.#records.get(id);
+  }
+
+  set({ id, address, generation }: MemberRecord): void {
+    const known = this.#records.get(id);
+    if (known?.address === address && known.generation === generation) return;
+    this.#records.set(id, { id, address, generation });
+    this.#isSaved = false;
+  }
+
+  /** Forgets all other members. */
+  keepOnly(ids: readonly string[]): void {
+    for (const id of this.#records.keys()) if (!ids.includes(id) && this.#records.delete(id)) this.#isSaved = false;
+  }
+
+  /** Writes the file if anything has changed. After a failure, the next call tries again. */
+  save(): void {
+    if (this.#isSaved || this.#file === undefined) return;
+    const content = shape.encode([...this.#records.values()]);
+    try {
+      replaceFileSync(this.#file, Buffer.concat([Buffer.from(sha256Hex(content)), content]));
+      this.#isSaved = true;
+    } catch (thrown) {
+      this.#onFileError(thrown);
+    }
+  }
+
+  #read(): readonly MemberRecord[] {
+    if (this.#file === undefined) return [];
+    try {
+      const bytes = readFileSync(this.#file);
+      const content = bytes.subarray(DIGEST_LENGTH);
+      if (bytes.toString('latin1', 0, DIGEST_LENGTH) !== sha256Hex(content)) return [];
+      return shape.decode(content, shape.list(isMemberRecord)) ?? [];
+    } catch (thrown) {
+      this.#onFileError(thrown);
+      return [];
+    }
+  }
+}

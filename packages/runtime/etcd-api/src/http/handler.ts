@@ -1,0 +1,95 @@
+/** @file Routes the requests to the etcd address that are not gRPC. */
+import { ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { status } from '@grpc/grpc-js';
+import { codes, errorFrom } from '@hypersync/base';
+import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import type { Refusals } from '@hypersync/network';
+import { requireLoopbackHost, requireSameOrigin } from '@hypersync/network/server';
+import type { Call } from '../call.ts';
+import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../cluster/version.ts';
+import type { HttpHandler } from '../transport/listener.ts';
+import { JsonCall } from './json-call.ts';
+import type { Page, Probes } from './probes.ts';
+import { errorAnswer, JSON_TYPE, plainAnswer, respond, type Answer, type HttpResponse } from './responses.ts';
+import { ROUTES, UNSERVED_ROUTES } from './routes.ts';
+
+export interface HttpDeps {
+  readonly probes: Probes;
+  readonly refusals: Refusals;
+  /** Whether callers need credentials. If not, every caller is an admin. */
+  readonly requiresCredentials: () => boolean;
+  /** Authenticates and serves a call, exactly as one in gRPC. */
+  readonly serveCall: (path: string, call: Call) => void;
+}
+
+const VERSION: Answer = {
+  statusCode: 200,
+  type: JSON_TYPE,
+  body: JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: ETCD_CLUSTER_VERSION }),
+};
+
+/** The requests that may wait on one HTTP/1.1 connection for the responses to earlier ones. */
+const MAX_PIPELINED = 32;
+
+export function httpHandler({ probes, refusals, requiresCredentials, serveCall }: HttpDeps): HttpHandler {
+  const pages = new Map<string, Page>([['/version', async () => VERSION], ...probes.pages]);
+  const onFailure = backgroundErrorHandler('Answering a probe of the etcd API');
+  return inTurn((request, response, connection) => {
+    const { headers, method } = request;
+    const answer = (complete: Answer): void => {
+      request.resume();
+      respond(response, complete);
+    };
+    try {
+      const host = String(headers[':authority'] ?? headers.host ?? '');
+      requireSameOrigin(headers.origin, host);
+      if (!requiresCredentials()) requireLoopbackHost(host);
+    } catch (thrown) {
+      const { code, message } = errorFrom(thrown);
+      refusals.add(code, message, connection.socket.remoteAddress);
+      return answer(errorAnswer(status.PERMISSION_DENIED, `${code}: ${message}`, false));
+    }
+    const [, path = '', query = ''] = /^([^?]*)\??(.*)$/s.exec(request.url ?? '') ?? [];
+    const name = /^\/v3(?:beta)?\/(.*)$/.exec(path)?.[1] ?? '';
+    const page = pages.get(path);
+    const route = ROUTES.get(name);
+    if (page === undefined && route === undefined && !UNSERVED_ROUTES.test(name)) return answer(plainAnswer(404));
+    const allowed = page === undefined ? 'POST' : 'GET';
+    if (method !== allowed) {
+      (response as HttpResponse).setHeader('allow', allowed);
+      return answer(plainAnswer(405));
+    }
+    if (route !== undefined) return serveCall(route.method, new JsonCall(route, request, response, connection));
+    if (page === undefined) {
+      const message = `${codes.unsupportedOperation}: The server does not implement ${path}.`;
+      return answer(errorAnswer(status.UNIMPLEMENTED, message, false));
+    }
+    void page(new URLSearchParams(query))
+      .catch((thrown: unknown) => {
+        onFailure(thrown);
+        return plainAnswer(500);
+      })
+      .then(answer)
+      .finally(connection.keepOpen());
+  });
+}
+
+/**
+ * Starts a pipelined request only when its response has the connection. Until then, the response would not notice that
+ * the connection has closed, and its call would stay open.
+ */
+function inTurn(serve: HttpHandler): HttpHandler {
+  const waiting = new WeakMap<Socket, number>();
+  return (request, response, connection) => {
+    if (!(response instanceof ServerResponse) || response.socket !== null) return serve(request, response, connection);
+    const { socket } = connection;
+    const count = (change: number): number => waiting.set(socket, (waiting.get(socket) ?? 0) + change).get(socket) ?? 0;
+    if (count(1) > MAX_PIPELINED) return void socket.destroy();
+    response.once('socket', () => {
+      count(-1);
+      // Node.js is still assigning the connection.
+      process.nextTick(() => socket.destroyed || serve(request, response, connection));
+    });
+  };
+}

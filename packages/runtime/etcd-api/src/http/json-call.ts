@@ -1,0 +1,146 @@
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Readable } from 'node:stream';
+import { status } from '@grpc/grpc-js';
+import type { Call, Connection } from '../call.ts';
+import { MessageTooLarge } from '../errors.ts';
+import { parseTimeout } from '../transport/grpc-call.ts';
+import { encodeJson } from './json-request.ts';
+import { JsonTranscoder } from './json-response.ts';
+import { RequestBody } from './request-body.ts';
+import { errorAnswer, JSON_TYPE, respond, type HttpResponse } from './responses.ts';
+import type { Route } from './routes.ts';
+
+/**
+ * Clients such as etcd3gw parse each HTTP chunk of a stream as one message. A message that arrives in pieces is
+ * therefore gathered, up to this many characters.
+ */
+const CHUNK_LENGTH = 8 * 1024 * 1024;
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+export type HttpRequest = Readable & { readonly headers: IncomingHttpHeaders };
+
+/** A call through the JSON gateway: one HTTP request and its response. */
+export class JsonCall implements Call {
+  readonly connection: Connection;
+  readonly #route: Route;
+  readonly #headers: IncomingHttpHeaders;
+  readonly #body: RequestBody;
+  readonly #response: HttpResponse;
+  readonly #deadline: NodeJS.Timeout | undefined;
+  /** Null once they have been called. */
+  #closeListeners: (() => void)[] | null = [];
+  #hasReceived = false;
+  /** The response that has begun, and its text that has not been written. */
+  #message: JsonTranscoder | null = null;
+  #text = '';
+  #hasWritten = false;
+  #isOver = false;
+
+  constructor(route: Route, request: HttpRequest, response: HttpResponse, connection: Connection) {
+    this.connection = connection;
+    this.#route = route;
+    this.#headers = request.headers;
+    this.#body = new RequestBody(request);
+    this.#response = response;
+    response.once('close', () => this.#closed());
+    const timeoutMs = parseTimeout(String(request.headers['grpc-timeout']));
+    if (timeoutMs <= MAX_TIMER_MS) this.#deadline = setTimeout(() => this.#expire(), timeoutMs);
+  }
+
+  /** As in etcd, metadata other than `authorization` travels in headers with a prefix. */
+  header(name: string): string {
+    const plain = name === 'authorization' ? this.#headers.authorization : undefined;
+    return String(this.#headers[`grpc-metadata-${name}`] ?? plain ?? '');
+  }
+
+  async receive(maxBytes: number): Promise<Buffer | null> {
+    const takesOne = this.#route.streams !== 'both';
+    if (takesOne && this.#hasReceived) return null;
+    this.#hasReceived = true;
+    // An empty body stands for a request without fields.
+    const text = (await this.#body.next(maxBytes)) ?? (takesOne ? '{}' : null);
+    if (text === null || this.#isOver) return null;
+    const message = encodeJson(this.#route.request, text);
+    if (message.length > maxBytes) throw new MessageTooLarge(message.length, maxBytes);
+    return message;
+  }
+
+  /** The headers wait for the first response, so that an error before it still sets the HTTP status. */
+  sendHeaders(): void {}
+
+  send(message: Uint8Array, taken: () => void): void {
+    this.beginMessage(message.length);
+    this.sendPiece(message, taken);
+  }
+
+  beginMessage(length: number): void {
+    this.#message = new JsonTranscoder(this.#route.response, length);
+    this.#text = this.#isStream ? '{"result":' : '';
+  }
+
+  sendPiece(piece: Uint8Array, taken: () => void): void {
+    const message = this.#message;
+    if (this.#isOver || message === null) return;
+    this.#text += message.push(piece);
+    if (message.isComplete) {
+      this.#message = null;
+      if (this.#isStream) this.#text += '}\n';
+      else if (!this.#hasWritten) this.#response.setHeader('content-length', Buffer.byteLength(this.#text));
+    } else if (this.#text.length < (this.#isStream ? CHUNK_LENGTH : 1)) return void setImmediate(taken);
+    if (!this.#hasWritten) this.#response.setHeader('content-type', JSON_TYPE);
+    this.#hasWritten = true;
+    this.#response.write(this.#text, taken);
+    this.#text = '';
+  }
+
+  end(): void {
+    if (!this.#finish()) return;
+    if (!this.#hasWritten) this.#response.setHeader('content-type', JSON_TYPE);
+    this.#response.end('');
+  }
+
+  fail(code: status, message: string): void {
+    // Within a message there is no place for an error. A broken response at least cannot be taken for a whole one.
+    if (this.#hasWritten && (this.#message !== null || !this.#isStream)) return this.close();
+    if (!this.#finish()) return;
+    const answer = errorAnswer(code, message, this.#isStream);
+    if (this.#hasWritten) this.#response.end(answer.body);
+    else respond(this.#response, answer);
+  }
+
+  close(): void {
+    this.#finish();
+    // With an error, HTTP/2 resets the stream with a code that says so.
+    this.#response.destroy(new Error('The call was closed.'));
+  }
+
+  onClose(listener: () => void): void {
+    if (this.#closeListeners === null) listener();
+    else this.#closeListeners.push(listener);
+  }
+
+  get #isStream(): boolean {
+    return this.#route.streams !== 'none';
+  }
+
+  /** Returns false if the call was over already. */
+  #finish(): boolean {
+    if (this.#isOver) return false;
+    this.#isOver = true;
+    clearTimeout(this.#deadline);
+    this.#body.discard();
+    return true;
+  }
+
+  #expire(): void {
+    this.fail(status.DEADLINE_EXCEEDED, 'context deadline exceeded');
+    this.#closed();
+  }
+
+  #closed(): void {
+    const listeners = this.#closeListeners ?? [];
+    this.#closeListeners = null;
+    this.#finish();
+    for (const listener of listeners) listener();
+  }
+}
