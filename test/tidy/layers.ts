@@ -139,6 +139,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'storage/wal',
     'checkpoint',
     'store',
+    'reading',
     'plugins',
     'driver',
     'epoch',

@@ -58,6 +58,11 @@ export const LIMITS = {
   clientRequestBytes: 64 * MIB,
   clientAnswerBytes: 64 * MIB,
   clientProposalsPerSecond: 100_000,
+  /** The defaults of the etcd API: connections, one client's open calls and watches, and the memory for responses. */
+  etcdConnections: 16_384,
+  etcdClientRequests: 65_536,
+  etcdClientWatches: 262_144,
+  etcdResponseBytes: 256 * MIB,
   /** The body of a deploy request, one string in it, and the entries of one of its lists. */
   deployBytes: 128 * KIB,
   deployTextBytes: 32 * KIB,

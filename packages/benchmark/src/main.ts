@@ -23,6 +23,7 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   security: async () => (await import('./cluster/security.ts')).securityRows(),
   state: async () => (await import('./cluster/state.ts')).stateRows(),
   'etcd-import': async () => (await import('./cluster/etcd-import.ts')).etcdImportRows(),
+  'etcd-scale': async () => (await import('./cluster/etcd-scale.ts')).etcdScaleRows(),
   'small-state': async () => (await import('./cluster/small-state.ts')).smallStateRows(),
   raft: async () => (await import('./mechanisms/raft-core.ts')).raftCoreRows(),
   pbft: async () => (await import('./mechanisms/pbft.ts')).pbftRows(),

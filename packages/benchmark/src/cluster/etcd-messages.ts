@@ -1,4 +1,4 @@
-/** @file The few protobuf messages of etcd's KV service that the benchmark uses. */
+/** @file The few protobuf messages of etcd's KV and Watch services that the benchmark uses. */
 import type { Inspected } from './client-process.ts';
 
 const [VARINT, LENGTH_DELIMITED] = [0, 2];
@@ -13,16 +13,22 @@ export const txnRequest = (keys: readonly string[], value: Buffer): Buffer =>
 /** A linearizable read of one key. */
 export const rangeRequest = (key: string): Buffer => field(1, Buffer.from(key));
 
+/** A read of the keys that start with `name/`. */
+export const prefixRequest = (name: string): Buffer =>
+  Buffer.concat([rangeRequest(`${name}/`), field(2, Buffer.from(`${name}0`))]);
+
+export const watchRequest = (key: string): Buffer => field(1, field(1, Buffer.from(key)));
+
 export function rangeResponse(message: Buffer): Inspected {
   const [header, entry] = [fieldOf(message, 1), fieldOf(message, 2)] as [Buffer, Buffer?];
   return { revision: fieldOf(header, 3) as number, value: entry && (fieldOf(entry, 5) as Buffer | undefined) };
 }
 
-/** Encodes a field of fewer than 16,384 bytes. */
 function field(number: number, bytes: Buffer): Buffer {
-  const [tag, { length }] = [(number << 3) | LENGTH_DELIMITED, bytes];
-  if (length >= 1 << 14) throw new RangeError(`A field of ${length} bytes is too long.`);
-  return Buffer.concat([length < 128 ? Buffer.of(tag, length) : Buffer.of(tag, length | 128, length >> 7), bytes]);
+  const prefix = [(number << 3) | LENGTH_DELIMITED];
+  let rest = bytes.length;
+  for (; rest >= 128; rest >>= 7) prefix.push((rest & 127) | 128);
+  return Buffer.concat([Buffer.of(...prefix, rest), bytes]);
 }
 
 /** Returns the first field with this number. etcd's replies have only integers and length-delimited fields. */

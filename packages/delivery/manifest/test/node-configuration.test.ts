@@ -334,3 +334,18 @@ describe('the schema', () => {
     expect(known.filter((path) => !all.includes(path))).toEqual([]);
   });
 });
+
+describe('the settings of the etcd API', () => {
+  const file = (etcd: string): string =>
+    `consensus: { node_id: a, security: { tls_enabled: false }, etcd: { ${etcd} } }`;
+
+  it('are converted to bytes and ms, and can come from the environment', () => {
+    const environment = { CONSENSUS_ETCD_MAX_CONNECTIONS: '20000' };
+    const { etcd } = read(file('progress_notify_interval: 10m, response_memory: 1GiB'), { environment });
+    expect(etcd).toEqual({ connections: 20_000, progressMs: 600_000, responseMemoryBytes: 2 ** 30 });
+  });
+
+  it.each(['response_memory: 1MiB', 'keepalive_interval: 0s'])('refuse %s', (setting) => {
+    expect(refusal(file(setting)).message).toContain(setting.split(':')[0]);
+  });
+});

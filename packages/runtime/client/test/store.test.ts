@@ -1,7 +1,8 @@
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { clientHandler } from '@hypersync/host';
+import { openClientService } from '@hypersync/network';
 import type { ClientHandler, ExecuteOptions, KeyWatchBatch, StoreResponse, TxnRequest } from '@hypersync/network';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { tokenFor } from '../../api/test/running.ts';
 import { compare, op, type Changes, type Entry } from '../src/index.ts';
 import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
@@ -269,4 +270,22 @@ describe('with a faulty node', () => {
     const client = await answering(...[1, 8, 8].map((revision) => ({ type: 'put', revision }) as const));
     expect(await client.kv.put('k', 'v')).toMatchObject({ revision: 8 });
   });
+});
+
+it('delivers a large change to each of many watches on one connection without closing it', async () => {
+  const limits = { answerBytes: 2_000_000 };
+  const service = await openClientService({
+    listen: '127.0.0.1:0',
+    insecure: true,
+    tokens: null,
+    handler: real(),
+    limits,
+  });
+  onTestFinished(() => service.close({ drainMs: 0 }));
+  const client = clientOf([service.address]);
+  const { revision } = await client.kv.put('fan-out', 'v'.repeat(500_000));
+  const watches = Array.from({ length: 40 }, () => client.kv.watch('fan-out', { revision }));
+  const seen = await Promise.all(watches.map((watch) => take(watch, 1)));
+  expect(seen.map(([change]) => change?.length)).toEqual(watches.map(() => 500_008));
+  expect(service.refusals().size).toBe(0);
 });

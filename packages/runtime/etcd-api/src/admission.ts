@@ -3,6 +3,7 @@ import { type ClientIdentity, DEFAULT_POLICY } from '@hypersync/access';
 import { codes, errorFrom } from '@hypersync/base';
 import type { ClientServiceOptions, Refusals } from '@hypersync/network';
 import { Accounts, guardOf, type ClientAuthenticator } from '@hypersync/network/server';
+import { ResponseMemory } from './answers/memory.ts';
 import type { Backend } from './backend.ts';
 import type { Method } from './call.ts';
 import { etcdError } from './errors.ts';
@@ -10,6 +11,7 @@ import { Exchange, type ExchangeDeps } from './exchange.ts';
 import type { Handler } from './methods.ts';
 import type { CallMetrics } from './metrics.ts';
 import type { OpenCalls } from './open-calls.ts';
+import type { ListenerSettings } from './settings.ts';
 
 /** The methods whose calls may stay open for as long as the client likes. */
 const LASTING = /\/(Watch|LeaseKeepAlive|Observe|Lock|Campaign)$/;
@@ -30,14 +32,17 @@ interface ListenerState {
   readonly access: ClientAuthenticator;
   readonly refusals: Refusals;
   readonly calls: OpenCalls;
+  readonly settings: ListenerSettings;
 }
 
 /** Returns a function that turns a handler into a method for authenticated clients. */
 export function authenticated(
   { policy = DEFAULT_POLICY, limits, time }: Pick<ClientServiceOptions, 'policy' | 'limits' | 'time'>,
-  { backend, access, refusals, calls, metrics }: ListenerState,
+  { backend, access, refusals, calls, metrics, settings }: ListenerState,
 ): (path: string, handler: Handler) => Method {
-  const accounts = new Accounts(limits, time);
+  const accounts = new Accounts({ requests: settings.clientRequests, ...limits }, time);
+  const watchAccounts = new Accounts({ requests: settings.clientWatches }, time);
+  const memory = new ResponseMemory(settings.responseMemoryBytes);
   return (path, handler) => {
     const [counts, isLasting] = [metrics.add(path), LASTING.test(path)];
     return (call) => {
@@ -59,6 +64,8 @@ export function authenticated(
       const account = accounts.of(client.name);
       const exchange = new Exchange(call, {
         account,
+        watchQuota: () => watchAccounts.of(client.name).quota,
+        memory,
         counts,
         backend,
         client,

@@ -15,6 +15,8 @@ export interface Connection {
 /** One call of a method: a stream of requests, a stream of responses, and a status. */
 export interface Call {
   readonly connection: Connection;
+  /** Whether a piece of a response may end anywhere. Only then is its memory independent of the size of values. */
+  readonly splitsFields?: boolean;
 
   /** Returns a request header by its name in lower case, or an empty string if there is none. */
   header(name: string): string;
@@ -36,8 +38,9 @@ export interface Call {
   beginMessage(length: number): void;
 
   /**
-   * Sends the next bytes of the response that has begun. Except in the response of `Txn`, a piece consists of whole
-   * top-level fields. `taken` is as for `send`, and the sender waits for it before it produces more.
+   * Sends the next bytes of the response that has begun. Without `splitsFields`, a piece consists of whole top-level
+   * fields, except in the response of `Txn`. `taken` is as for `send`, and
+   * the sender waits for it before it produces more.
    */
   sendPiece(piece: Uint8Array, taken: () => void): void;
 

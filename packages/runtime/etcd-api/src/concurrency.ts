@@ -19,7 +19,7 @@ import type { Exchange } from './exchange.ts';
 import * as etcd from './generated/rpc_pb.ts';
 import { grant } from './lease.ts';
 import { encode, serverStream, unary, type Service } from './methods.ts';
-import { gather, pagesAt } from './range.ts';
+import { readAll } from './pages.ts';
 
 /** The TTL of the lease that etcd grants to a contender without one. */
 const DEFAULT_TTL_SECONDS = 60n;
@@ -40,9 +40,7 @@ function asUnknownIfNoLease(thrown: unknown): never {
 
 /** Returns the contenders, oldest first, and the revision at which they were read. */
 async function queueOf(exchange: Exchange, range: KeyRange): Promise<{ queue: KeyEntry[]; revision: number }> {
-  const first = await exchange.execute({ type: 'range', ...range });
-  const { revision } = first;
-  const entries = await gather(exchange, pagesAt(exchange, { type: 'range', ...range, revision }, first));
+  const { entries, revision } = await readAll(exchange, range);
   return { queue: entries.sort((a, b) => a.createRevision - b.createRevision), revision };
 }
 

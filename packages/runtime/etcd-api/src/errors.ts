@@ -31,6 +31,14 @@ const STATUSES = {
   leaderKeyMissing: [status.UNKNOWN, '"leader" field must be provided'],
   sessionExpired: [status.UNKNOWN, 'mutex: session is expired'],
   // etcd has no counterpart of the following.
+  responseTooLarge: [
+    status.RESOURCE_EXHAUSTED,
+    `${codes.limitExceeded}: The response would exceed 4 GiB, the size of the largest gRPC message. Read the range in pages with a limit, or watch it with fragments.`,
+  ],
+  resultTooLarge: [
+    status.RESOURCE_EXHAUSTED,
+    `${codes.limitExceeded}: The request has taken effect, but its response would exceed 4 GiB, the size of the largest gRPC message.`,
+  ],
   malformed: [status.INVALID_ARGUMENT, `${codes.protocolViolation}: The request is not a valid message of its method.`],
 } as const satisfies Record<string, readonly [status, string]>;
 
@@ -49,6 +57,10 @@ export class EtcdError extends Error {
 export function etcdError(condition: Condition): EtcdError {
   const [code, message] = STATUSES[condition];
   return new EtcdError(code, message);
+}
+
+export function isCondition(thrown: unknown, condition: Condition): boolean {
+  return thrown instanceof EtcdError && thrown.message === STATUSES[condition][1];
 }
 
 /** What etcd's transport accepts beyond the size of a request. */

@@ -3,7 +3,8 @@ import { codes, type ErrorCode } from '@hypersync/base';
 import type { StoreOptions } from '@hypersync/host';
 import type { ClientIdentity, AccessGuard } from '@hypersync/access';
 import { isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
-import type { Account, Reader } from '@hypersync/network/server';
+import type { Account } from '@hypersync/network/server';
+import { MIN_PIECE_BYTES, Share, type Holder, type ResponseMemory } from './answers/memory.ts';
 import type { Backend } from './backend.ts';
 import type { Call } from './call.ts';
 import { etcdError, statusOf } from './errors.ts';
@@ -11,6 +12,9 @@ import type { MethodCounts } from './metrics.ts';
 
 export interface ExchangeDeps {
   readonly account: Account;
+  /** Watches have their own quota, so that any number of them leaves the client's other calls alone. */
+  readonly watchQuota: () => Account['quota'];
+  readonly memory: ResponseMemory;
   readonly counts: MethodCounts;
   readonly backend: Backend;
   readonly client: ClientIdentity;
@@ -20,19 +24,30 @@ export interface ExchangeDeps {
   readonly closed: (exchange: Exchange) => void;
 }
 
+/** A stream takes no further request while this many responses wait for the end of a turn. */
+const MAX_DEFERRED = 256;
+
 /** Serves an encoded request. */
 export type ServeFrame = (frame: Buffer, exchange: Exchange) => Promise<Uint8Array | void>;
 
 /** One call of an authenticated client. It applies the client's permissions and limits to all that the call does. */
-export class Exchange implements Reader {
+export class Exchange implements Holder {
   readonly call: Call;
   readonly backend: Backend;
   readonly guard: AccessGuard;
-  /** The size of the responses that the transport has not taken yet. */
-  unread = 0;
+  readonly memory: ResponseMemory;
   readonly #deps: ExchangeDeps;
   #cleanups: Set<() => void> | null = null;
   #outcome: status | null = null;
+  /** The size of the responses that the transport has not taken yet, and since when it has taken none. */
+  #unread = 0;
+  #stalledSince = 0;
+  /** The memory of the large messages among them. */
+  #share: Share | null = null;
+  /** Resolves when those who wait for their turn so far have had it. */
+  #lastTurn: Promise<unknown> | null = null;
+  /** The messages that wait for the end of a turn; null between turns. */
+  #deferred: Uint8Array[] | null = null;
   /** The bytes that the transport has taken, and the callers of `drained` with the total that each waits for. */
   #taken = 0;
   readonly #waiting: { readonly until: number; readonly resolve: () => void }[] = [];
@@ -41,13 +56,19 @@ export class Exchange implements Reader {
     this.call = call;
     this.backend = deps.backend;
     this.guard = deps.guard;
+    this.memory = deps.memory;
     this.#deps = deps;
     deps.counts.begin();
     call.onClose(() => {
       this.#finish(status.CANCELLED);
-      deps.account.quota.remove(this);
+      if (this.#share !== null) deps.memory.release(this.#share);
+      this.#share = null;
       deps.closed(this);
     });
+  }
+
+  get stalledMs(): number {
+    return this.#unread === 0 ? 0 : performance.now() - this.#stalledSince;
   }
 
   /** Whether the call has been answered, has failed or was cancelled. */
@@ -80,6 +101,13 @@ export class Exchange implements Reader {
     return () => this.#deps.account.quota.close(bytes);
   }
 
+  /** Like `reserve`, for a watch or a stream of watches. */
+  reserveWatch(bytes: number): () => void {
+    const quota = this.#deps.watchQuota();
+    if (!quota.open(bytes)) throw this.#overLimit('has too many watches');
+    return () => quota.close(bytes);
+  }
+
   /**
    * Serves a call that has one request, and ends it with the response that `serve` returns, if any.
    * @throws If the quota is exhausted.
@@ -107,22 +135,54 @@ export class Exchange implements Reader {
     });
   }
 
+  /** Sends a message, after the turn that is in progress. */
   send(message: Uint8Array): void {
+    if (this.#deferred === null) this.sendWhole(message);
+    else this.#deferred.push(message);
+  }
+
+  /** Sends a message at once, as part of a turn. */
+  sendWhole(message: Uint8Array): void {
+    if (!this.isOver) this.call.send(message, this.#countUnread(message.length, message.length > MIN_PIECE_BYTES));
+  }
+
+  /** Sends a piece of a message as part of a turn. The first comes with the `length` of the message. */
+  sendPiece(piece: Uint8Array, length: number | null): void {
     if (this.isOver) return;
-    const { length } = message;
-    this.unread += length;
-    this.call.send(message, () => {
-      this.unread -= length;
-      this.#taken += length;
-      while (this.#waiting.length > 0 && this.#waiting[0]!.until <= this.#taken) this.#waiting.shift()!.resolve();
+    if (length !== null) this.call.beginMessage(length);
+    this.call.sendPiece(piece, this.#countUnread(piece.length, this.call.splitsFields !== true));
+  }
+
+  /**
+   * Lets one of the senders of a stream send without others in between, once the client has room. If it fails in the
+   * middle of a message, it must end the call.
+   */
+  inTurn(send: () => Promise<void>): Promise<void> {
+    const turn = (this.#lastTurn ?? Promise.resolve()).then(async () => {
+      await this.untilRoom();
+      const deferred: Uint8Array[] = [];
+      this.#deferred = deferred;
+      try {
+        if (!this.isOver) await send();
+      } finally {
+        this.#deferred = null;
+        for (const message of deferred) this.sendWhole(message);
+      }
     });
-    this.#deps.account.quota.onReply(this);
+    this.#lastTurn = turn.catch(() => {});
+    return turn;
   }
 
   /** Resolves once the transport has taken everything sent so far, or the call is over. */
   drained(): Promise<void> {
-    if (this.unread === 0 || this.isOver) return Promise.resolve();
-    return new Promise((resolve) => this.#waiting.push({ until: this.#taken + this.unread, resolve }));
+    if (this.#unread === 0 || this.isOver) return Promise.resolve();
+    return new Promise((resolve) => this.#waiting.push({ until: this.#taken + this.#unread, resolve }));
+  }
+
+  /** Like `drained`, but it resolves at once if little is unread, so that small messages leave together. */
+  async untilRoom(): Promise<void> {
+    if (this.#deferred !== null && this.#deferred.length >= MAX_DEFERRED) await this.#lastTurn;
+    if (this.#unread >= MIN_PIECE_BYTES) await this.drained();
   }
 
   end(): void {
@@ -134,10 +194,26 @@ export class Exchange implements Reader {
     if (this.#finish(code)) this.call.fail(code, message);
   }
 
-  disconnect(): void {
-    this.#overLimit('is not reading its replies');
-    this.#deps.account.quota.remove(this);
+  closeStalled(): void {
+    this.#overLimit('is not reading a response whose memory others need');
     this.call.close();
+  }
+
+  /** Returns the function to call when the transport has taken the bytes. */
+  #countUnread(length: number, needsMemory: boolean): () => void {
+    if (this.#unread === 0) this.#stalledSince = performance.now();
+    this.#unread += length;
+    if (needsMemory) {
+      this.#share ??= new Share(this);
+      this.memory.startSending(this.#share, this.#share.bytes + length);
+    }
+    return () => {
+      this.#unread -= length;
+      this.#taken += length;
+      if (this.#unread > 0) this.#stalledSince = performance.now();
+      if (needsMemory && this.#share !== null) this.memory.add(this.#share, -length);
+      while (this.#waiting.length > 0 && this.#waiting[0]!.until <= this.#taken) this.#waiting.shift()!.resolve();
+    };
   }
 
   /** Holds quota until the work is done, even if the client cancels its call earlier. */

@@ -3,37 +3,31 @@ import { permissionsFor } from '@hypersync/access';
 import { clamp } from './convert.ts';
 import { etcdError } from './errors.ts';
 import * as etcd from './generated/rpc_pb.ts';
-import { decodeWith, encode, encoded, unary, type Service } from './methods.ts';
+import { decodeWith, encoded, serverStream, unary, type Service } from './methods.ts';
 import { readPutRequest } from './put-codec.ts';
 import { range } from './range.ts';
 import { deleteOf, putOf, txnOf } from './requests.ts';
-import { WriteResponses } from './write-responses.ts';
+import { answerCommand } from './write-responses.ts';
 
 export const KV: Service = {
-  '/etcdserverpb.KV/Range': unary(etcd.RangeRequestSchema, etcd.RangeResponseSchema, range),
+  '/etcdserverpb.KV/Range': serverStream(etcd.RangeRequestSchema, range),
 
   '/etcdserverpb.KV/Put': encoded(async (frame, exchange) => {
     const request = decodeWith(readPutRequest, frame);
-    const result = await exchange.execute(putOf(request));
-    if (!request.prevKv) return exchange.backend.headerOnly(result.revision);
-    const response = await new WriteResponses(exchange, result).put(request, result);
-    return encode(etcd.PutResponseSchema, { ...response, header: exchange.backend.header(result.revision) });
+    const put = putOf(request);
+    if (!request.prevKv) return exchange.backend.headerOnly((await exchange.execute(put)).revision);
+    return answerCommand(exchange, put, (responses, result, header) => responses.put(request, result, header));
   }),
 
-  '/etcdserverpb.KV/DeleteRange': unary(
-    etcd.DeleteRangeRequestSchema,
-    etcd.DeleteRangeResponseSchema,
-    async (request, exchange) => {
-      const result = await exchange.execute(deleteOf(request));
-      const response = await new WriteResponses(exchange, result).delete(request, result);
-      return { ...response, header: exchange.backend.header(result.revision) };
-    },
+  '/etcdserverpb.KV/DeleteRange': serverStream(etcd.DeleteRangeRequestSchema, (request, exchange) =>
+    answerCommand(exchange, deleteOf(request), (responses, result, header) =>
+      responses.delete(request, result, header),
+    ),
   ),
 
-  '/etcdserverpb.KV/Txn': unary(etcd.TxnRequestSchema, etcd.TxnResponseSchema, async (request, exchange) => {
-    const result = await exchange.execute(txnOf(request, exchange.backend.node.store.limits));
-    const response = await new WriteResponses(exchange, result).txn(request, result);
-    return { ...response, header: exchange.backend.header(result.revision) };
+  '/etcdserverpb.KV/Txn': serverStream(etcd.TxnRequestSchema, (request, exchange) => {
+    const txn = txnOf(request, exchange.backend.node.store.limits);
+    return answerCommand(exchange, txn, (responses, result, header) => responses.txn(request, result, header));
   }),
 
   '/etcdserverpb.KV/Compact': unary(

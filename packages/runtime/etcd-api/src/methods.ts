@@ -1,7 +1,7 @@
 /** @file The kinds of gRPC method, over the encoded messages of a call. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import { etcdError } from './errors.ts';
+import { etcdError, MessageTooLarge } from './errors.ts';
 import type { Exchange, ServeFrame } from './exchange.ts';
 
 /** Serves one call. */
@@ -51,21 +51,25 @@ export function unary<Request extends DescMessage, Response extends DescMessage>
   return encoded(async (frame, exchange) => encode(response, await serve(decode(request, frame), exchange)));
 }
 
-/** Serves the requests of a stream one at a time. Resolves when the client has sent its last one. */
+/**
+ * Serves the requests of a stream one at a time. Resolves when the client has sent its last one.
+ * @param refuse Answers a request that is too large. Without it, such a request ends the stream.
+ */
 export async function eachRequest<Request extends DescMessage>(
   exchange: Exchange,
   schema: Request,
   serve: (request: MessageShape<Request>) => Promise<void>,
+  refuse?: (error: MessageTooLarge) => void,
 ): Promise<void> {
-  for (;;) {
-    const frame = await exchange.receive();
-    if (frame === null || exchange.isOver) return;
-    const release = exchange.reserve(frame.length);
+  while (!exchange.isOver) {
     try {
+      const frame = await exchange.receive();
+      if (frame === null || exchange.isOver) return;
       await serve(decode(schema, frame));
-    } finally {
-      release();
+    } catch (thrown) {
+      if (refuse === undefined || !(thrown instanceof MessageTooLarge)) throw thrown;
+      refuse(thrown);
     }
-    await exchange.drained();
+    await exchange.untilRoom();
   }
 }

@@ -1,28 +1,27 @@
-/** @file etcd's Range over the pages of the store, which neither sorts nor filters. */
-import type { MessageInitShape } from '@bufbuild/protobuf';
-import { keyAfter, type KeyEntry, type RangeRequest as PageRequest } from '@hypersync/kv-model';
-import { clamp, keyValueOf, NO_BYTES, rangeOf, sizeOf } from './convert.ts';
+/** @file etcd's Range over the scans of the store, which neither sorts nor filters. */
+import type { KeyEntry, KeyRange, RangeRequest as PageRequest } from '@hypersync/kv-model';
+import { Answer, MAX_MESSAGE_BYTES } from './answers/answer.ts';
+import { join, type Body } from './answers/body.ts';
+import { ReturnedEntries, Selection, type Order, type SelectionOptions } from './answers/selection.ts';
+import type { Entry } from './answers/wire.ts';
+import type { Header } from './backend.ts';
+import { clamp, rangeOf, sizeOf } from './convert.ts';
 import { etcdError } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { RangeRequest_SortOrder as SortOrder, RangeRequest_SortTarget as SortTarget } from './generated/rpc_pb.ts';
-import type { RangeRequest, RangeResponseSchema } from './generated/rpc_pb.ts';
-
-type RangeBody = Required<Pick<MessageInitShape<typeof RangeResponseSchema>, 'kvs' | 'more' | 'count'>>;
-type Order = (a: KeyEntry, b: KeyEntry) => number;
-
-/** The entries of a range in key order, page by page. */
-export type Pages = AsyncIterable<readonly KeyEntry[]> | Iterable<readonly KeyEntry[]>;
-
-export const byKey: Order = (a, b) => Buffer.compare(a.key, b.key);
+import { RangeResponseSchema, type RangeRequest } from './generated/rpc_pb.ts';
+import { encode } from './methods.ts';
 
 /** In the order of etcd's enumeration. */
-const ORDERS: readonly Order[] = [
-  byKey,
-  (a, b) => a.version - b.version,
-  (a, b) => a.createRevision - b.createRevision,
-  (a, b) => a.modRevision - b.modRevision,
-  (a, b) => Buffer.compare(a.value, b.value),
-];
+const ORDERS: readonly Order['by'][] = ['key', 'version', 'createRevision', 'modRevision', 'value'];
+
+/** The memory for an entry that the store has returned, besides its key and value. */
+const RETURNED_ENTRY_BYTES = 400;
+
+/** The entries that the store has returned, or a range that is still to be scanned. */
+export type Entries =
+  | { readonly returned: readonly KeyEntry[] }
+  | { readonly range: KeyRange; readonly revision: number; readonly written?: readonly KeyRange[] };
 
 /** Returns the store request for the first page of a range. */
 export function firstPageOf(request: RangeRequest): PageRequest {
@@ -46,84 +45,95 @@ function scanLimitOf(request: RangeRequest): number {
   return limit <= 0n || needsAll ? 0 : clamp(limit + 1n);
 }
 
-/** Reads a range at a revision that this node has applied. `first` is its first page, if that has been read. */
-export async function* pagesAt(
-  exchange: Exchange,
-  request: PageRequest & { readonly revision: number },
-  first?: { readonly entries: readonly KeyEntry[]; readonly more: boolean },
-): AsyncGenerator<readonly KeyEntry[]> {
-  const { local } = exchange.backend;
-  let left = request.limit || Number.MAX_SAFE_INTEGER;
-  for (let page = first ?? (await exchange.execute(request, local)); ;) {
-    yield page.entries;
-    left -= page.entries.length;
-    if (!page.more || left <= 0) return;
-    if (exchange.isOver) throw etcdError('timeout');
-    page = await exchange.execute({ ...request, key: keyAfter(page.entries.at(-1)!.key), limit: left }, local);
-  }
+function orderOf({ sortTarget, sortOrder }: RangeRequest): Order | null {
+  const isDescending = sortOrder === SortOrder.DESCEND;
+  return sortTarget === SortTarget.KEY && !isDescending ? null : { by: ORDERS[sortTarget]!, isDescending };
 }
 
-/**
- * Gathers the entries that `keep` leaves after each page. If there are several pages, they count against the client's
- * quota until the call is over.
- */
-export async function gather(
-  exchange: Exchange,
-  pages: Pages,
-  keep: (entries: KeyEntry[]) => KeyEntry[] = (entries) => entries,
-): Promise<KeyEntry[]> {
-  let [entries, reserved]: [KeyEntry[], number] = [[], 0];
-  for await (const page of pages) {
-    const held = entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
-    if (held > reserved) exchange.onEnd(exchange.reserve(held - reserved));
-    reserved = Math.max(reserved, held);
-    entries = keep(entries.concat(page));
-  }
-  return entries;
+function filterOf(request: RangeRequest): (entry: Pick<Entry, 'modRevision' | 'createRevision'>) => boolean {
+  const between = (min: bigint, max: bigint): ((revision: number) => boolean) => {
+    const [low, high] = [Number(min), max === 0n ? Number.POSITIVE_INFINITY : Number(max)];
+    return (revision) => revision >= low && revision <= high;
+  };
+  const isModified = between(request.minModRevision, request.maxModRevision);
+  const isCreated = between(request.minCreateRevision, request.maxCreateRevision);
+  return ({ modRevision, createRevision }) => isModified(modRevision) && isCreated(createRevision);
 }
 
-/** Filters, sorts and limits a range. Without `total`, the pages must hold all of its keys. */
-export async function selectFrom(
-  exchange: Exchange,
-  request: RangeRequest,
-  pages: Pages,
-  total?: number,
-): Promise<RangeBody> {
-  const limit = clamp(request.limit) || Number.POSITIVE_INFINITY;
-  const scanLimit = scanLimitOf(request) || Number.POSITIVE_INFINITY;
-  const ascending = ORDERS[request.sortTarget]!;
-  const order: Order = request.sortOrder === SortOrder.DESCEND ? (a, b) => ascending(b, a) : ascending;
+interface Criteria extends SelectionOptions {
+  /** Whether to select an entry, given its position in the range. */
+  readonly wants?: (entry: Pick<Entry, 'modRevision' | 'createRevision'>, position: number) => boolean;
+}
+
+/** Selects among entries, and counts all of them. */
+export async function select(
+  answer: Answer,
+  entries: Entries,
+  { wants = () => true, ...options }: Criteria = {},
+): Promise<{ readonly selection: Selection; readonly count: number }> {
+  if ('returned' in entries) {
+    const source = new ReturnedEntries(entries.returned);
+    const selection = new Selection(answer, source, options);
+    answer.use(entries.returned.reduce((sum, entry) => sum + sizeOf(entry) + RETURNED_ENTRY_BYTES, 0));
+    for (const entry of source.entries.filter(wants)) selection.add(entry);
+    return { selection, count: source.entries.length };
+  }
+  const { reader } = answer;
+  const selection = new Selection(answer, reader, options);
+  const scan = reader.scan(entries.range, entries.revision, entries.written);
   let count = 0;
-  async function* candidates(): AsyncGenerator<readonly KeyEntry[]> {
-    for await (const page of pages) {
-      const wanted = request.countOnly ? 0 : Math.max(0, scanLimit - count);
-      count += page.length;
-      yield page.slice(0, wanted).filter((entry) => passesFilters(request, entry));
+  const takePage = (): boolean => {
+    const page = scan.next();
+    for (const [key, version] of page.value ?? []) {
+      if (!wants(version, count++)) continue;
+      // Only the record has the wide ID of a lease.
+      selection.add(version.lease === 0 ? { ...version, key } : reader.entryAt(version.locator));
     }
+    return page.done !== true;
+  };
+  while (await answer.step(takePage)) {
+    if (selection.certainBytes > MAX_MESSAGE_BYTES) throw etcdError('responseTooLarge');
+    await selection.settle();
   }
-  const entries = await gather(exchange, candidates(), (all) => all.sort(order).slice(0, limit + 1));
-  const kvs = entries.slice(0, limit).map((one) => keyValueOf(request.keysOnly ? { ...one, value: NO_BYTES } : one));
-  return { kvs, more: entries.length > limit, count: BigInt(total ?? count) };
+  return { selection, count };
 }
 
-function passesFilters(request: RangeRequest, { modRevision, createRevision }: KeyEntry): boolean {
-  const isWithin = (revision: number, min: bigint, max: bigint): boolean =>
-    revision >= min && (max === 0n || revision <= max);
-  return (
-    isWithin(modRevision, request.minModRevision, request.maxModRevision) &&
-    isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision)
+/** Filters, sorts and limits all entries of a range, and returns the `RangeResponse`. */
+export async function rangeBody(
+  answer: Answer,
+  request: RangeRequest,
+  entries: Entries,
+  header: Header,
+): Promise<Body> {
+  const limit = clamp(request.limit) || Number.POSITIVE_INFINITY;
+  const scanLimit = request.countOnly ? 0 : scanLimitOf(request) || Number.POSITIVE_INFINITY;
+  const passesFilters = filterOf(request);
+  const { selection, count } = await select(answer, entries, {
+    wants: (entry, position) => position < scanLimit && passesFilters(entry),
+    keysOnly: request.keysOnly,
+    order: orderOf(request),
+    limit,
+  });
+  return join(
+    encode(RangeResponseSchema, { header }),
+    await selection.finish(RangeResponseSchema.field.kvs.number),
+    encode(RangeResponseSchema, { more: selection.added > limit, count: BigInt(count) }),
   );
 }
 
-/** Serves a Range call. All pages are read at the revision of the first. */
-export async function range(
-  request: RangeRequest,
-  exchange: Exchange,
-): Promise<MessageInitShape<typeof RangeResponseSchema>> {
+/** Serves a Range call. */
+export async function range(request: RangeRequest, exchange: Exchange): Promise<void> {
   const { backend } = exchange;
   const query = firstPageOf(request);
-  const options = request.serializable ? backend.local : {};
-  const first = await exchange.execute({ ...query, count: query.limit !== 0 }, options);
-  const pages = pagesAt(exchange, { ...query, revision: query.revision || first.revision }, first);
-  return { header: backend.header(first.revision), ...(await selectFrom(exchange, request, pages, first.count)) };
+  // This checks and records the access, and waits until the node has the revision that the read must see.
+  const probe = await exchange.execute(
+    { ...query, limit: 1, keysOnly: true },
+    request.serializable ? backend.local : {},
+  );
+  using answer = new Answer(exchange);
+  const { reader } = answer;
+  if (reader.revision < probe.revision) throw etcdError('stopped');
+  const current = probe.revision < reader.oldestRevision ? reader.revision : probe.revision;
+  const entries = { range: rangeOf(request), revision: query.revision || current };
+  await answer.send(await rangeBody(answer, request, entries, backend.header(current)));
 }

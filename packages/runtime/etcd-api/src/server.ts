@@ -1,7 +1,7 @@
 import { constants } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
 import { status } from '@grpc/grpc-js';
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { AuditLog, Node } from '@hypersync/host';
 import { Refusals, tlsOptions } from '@hypersync/network';
 import type { ClientService, ClientServiceOptions, Credentials } from '@hypersync/network';
@@ -22,11 +22,13 @@ import { LEASE } from './lease.ts';
 import type { Service } from './methods.ts';
 import { CallMetrics } from './metrics.ts';
 import { OpenCalls } from './open-calls.ts';
+import { resolveSettings, type ListenerSettings } from './settings.ts';
 import { listen } from './transport/listener.ts';
 import { snapshotService } from './snapshot/service.ts';
 import { watchService } from './watch-stream.ts';
 
-export interface EtcdApiOptions extends Omit<ClientServiceOptions, 'handler'>, Omit<AddressSources, 'credentials'> {
+export interface EtcdApiOptions
+  extends Omit<ClientServiceOptions, 'handler'>, Omit<AddressSources, 'credentials'>, Partial<ListenerSettings> {
   readonly node: Node;
   /** Determines the cluster ID in response headers. */
   readonly clusterName?: string;
@@ -36,8 +38,6 @@ export interface EtcdApiOptions extends Omit<ClientServiceOptions, 'handler'>, O
   readonly audit?: AuditLog | null;
   /** Where a snapshot is sorted. @default The system's temporary directory */
   readonly spoolDirectory?: string | null;
-  /** The interval of a watch's progress notifications, in ms. @default 5000 */
-  readonly progressMs?: number;
 }
 
 export interface EtcdApi extends Omit<ClientService, 'clients'> {
@@ -45,6 +45,8 @@ export interface EtcdApi extends Omit<ClientService, 'clients'> {
   readonly advertisedAddress: string;
   /** False if the node has a certificate that does not name the advertised host. */
   readonly isAdvertisedHostCertified: boolean;
+  /** The limit on connections, which the limit on open files may have lowered. */
+  readonly maxConnections: number;
   /** Returns why the cluster's mechanism or feature version rules out the API, or null if they do not. */
   unsupported(): HyperSyncError | null;
   /** Returns the counts of calls in the Prometheus text format. */
@@ -62,8 +64,7 @@ function etcdTlsOptions(credentials: Credentials): SecureContextOptions {
 }
 
 /** Returns the methods that read or change the store. */
-function storeServices(options: EtcdApiOptions): Service {
-  const { progressMs = 5000 } = options;
+function storeServices(options: EtcdApiOptions, { progressMs }: ListenerSettings): Service {
   return { ...KV, ...watchService(progressMs), ...LEASE, ...LOCK, ...ELECTION, ...snapshotService(options) };
 }
 
@@ -74,6 +75,7 @@ function storeServices(options: EtcdApiOptions): Service {
  */
 export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
   const { node, credentials, peerAddress, clusterName = '', audit = null } = options;
+  const settings = resolveSettings(options);
   if (credentials === undefined && options.insecure !== true)
     throw new HyperSyncError(
       codes.plaintextRejected,
@@ -88,9 +90,9 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
   const directory = new MemberDirectory(node, options.membersFile);
   const requiresCredentials = (): boolean => tls !== null || access.tokens !== null;
   const cluster = clusterService({ directory, hasTls: tls !== null, peerAddress, requiresCredentials });
-  const handlers = { ...storeServices(options), ...cluster };
+  const handlers = { ...storeServices(options, settings), ...cluster };
   const health = new GrpcHealth(() => node.isReady && node.store.isAvailable, Object.keys(handlers));
-  const methodOf = authenticated(options, { backend, access, refusals, calls, metrics });
+  const methodOf = authenticated(options, { backend, access, refusals, calls, metrics, settings });
   const methods = new Map<string, Method>([
     [AUTHENTICATE, authenticateMethod(access, refusals, metrics)],
     ...health.methods,
@@ -105,9 +107,9 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
   const listener = await listen({
     address: options.listen,
     tls,
-    connections: LIMITS.connections,
-    streams: LIMITS.clientRequests,
-    keepalive: { intervalMs: 10_000, timeoutMs: 20_000 },
+    connections: settings.connections,
+    streams: settings.streams,
+    keepalive: { intervalMs: settings.keepaliveIntervalMs, timeoutMs: settings.keepaliveTimeoutMs },
     identifiesClient: (socket) => identifiesClient(access, socket),
     refused: (reason, from) => refusals.add(codes.handshakeFailed, reason, from),
     serveCall,
@@ -123,6 +125,7 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
     address: listener.address,
     advertisedAddress,
     isAdvertisedHostCertified: credentials === undefined || isCertifiedFor(advertisedAddress, credentials),
+    maxConnections: settings.connections,
     reload: (next) => listener.reload(etcdTlsOptions(next)),
     changeTokens(next) {
       access.tokens = next;

@@ -3,7 +3,7 @@ import { codes, errorFrom } from '@hypersync/base';
 import { checkKeyWatch, type KeyRange } from '@hypersync/kv-model';
 import { permissionsFor } from '@hypersync/access';
 import { rangeOf } from './convert.ts';
-import { etcdError, hasCode, statusOf } from './errors.ts';
+import { etcdError, hasCode, isCondition, statusOf } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { WatchRequestSchema, WatchResponseSchema } from './generated/rpc_pb.ts';
 import type { WatchCreateRequest, WatchRequest } from './generated/rpc_pb.ts';
@@ -47,6 +47,12 @@ class WatchStream {
     else if (request.case === 'progressRequest') this.#reportProgress(0);
   }
 
+  /** Refuses the creation of a watch. */
+  readonly refuse = (thrown: unknown): void => {
+    const cancelReason = thrown instanceof RangeError ? thrown.message : reasonOf(thrown);
+    this.#send(this.#exchange.backend.revision, { watchId: NO_WATCH, created: true, canceled: true, cancelReason });
+  };
+
   async #create(request: WatchCreateRequest): Promise<void> {
     const exchange = this.#exchange;
     exchange.backend.requireStore();
@@ -57,16 +63,16 @@ class WatchStream {
     let releaseQuota: () => void;
     try {
       this.#check(request, range);
-      releaseQuota = exchange.reserve(range.key.length + request.rangeEnd.length);
+      releaseQuota = exchange.reserveWatch(range.key.length + request.rangeEnd.length);
     } catch (thrown) {
-      const cancelReason = thrown instanceof RangeError ? thrown.message : reasonOf(thrown);
-      return this.#send(exchange.backend.revision, { watchId: NO_WATCH, created: true, canceled: true, cancelReason });
+      return this.refuse(thrown);
     }
     const watchId = request.watchId === 0n ? this.#allocateId() : request.watchId;
-    const send = (revision: number, response: WatchResponse): void => this.#send(revision, { ...response, watchId });
-    const watch = new Watch(request, { exchange, range, progressMs: this.#progressMs, send });
+    const head = (revision: number, response: WatchResponse): Uint8Array =>
+      this.#encode(revision, { ...response, watchId });
+    const watch = new Watch(request, { exchange, range, progressMs: this.#progressMs, head });
     this.#watches.set(watchId, { watch, release: releaseQuota });
-    send(await watch.start(), { created: true });
+    exchange.send(head(await watch.start(), { created: true }));
     if (exchange.isOver) return;
     const ended = (thrown: unknown): void => {
       if (this.#watches.get(watchId)?.watch === watch) this.#ended(watchId, thrown);
@@ -96,7 +102,7 @@ class WatchStream {
   #ended(id: bigint, thrown: unknown): void {
     const { code, details } = errorFrom(thrown);
     if (code === codes.revisionCompacted) this.#cancel(id, { compactRevision: BigInt(Number(details['revision'])) }, 0);
-    else if (code === codes.clientForbidden || code === codes.limitExceeded)
+    else if (code === codes.clientForbidden || isCondition(thrown, 'responseTooLarge'))
       this.#cancel(id, { cancelReason: reasonOf(thrown) });
     else this.#exchange.fail(thrown);
   }
@@ -113,8 +119,7 @@ class WatchStream {
   }
 
   /**
-   * Reports the current revision as soon as every watch has been sent all events up to it. The check runs in a timer,
-   * because between tasks no batch is on its way from the store to the stream.
+   * Reports the current revision as soon as every watch has been sent all events up to it.
    */
   #reportProgress(delayMs: number): void {
     this.#progressTimer ??= setTimeout(() => {
@@ -128,8 +133,13 @@ class WatchStream {
   }
 
   #send(revision: number, response: WatchResponse): void {
+    this.#exchange.send(this.#encode(revision, response));
+  }
+
+  /** Encodes a response that is about to be sent. */
+  #encode(revision: number, response: WatchResponse): Uint8Array {
     this.#sent = Math.max(this.#sent, revision);
-    this.#exchange.send(encode(WatchResponseSchema, { ...response, header: this.#exchange.backend.header(revision) }));
+    return encode(WatchResponseSchema, { ...response, header: this.#exchange.backend.header(revision) });
   }
 }
 
@@ -137,12 +147,12 @@ class WatchStream {
 export function watchService(progressMs: number): Service {
   return {
     '/etcdserverpb.Watch/Watch': (exchange) => {
-      exchange.onEnd(exchange.reserve(0));
+      exchange.onEnd(exchange.reserveWatch(0));
       exchange.call.sendHeaders();
       const stream = new WatchStream(exchange, progressMs);
-      // The watches go on after the client's last request.
-      eachRequest(exchange, WatchRequestSchema, (request) => stream.serve(request)).catch((thrown: unknown) =>
-        exchange.fail(thrown),
+      // The watches go on after the client's last request. Only a request to create one can be too large.
+      eachRequest(exchange, WatchRequestSchema, (request) => stream.serve(request), stream.refuse).catch(
+        (thrown: unknown) => exchange.fail(thrown),
       );
     },
   };

@@ -1,25 +1,27 @@
-import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
-import type { StoreWatch } from '@hypersync/host';
-import type { KeyChange, KeyRange, KeyWatchBatch } from '@hypersync/kv-model';
-import { clamp, keyValueOf, sizeOf } from './convert.ts';
-import { hasCode } from './errors.ts';
+import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
+import type { StoredEntry, StoreWatch } from '@hypersync/host';
+import type { KeyRange } from '@hypersync/kv-model';
+import { Answer, MAX_MESSAGE_BYTES } from './answers/answer.ts';
+import { join } from './answers/body.ts';
+import { Events } from './answers/events.ts';
+import { clamp } from './convert.ts';
+import { etcdError, hasCode } from './errors.ts';
 import type { Exchange } from './exchange.ts';
-import { Event_EventType as EventType, WatchCreateRequest_FilterType as Filter } from './generated/rpc_pb.ts';
-import type { EventSchema, WatchCreateRequest, WatchResponseSchema } from './generated/rpc_pb.ts';
+import { WatchCreateRequest_FilterType as Filter } from './generated/rpc_pb.ts';
+import type { WatchCreateRequest, WatchResponseSchema } from './generated/rpc_pb.ts';
 import type { Fields } from './methods.ts';
 
 export type WatchResponse = Omit<Fields<typeof WatchResponseSchema>, 'header'>;
 
 /** The size at which etcd splits a response for a client that accepts fragments, by default. */
 const FRAGMENT_BYTES = 2 * 1024 * 1024;
-/** An upper bound on what encoding adds to the keys and values of an event. */
-const EVENT_OVERHEAD_BYTES = 100;
 
 export interface WatchDeps {
   readonly exchange: Exchange;
   readonly range: KeyRange;
   readonly progressMs: number;
-  readonly send: (revision: number, response: WatchResponse) => void;
+  /** Encodes a response of this watch, to which its events can be appended. */
+  readonly head: (revision: number, response: WatchResponse) => Uint8Array;
 }
 
 /** One watch of a stream. */
@@ -30,6 +32,8 @@ export class Watch {
   readonly #start: number;
   #source: StoreWatch;
   #isStopped = false;
+  /** Whether it has taken changes from its source that have not been sent yet. */
+  #isSending = false;
   #sentAt = performance.now();
   /** The error that ends the watch right after its creation. */
   #refusal: HyperSyncError | null = null;
@@ -43,7 +47,7 @@ export class Watch {
 
   /** Whether everything up to `revision`, the node's current one, has been sent. */
   isSyncedAt(revision: number): boolean {
-    return this.#source.isSynced && revision >= this.#start - 1;
+    return this.#source.isSynced && !this.#isSending && revision >= this.#start - 1;
   }
 
   /** Resolves, once the watch has started, with the revision for the response that confirms it. */
@@ -66,17 +70,7 @@ export class Watch {
   /** Sends events until the watch is stopped. The events of one revision are never sent apart. */
   async run(): Promise<void> {
     if (this.#refusal !== null) throw this.#refusal;
-    let held: readonly KeyChange[] = [];
-    for await (const batch of this.#source) {
-      if (this.#isStopped) return;
-      held = this.#deliver(held, batch);
-      if (held.reduce((sum, change) => sum + bytesOf(change), 0) > LIMITS.clientAnswerBytes)
-        throw new HyperSyncError(
-          codes.limitExceeded,
-          `One revision has over ${LIMITS.clientAnswerBytes} bytes of events.`,
-        );
-      await this.#deps.exchange.drained();
-    }
+    while (await this.#source.ready()) await this.#deps.exchange.inTurn(() => this.#sendNext());
   }
 
   stop(): void {
@@ -95,47 +89,54 @@ export class Watch {
     });
   }
 
-  /** Sends the revisions that are complete, and returns the changes of the one that is not. */
-  #deliver(held: readonly KeyChange[], { changes, revision }: KeyWatchBatch): readonly KeyChange[] {
-    const { filters, fragment, progressNotify } = this.#request;
-    const isWanted = ({ type, entry }: KeyChange): boolean =>
-      entry.modRevision >= this.#start && !filters.includes(type === 'put' ? Filter.NOPUT : Filter.NODELETE);
-    const all = held.concat(changes.filter(isWanted));
-    // The store reports no progress while there are changes, even if the filters drop them all.
-    const isDue = changes.length === 0 || (progressNotify && performance.now() - this.#sentAt >= this.#deps.progressMs);
-    if (all.length === 0 && isDue && revision >= this.#start - 1) this.#send(revision, {});
-    const complete = all.filter(({ entry }) => entry.modRevision <= revision);
-    const parts = split(complete, fragment ? FRAGMENT_BYTES : Number.POSITIVE_INFINITY);
-    for (const part of parts) this.#send(revision, { events: part.map(eventOf), fragment: part !== parts.at(-1) });
-    return all.slice(complete.length);
-  }
-
-  #send(revision: number, response: WatchResponse): void {
-    this.#sentAt = performance.now();
-    this.#deps.send(revision, response);
-  }
-}
-
-function bytesOf({ entry, previous }: KeyChange): number {
-  return EVENT_OVERHEAD_BYTES + sizeOf(entry) + (previous === undefined ? 0 : sizeOf(previous));
-}
-
-function split(changes: readonly KeyChange[], maxBytes: number): KeyChange[][] {
-  const parts: KeyChange[][] = [];
-  let bytes = 0;
-  for (const change of changes) {
-    bytes += bytesOf(change);
-    if (parts.length === 0 || bytes >= maxBytes) {
-      parts.push([]);
-      bytes = bytesOf(change);
+  async #sendNext(): Promise<void> {
+    const { exchange, head } = this.#deps;
+    using answer = new Answer(exchange);
+    const events = new Events(answer, this.#request.fragment ? FRAGMENT_BYTES : Number.POSITIVE_INFINITY);
+    this.#isSending = true;
+    try {
+      const revision = await this.#collect(answer, events);
+      if (revision === null || this.#isStopped) return;
+      const { fragments } = events;
+      this.#sentAt = performance.now();
+      if (fragments.length === 0) return exchange.sendWhole(head(revision, {}));
+      const bodies = fragments.map((one, at) => join(head(revision, { fragment: at < fragments.length - 1 }), one));
+      if (bodies.some(({ length }) => length > MAX_MESSAGE_BYTES)) throw etcdError('responseTooLarge');
+      // Nothing can follow an incomplete message or an incomplete series of fragments.
+      for (const body of bodies) await answer.send(body).catch(() => exchange.fail(etcdError('stopped')));
+    } finally {
+      this.#isSending = false;
     }
-    parts.at(-1)!.push(change);
   }
-  return parts;
-}
 
-function eventOf({ type, entry, previous }: KeyChange): Fields<typeof EventSchema> {
-  const prevKv = previous === undefined ? {} : { prevKv: keyValueOf(previous) };
-  if (type === 'put') return { type: EventType.PUT, kv: keyValueOf(entry), ...prevKv };
-  return { type: EventType.DELETE, kv: { key: entry.key, modRevision: BigInt(entry.modRevision) }, ...prevKv };
+  /** Adds the events of the next whole revisions. Returns the revision to report, or null to send nothing. */
+  async #collect(answer: Answer, events: Events): Promise<number | null> {
+    let lastWanted = 0;
+    do {
+      const batch = await this.#source.pollEntries(() => answer.reader);
+      if (batch === null) continue;
+      const { changes, revision } = batch;
+      for (const { record, previous } of changes) {
+        if (!this.#wants(record)) continue;
+        events.add(record, previous);
+        lastWanted = record.modRevision;
+      }
+      if (lastWanted === 0)
+        return this.#isProgressDue(changes.length > 0) && revision >= this.#start - 1 ? revision : null;
+      await answer.reserve();
+      if (lastWanted <= revision) return revision;
+    } while (lastWanted > 0 && (await this.#source.ready()));
+    return null;
+  }
+
+  #wants({ kind, modRevision }: StoredEntry): boolean {
+    return (
+      modRevision >= this.#start && !this.#request.filters.includes(kind === 'put' ? Filter.NOPUT : Filter.NODELETE)
+    );
+  }
+
+  /** The store reports no progress while there are changes, even if the filters drop them all. */
+  #isProgressDue(hasChanges: boolean): boolean {
+    return !hasChanges || (this.#request.progressNotify && performance.now() - this.#sentAt >= this.#deps.progressMs);
+  }
 }

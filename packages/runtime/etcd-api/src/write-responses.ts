@@ -1,68 +1,112 @@
-import type { MessageInitShape } from '@bufbuild/protobuf';
-import { rangeContains } from '@hypersync/kv-model';
+import { LIMITS } from '@hypersync/base';
 import type * as store from '@hypersync/network';
+import { Answer } from './answers/answer.ts';
+import { join, nest, type Body } from './answers/body.ts';
 import type { Header } from './backend.ts';
-import { keyValueOf, rangeOf } from './convert.ts';
-import { etcdError } from './errors.ts';
+import { clamp, rangeOf } from './convert.ts';
+import { etcdError, isCondition } from './errors.ts';
 import type { Exchange } from './exchange.ts';
-import type * as etcd from './generated/rpc_pb.ts';
-import type { Fields } from './methods.ts';
-import { byKey, firstPageOf, gather, pagesAt, selectFrom, type Pages } from './range.ts';
+import * as etcd from './generated/rpc_pb.ts';
+import { encode } from './methods.ts';
+import { rangeBody, select, type Entries } from './range.ts';
 
-type PutResponse = Fields<typeof etcd.PutResponseSchema>;
-type DeleteResponse = Fields<typeof etcd.DeleteRangeResponseSchema>;
-type TxnResponse = Fields<typeof etcd.TxnResponseSchema>;
-type ResponseOp = MessageInitShape<typeof etcd.ResponseOpSchema>;
+type Result<Request extends store.KeyRequest> = store.StoreResponse<Request>;
+type Respond<Request extends store.KeyRequest> = (
+  responses: WriteResponses,
+  result: Result<Request>,
+  header: Header,
+) => Promise<Body>;
+
+const OPERATION = etcd.ResponseOpSchema.field;
+
+/** Carries out a command and sends the response that `respond` builds, which may have any number of entries. */
+export async function answerCommand<Request extends store.KeyRequest>(
+  exchange: Exchange,
+  command: Request,
+  respond: Respond<Request>,
+): Promise<void> {
+  using answer = new Answer(exchange);
+  if (readsRange(command)) await answer.reserve(LIMITS.rangeBytes);
+  // A compaction may follow the command before its result is read.
+  answer.holdHistory();
+  const body = await exchange.execute(command).then((result) => {
+    const applied = result as Result<store.KeyRequest>;
+    answer.holdHistory();
+    const header = exchange.backend.header(applied.revision);
+    return respond(new WriteResponses(answer, applied), result, header).catch(asApplied);
+  });
+  await answer.send(body).catch(asApplied);
+}
+
+/** Whether the store may return a whole page of entries with the result. */
+function readsRange(request: store.KeyRequest): boolean {
+  if (request.type === 'txn') return request.success.some(readsRange) || request.failure.some(readsRange);
+  if (request.type === 'put' || request.end === undefined) return false;
+  return request.type === 'range' || request.previous === true;
+}
+
+/** The command has been applied, so a failure to read its result must not look like a refusal. */
+function asApplied(thrown: unknown): never {
+  throw etcdError(isCondition(thrown, 'responseTooLarge') ? 'resultTooLarge' : 'timeout');
+}
 
 /**
  * Builds the responses to the operations of one applied command, which must be passed in order. The store limits the
  * size of a result and does not count keys in a transaction, so what is missing is read from the history.
  */
-export class WriteResponses {
-  readonly #exchange: Exchange;
+class WriteResponses {
+  readonly #answer: Answer;
   /** The revisions before and after the command. They are the same if it changed nothing. */
   readonly #before: number;
   readonly #after: number;
   /** What the operations so far have changed. */
   readonly #written: store.KeyRange[] = [];
 
-  constructor(exchange: Exchange, response: store.KeyResult & { readonly revision: number }) {
-    this.#exchange = exchange;
+  constructor(answer: Answer, response: store.KeyResult & { readonly revision: number }) {
+    this.#answer = answer;
     this.#after = response.revision;
     this.#before = response.revision - (hasWritten(response) ? 1 : 0);
   }
 
-  async put({ key }: Pick<etcd.PutRequest, 'key'>, result: store.PutResult): Promise<PutResponse> {
-    const [previous] = result.truncated === true ? await this.#entries({ key }) : [result.previous];
+  async put({ key }: Pick<etcd.PutRequest, 'key'>, result: store.PutResult, header?: Header): Promise<Body> {
+    const schema = etcd.PutResponseSchema;
+    const returned = result.previous === undefined ? [] : [result.previous];
+    const entries = result.truncated === true ? this.#asSeen({ key }) : { returned };
+    const previous = await this.#field(schema.field.prevKv.number, entries);
     this.#written.push({ key });
-    return { header: this.#header(), ...(previous !== undefined && { prevKv: keyValueOf(previous) }) };
+    return join(encode(schema, { header: header ?? this.#header() }), previous);
   }
 
-  async delete(request: etcd.DeleteRangeRequest, { deleted, previous }: store.DeleteResult): Promise<DeleteResponse> {
+  async delete(request: etcd.DeleteRangeRequest, result: store.DeleteResult, header?: Header): Promise<Body> {
+    const schema = etcd.DeleteRangeResponseSchema;
     const range = rangeOf(request);
-    const entries = request.prevKv && previous.length < deleted ? await this.#entries(range) : previous;
+    const { deleted, previous: returned } = result;
+    const entries = request.prevKv && returned.length < deleted ? this.#asSeen(range) : { returned };
+    const previous = await this.#field(schema.field.prevKvs.number, entries);
     if (deleted > 0) this.#written.push(range);
-    return { header: this.#header(), deleted: BigInt(deleted), prevKvs: entries.map(keyValueOf) };
+    return join(encode(schema, { header: header ?? this.#header(), deleted: BigInt(deleted) }), previous);
   }
 
-  async txn(request: etcd.TxnRequest, { succeeded, results }: store.TxnResult): Promise<TxnResponse> {
-    const responses: ResponseOp[] = [];
+  async txn(request: etcd.TxnRequest, { succeeded, results }: store.TxnResult, header: Header = {}): Promise<Body> {
+    const schema = etcd.TxnResponseSchema;
+    const responses: Body[] = [];
     for (const [at, operation] of (succeeded ? request.success : request.failure).entries())
-      responses.push({ response: await this.#operation(operation, results[at]!) });
-    return { header: {}, succeeded, responses };
+      responses.push(nest(schema.field.responses.number, await this.#operation(operation, results[at]!)));
+    return join(encode(schema, { header, succeeded }), ...responses);
   }
 
-  async #operation({ request }: etcd.RequestOp, result: store.KeyResult): Promise<NonNullable<ResponseOp['response']>> {
+  async #operation({ request }: etcd.RequestOp, result: store.KeyResult): Promise<Body> {
     if (request.case === 'requestPut' && result.type === 'put')
-      return { case: 'responsePut', value: await this.put(request.value, result) };
+      return nest(OPERATION.responsePut.number, await this.put(request.value, result));
     if (request.case === 'requestDeleteRange' && result.type === 'delete')
-      return { case: 'responseDeleteRange', value: await this.delete(request.value, result) };
+      return nest(OPERATION.responseDeleteRange.number, await this.delete(request.value, result));
     if (request.case === 'requestTxn' && result.type === 'txn')
-      return { case: 'responseTxn', value: await this.txn(request.value, result) };
+      return nest(OPERATION.responseTxn.number, await this.txn(request.value, result));
     if (request.case !== 'requestRange' || result.type !== 'range') throw new TypeError('The result does not match.');
-    const pages: Pages = result.more ? this.#pages({ ...firstPageOf(request.value), limit: 0 }) : [result.entries];
-    const body = await selectFrom(this.#exchange, request.value, pages).catch(asUnknownOutcome);
-    return { case: 'responseRange', value: { header: this.#header(), ...body } };
+    const [range, revision] = [rangeOf(request.value), clamp(request.value.revision)];
+    const stored = revision === 0 ? this.#asSeen(range) : { range, revision };
+    const entries = result.more ? stored : { returned: result.entries };
+    return nest(OPERATION.responseRange.number, await rangeBody(this.#answer, request.value, entries, this.#header()));
   }
 
   /** Inside a transaction, etcd's headers hold only the revision so far. */
@@ -70,35 +114,21 @@ export class WriteResponses {
     return { revision: BigInt(this.#written.length === 0 ? this.#before : this.#after) };
   }
 
-  #entries(range: store.KeyRange): Promise<store.KeyEntry[]> {
-    return gather(this.#exchange, this.#pages({ type: 'range', ...range })).catch(asUnknownOutcome);
+  async #field(field: number, entries: Entries): Promise<Body> {
+    const { selection } = await select(this.#answer, entries);
+    return selection.finish(field);
   }
 
   /**
-   * Reads a range as the next operation saw it. A command changes each key at most once, so the keys written so far
+   * Describes a range as the next operation saw it. A command changes each key at most once, so the keys written so far
    * were as they are after it, and all others as they were before it.
    */
-  async *#pages(request: store.RangeRequest): AsyncGenerator<readonly store.KeyEntry[]> {
-    const at = (revision: number): Pages => pagesAt(this.#exchange, { ...request, revision });
-    if (request.revision || this.#written.length === 0) return yield* at(request.revision || this.#before);
-    const isWritten = ({ key }: store.KeyEntry): boolean => this.#written.some((range) => rangeContains(range, key));
-    let changed = await gather(this.#exchange, at(this.#after), (entries) => entries.filter(isWritten));
-    for await (const page of at(this.#before)) {
-      const last = page.at(-1);
-      const due = changed.filter((entry) => last !== undefined && byKey(entry, last) <= 0);
-      changed = changed.slice(due.length);
-      yield [...page.filter((entry) => !isWritten(entry)), ...due].sort(byKey);
-    }
-    yield changed;
+  #asSeen(range: store.KeyRange): Entries {
+    return { range, revision: this.#before, written: [...this.#written] };
   }
 }
 
 function hasWritten(result: store.KeyResult): boolean {
   if (result.type === 'txn') return result.results.some(hasWritten);
   return result.type === 'put' || (result.type === 'delete' && result.deleted > 0);
-}
-
-/** The command has been applied, so a failure to read its result must not look like a refusal. */
-function asUnknownOutcome(): never {
-  throw etcdError('timeout');
 }

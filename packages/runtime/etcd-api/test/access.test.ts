@@ -129,16 +129,27 @@ describe('the access policy', () => {
 });
 
 describe('limits', () => {
-  it('counts watches as requests in flight until they are cancelled', async () => {
-    const { as } = await open({ limits: { requests: 4 } });
-    const client = as('read');
-    const { call, received } = await client.watch(KEY, KEY, KEY);
+  it('refuses the watch beyond the limit, and goes on serving the other watches and calls', async () => {
+    const { as } = await open({ clientWatches: 3, clientRequests: 1 });
+    const client = as('write');
+    const { call, received, keys } = await client.watch(KEY, KEY, KEY);
     expect(received.map(({ cancelReason }) => cancelReason)).toEqual(['', '', TOO_MANY.details]);
-    const second = await client.watch();
+    expect(await (await client.watch()).failure).toMatchObject(TOO_MANY);
+    await client.put(KEY);
+    await expect.poll(keys).toEqual(['k', 'k']);
+    call.write({ requestUnion: { case: 'cancelRequest', value: { watchId: 0n } } });
+    call.write({ requestUnion: { case: 'createRequest', value: KEY } });
+    await expect.poll(() => received.at(-1)).toMatchObject({ created: true, canceled: false, watchId: 2n });
+  });
+
+  it("refuses the call beyond a client's limit, and no call of another client", async () => {
+    const { as } = await open({ clientRequests: 1 });
+    const client = as('read');
+    const { call } = client.stream('/etcdserverpb.KV/Range', etcd.RangeRequestSchema, etcd.RangeResponseSchema);
     await expect.poll(() => client.range(KEY).catch((error: unknown) => error)).toMatchObject(TOO_MANY);
     await as('write').range(KEY);
-    for (const one of [call, second.call]) one.cancel();
-    await expect.poll(() => Promise.all([KEY, KEY, KEY, KEY].map((key) => client.range(key)))).toHaveLength(4);
+    call.cancel();
+    await expect.poll(() => client.range(KEY)).toBeDefined();
   });
 
   it('limits the rate of writes, but not of reads', async () => {

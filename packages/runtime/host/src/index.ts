@@ -75,6 +75,8 @@ export type { Decided } from './replay/invariants.ts';
 export * from './deprecated.ts';
 export { runningQuarantines } from './metrics/running-quarantines.ts';
 export { describeQuarantine, type Quarantine, type Quarantines } from './plugins/quarantines.ts';
+export type { StoredEntry } from './reading/held-log.ts';
+export type { StoreReader } from './reading/store-reader.ts';
 export type { NodeStore, StoreOptions, StoreStatus, StoreWatch } from './node/node-store.ts';
 export { FEATURE_VERSION } from './epoch/epoch.ts';
 export { featureVersionOf, requireUpgradePolicySupport, storeSettingsOf, withSecurity } from './epoch/features.ts';

@@ -9,5 +9,4 @@ export { openSocketServer, type SocketServerOptions } from './grpc/socket-server
 export { requireLoopbackHost, requireSameOrigin } from './primitives/browser-guard.ts';
 export { Accounts, type Account } from './rpc-server/accounts.ts';
 export { ClientAuthenticator } from './rpc-server/auth.ts';
-export type { Reader } from './rpc-server/quota.ts';
 export { guardOf } from './rpc-server/service.ts';

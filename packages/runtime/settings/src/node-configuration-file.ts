@@ -15,6 +15,16 @@ export interface NodeConfigurationFile {
     readonly api_address?: string;
     readonly etcd_address?: string;
     readonly etcd_advertised_address?: string;
+    readonly etcd?: {
+      readonly max_connections?: number;
+      readonly max_concurrent_streams?: number;
+      readonly max_client_requests?: number;
+      readonly max_client_watches?: number;
+      readonly progress_notify_interval?: string;
+      readonly keepalive_interval?: string;
+      readonly keepalive_timeout?: string;
+      readonly response_memory?: string | number;
+    };
     readonly data_dir?: string;
     readonly log_level: LogLevel;
     readonly traces_endpoint?: string;

@@ -3,6 +3,8 @@ import type { HyperSyncError } from '@hypersync/base';
 import { type Config, canonicalSetting, canonicalSettings } from './mechanism-settings.ts';
 import { nearestOf } from '@hypersync/document-parser';
 import { defaultMechanismIn, isLoopback, loopbackBeside, PORT_OFFSETS } from './node-defaults.ts';
+import { milliseconds } from './duration.ts';
+import { etcdOf, type EtcdConfiguration } from './node-etcd.ts';
 import { featuresOf, type FeatureConfiguration } from './node-features.ts';
 import { NodeSettings } from './node-settings.ts';
 import type { SettingSources } from './sources.ts';
@@ -20,6 +22,7 @@ export interface NodeConfiguration {
   readonly etcdAddress?: string;
   /** Where etcd clients reach this node. Absent if it follows from `etcdAddress`. */
   readonly etcdAdvertisedAddress?: string;
+  readonly etcd?: EtcdConfiguration;
   /** The settings that were left out and got a default derived from the others. */
   readonly derived?: readonly DerivedSetting[];
   /** This node's address according to the member list. */
@@ -134,6 +137,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     ...(consensus.etcd_advertised_address !== undefined && {
       etcdAdvertisedAddress: consensus.etcd_advertised_address,
     }),
+    ...(consensus.etcd !== undefined && { etcd: etcdOf(settings) }),
     derived: [
       ...(['client_address', 'api_address'] as const).filter((key) => consensus[key] === undefined),
       ...(protocol.type === undefined && type !== null ? (['protocol.type'] as const) : []),
@@ -227,14 +231,6 @@ function serviceAddress({ document: { consensus } }: NodeSettings, key: ServiceK
 }
 
 type FileKey = 'access_policy_file' | 'signing_key_file' | 'api_tokens_file' | 'cert_file' | 'key_file' | 'ca_file';
-
-const UNITS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
-
-/** Converts a validated duration such as `500ms` or `1.5s` to milliseconds. */
-function milliseconds(duration: string): number {
-  const [, digits, unit] = /^([0-9.]+)(ms|s|m|h)$/.exec(duration) ?? [];
-  return Math.round(Number(digits) * UNITS[unit as keyof typeof UNITS]);
-}
 
 /**
  * Reads the member list. Membership is always explicit: if it were discovered, each node could bootstrap a separate

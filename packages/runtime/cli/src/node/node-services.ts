@@ -105,6 +105,7 @@ export async function serveEtcd(
   if (listen === undefined) return null;
   const { openEtcdApi } = await import('@hypersync/etcd-api');
   const etcd = await openEtcdApi({
+    ...configuration.etcd,
     node,
     listen,
     clusterName,
@@ -119,7 +120,8 @@ export async function serveEtcd(
     ...(credentials === null ? { insecure: true } : { credentials }),
   });
   api?.attachMetrics?.(() => etcd.metrics());
-  log.info({ event: 'etcd.listening', address: etcd.address }, `The etcd API is listening on ${etcd.address}.`);
+  const { address, maxConnections } = etcd;
+  log.info({ event: 'etcd.listening', address, maxConnections }, `The etcd API is listening on ${address}.`);
   if (!etcd.isAdvertisedHostCertified)
     log.warn(
       { event: 'etcd.uncertified', address: etcd.advertisedAddress },

@@ -22,6 +22,7 @@ function ignore(): void {}
 /** A call in gRPC's protocol over one HTTP/2 stream. */
 export class GrpcCall implements Call {
   readonly connection: Connection;
+  readonly splitsFields = true;
   readonly #stream: ServerHttp2Stream;
   readonly #headers: IncomingHttpHeaders;
   readonly #reader: MessageReader;

@@ -30,6 +30,8 @@ const UNKNOWN = -1;
  */
 export class CheckpointLog {
   readonly blobs: BlobStore;
+  /** Returns the blobs that are being read, and so must stay even if no checkpoint needs them. */
+  heldBlobs: () => ReadonlySet<string> = () => new Set();
   /** For each stored blob, the sequence number of the last checkpoint that needs it. */
   readonly #lastUse = new Map<string, number>();
   /** The blobs that failed a check. They count as absent until they are written again. */
@@ -268,7 +270,8 @@ export class CheckpointLog {
     for (const [sequence, at] of this.#pins)
       if (performance.now() - at > PIN_MS || this.#sequence - sequence > PIN_CHECKPOINTS) this.#pins.delete(sequence);
     const oldest = Math.min(this.#sequence - retained + 1, ...this.#pins.keys());
-    for (const [hash, sequence] of this.#lastUse) if (sequence < oldest) await this.#remove(hash);
+    const held = this.heldBlobs();
+    for (const [hash, sequence] of this.#lastUse) if (sequence < oldest && !held.has(hash)) await this.#remove(hash);
   }
 
   async #remove(hash: string): Promise<void> {

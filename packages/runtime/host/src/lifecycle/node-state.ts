@@ -191,6 +191,7 @@ export class NodeState {
     const recent = keepsRecentValues === true && own instanceof KeyValue ? own.recentValues : undefined;
     const store = new Store({ blobs, geometry, now: () => time.monotonic() / 1000 }, recent);
     store.onCommand = this.#events.storeChanged;
+    log.heldBlobs = () => store.heldBlobs();
     return (this.#checkpointed = { ...common, machine: store, persistence: store });
   }
 

@@ -1,8 +1,12 @@
 import type { KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
 import { endOfTurn } from '../primitives/time.ts';
+import type { StoredEntry } from '../reading/held-log.ts';
+import type { Pacer } from '../reading/pacer.ts';
+import type { StoreReader } from '../reading/store-reader.ts';
+import type { Keyspace } from '../store/keyspace.ts';
 import { Refusal } from '../store/refusal.ts';
 import type { Store } from '../store/store.ts';
-import { Watcher } from '../store/watchers.ts';
+import { Watcher, type RecordBatch } from '../store/watchers.ts';
 
 export interface KeyWatchDeps {
   /** Throws if the node has ended or its epoch has no store. */
@@ -11,7 +15,15 @@ export interface KeyWatchDeps {
   readonly barrier: () => Promise<void>;
   /** Whether the node is in touch with the cluster. If not, it must not claim that nothing has changed. */
   readonly isCurrent: () => boolean;
+  readonly pacer: Pacer;
   readonly ended: () => void;
+}
+
+type Read<Change> = (watcher: Watcher, keyspace: Keyspace) => Batch<Change>;
+
+interface Batch<Change> {
+  readonly changes: readonly Change[];
+  readonly revision: number;
 }
 
 const END = { done: true, value: undefined } as const;
@@ -24,6 +36,10 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
   #unregister: () => void = () => {};
   #resume: () => void = () => {};
   #isEnded = false;
+  /** The revision of the empty batch that confirms the start, until that has been returned. */
+  #startedAt: number | null = null;
+  /** When a batch without changes is due; null until the wait for the next batch begins. */
+  #dueAt: number | null = null;
 
   constructor(request: KeyWatchRequest, deps: KeyWatchDeps) {
     this.#request = request;
@@ -41,13 +57,26 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
 
   /** Calls must not overlap. */
   async next(): Promise<IteratorResult<KeyWatchBatch>> {
-    try {
-      const value = this.#isEnded ? null : await (this.#watcher === null ? this.#start() : this.#batch(this.#watcher));
-      return value === null ? END : { done: false, value };
-    } catch (thrown) {
-      await this.return();
-      throw thrown instanceof Refusal ? thrown.toError() : thrown;
+    // A consumer that never waits for I/O would otherwise take all changes of a large delete in one turn.
+    if (this.#watcher?.isBehind === true) await endOfTurn();
+    while (await this.ready()) {
+      const value = await this.poll();
+      if (value !== null) return { done: false, value };
     }
+    return END;
+  }
+
+  async ready(): Promise<boolean> {
+    if (!this.#isEnded) await (this.#watcher === null ? this.#start() : this.#wait(this.#watcher)).catch(this.#fail);
+    return !this.#isEnded;
+  }
+
+  poll(): Promise<KeyWatchBatch | null> {
+    return this.#poll((watcher, keyspace) => watcher.next(keyspace)).catch(this.#fail);
+  }
+
+  pollEntries(reader: () => StoreReader): Promise<RecordBatch<StoredEntry> | null> {
+    return this.#poll((watcher, keyspace) => watcher.nextRecords(keyspace, reader().follow)).catch(this.#fail);
   }
 
   async return(): Promise<IteratorResult<KeyWatchBatch>> {
@@ -60,9 +89,14 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
 
   readonly wake = (): void => this.#resume();
 
-  async #start(): Promise<KeyWatchBatch | null> {
+  readonly #fail = async (thrown: unknown): Promise<never> => {
+    await this.return();
+    throw thrown instanceof Refusal ? thrown.toError() : thrown;
+  };
+
+  async #start(): Promise<void> {
     await this.#deps.barrier();
-    if (this.#isEnded) return null;
+    if (this.#isEnded) return;
     const store = this.#deps.store();
     const { state, historyStart } = store.state.keyspace;
     const first = this.#request.revision || state.revision + 1;
@@ -70,28 +104,55 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     if (first < historyStart) throw new Refusal('compacted', historyStart);
     this.#watcher = new Watcher(this.#request, first - 1, this.wake);
     this.#unregister = store.watchers.add(this.#watcher);
-    return { changes: [], revision: first - 1 };
+    this.#startedAt = first - 1;
   }
 
-  async #batch(watcher: Watcher): Promise<KeyWatchBatch | null> {
-    // A consumer that never waits for I/O would otherwise take all changes of a large delete in one turn.
-    if (watcher.isBehind) await endOfTurn();
+  async #wait(watcher: Watcher): Promise<void> {
     const intervalMs = this.#request.progressMs || Number.POSITIVE_INFINITY;
-    for (let dueAt = performance.now() + intervalMs; !this.#isEnded;) {
+    this.#dueAt ??= performance.now() + intervalMs;
+    while (!this.#isEnded && this.#startedAt === null) {
       const store = this.#deps.store();
       if (store.isBusy) {
-        await Promise.race([store.untilIdle(), this.#sleep(Number.POSITIVE_INFINITY)]);
+        await this.#untilIdle(store);
         continue;
       }
-      const batch = store.isLoading ? null : watcher.next(store.state.keyspace);
-      if (batch !== null && batch.changes.length > 0) return batch;
-      if (performance.now() >= dueAt) {
-        if (batch !== null && this.#deps.isCurrent()) return batch;
-        dueAt = performance.now() + intervalMs;
+      // A store that has failed throws its error when it is polled.
+      if (!store.isLoading && (watcher.isBehind || !store.isUsable)) return;
+      if (performance.now() >= this.#dueAt) {
+        if (!store.isLoading && this.#deps.isCurrent()) return;
+        this.#dueAt = performance.now() + intervalMs;
       }
-      await (batch !== null && watcher.isBehind ? endOfTurn() : this.#sleep(dueAt - performance.now()));
+      await this.#sleep(this.#dueAt - performance.now());
     }
-    return null;
+  }
+
+  async #poll<Change>(read: Read<Change>): Promise<Batch<Change> | null> {
+    const revision = this.#startedAt;
+    this.#startedAt = null;
+    if (revision !== null) return { changes: [], revision };
+    let batch = await this.#deps.pacer.run(() => this.#tryRead(read));
+    // The store is idle only briefly between long commands, so there is no time to wait for another turn.
+    while (batch === 'busy') {
+      await this.#untilIdle(this.#deps.store());
+      batch = this.#tryRead(read);
+    }
+    return batch;
+  }
+
+  #tryRead<Change>(read: Read<Change>): Batch<Change> | 'busy' | null {
+    if (this.#isEnded || this.#watcher === null) return null;
+    const store = this.#deps.store();
+    if (store.isBusy) return 'busy';
+    if (store.isLoading) return null;
+    const batch = read(this.#watcher, store.state.keyspace);
+    const isDue = this.#dueAt !== null && performance.now() >= this.#dueAt;
+    if (batch.changes.length === 0 && !(isDue && this.#deps.isCurrent())) return null;
+    this.#dueAt = null;
+    return batch;
+  }
+
+  #untilIdle(store: Store): Promise<void> {
+    return Promise.race([store.untilIdle(), this.#sleep(Number.POSITIVE_INFINITY)]);
   }
 
   async #sleep(ms: number): Promise<void> {

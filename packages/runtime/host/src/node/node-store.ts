@@ -19,6 +19,9 @@ import {
 } from '@hypersync/kv-model';
 import { FEATURE_VERSION } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
+import type { StoredEntry } from '../reading/held-log.ts';
+import { Pacer } from '../reading/pacer.ts';
+import { StoreReader } from '../reading/store-reader.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import { complete, type Work } from '../state/work.ts';
 import { isVisibleTo, type Lease } from '../store/leases.ts';
@@ -29,6 +32,7 @@ import { StepMeter } from '../store/scans.ts';
 import { requestLimitsOf } from '../store/settings.ts';
 import { Store } from '../store/store.ts';
 import type { StoreState } from '../store/store-state.ts';
+import type { RecordBatch } from '../store/watchers.ts';
 import { KeyWatch } from './key-watch.ts';
 import { LargeCommands } from './large-commands.ts';
 import { QueryScheduler } from './query-scheduler.ts';
@@ -63,6 +67,15 @@ export interface StoreStatus {
 export interface StoreWatch extends AsyncIterableIterator<KeyWatchBatch> {
   /** Whether `next` has returned every change up to the node's current revision. */
   readonly isSynced: boolean;
+  /**
+   * With `poll`, it does what `next` does, but lets the caller wait until it has room for the changes before they are
+   * read. It resolves with true when there may be a batch, and with false once the watch has ended.
+   */
+  ready(): Promise<boolean>;
+  /** Returns the next batch, or null if there is none yet. */
+  poll(): Promise<KeyWatchBatch | null>;
+  /** Like `poll`, but it leaves the values in the store, from where the `reader` can get them. */
+  pollEntries(reader: () => StoreReader): Promise<RecordBatch<StoredEntry> | null>;
 }
 
 type KeyCommand = DeleteRequest | TxnRequest;
@@ -76,6 +89,7 @@ export class NodeStore {
   readonly #housekeeping: StoreHousekeeping;
   readonly #largeCommands: LargeCommands;
   readonly #queries = new QueryScheduler();
+  readonly #pacer = new Pacer();
   readonly #watches = new Set<KeyWatch>();
 
   /** @internal */
@@ -95,6 +109,11 @@ export class NodeStore {
     if (!this.#node.isMember) return requestLimitsOf(FEATURE_VERSION);
     const { epoch } = this.#node.member.genesis;
     return requestLimitsOf(featureVersionOf(epoch), epoch.store);
+  }
+
+  /** Whether the store is available and loaded, and the node is running. */
+  get isReadable(): boolean {
+    return this.#node.ended === null && this.isAvailable && this.#store().isUsable;
   }
 
   /** Null if the store is not available or is being loaded. */
@@ -142,11 +161,21 @@ export class NodeStore {
         this.#store();
         await this.#node.read('', options);
       },
+      pacer: this.#pacer,
       isCurrent: () => this.#node.isReady,
       ended: () => this.#watches.delete(watch),
     });
     this.#watches.add(watch);
     return watch;
+  }
+
+  /**
+   * Starts a long read of this node's copy, which may lag. The caller must close it.
+   *
+   * @throws HS-2019 if the store is not available, or HS-2020 while it is being loaded.
+   */
+  openReader(): StoreReader {
+    return new StoreReader(this.#store(), this.#pacer);
   }
 
   /** @internal Reads a range from this node's copy, which may lag, without asking the cluster. */

@@ -5,6 +5,7 @@ import type {
   ClientWatchEvent,
   CommittedAnswer,
   ExecuteOptions,
+  PacedWatch,
   ResumePosition,
   ProposeRequest,
 } from '@hypersync/network';
@@ -12,7 +13,7 @@ import type { AccessGuard } from '@hypersync/network/access';
 import type { KeyWatchBatch, PersonalDataRequest, PersonalDataResult } from '@hypersync/kv-model';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
-import type { StoreOptions } from '../node/node-store.ts';
+import type { StoreOptions, StoreWatch } from '../node/node-store.ts';
 import { reportOf } from '../node/report.ts';
 import type { PlainConfig } from '../plugins/config.ts';
 import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
@@ -128,19 +129,19 @@ function watchEventsOf(
 }
 
 /** Ends a key watch with HS-2059 if the node loses its quorum, so that the client resumes it at another node. */
-function whileInQuorum(
-  watch: AsyncIterableIterator<KeyWatchBatch>,
-  watchdog: QuorumWatchdog,
-): AsyncIterableIterator<KeyWatchBatch> {
+function whileInQuorum(watch: StoreWatch, watchdog: QuorumWatchdog): PacedWatch<KeyWatchBatch> {
+  const guard = <T>(waiting: Promise<T>): Promise<T> =>
+    watchdog.guard(waiting).catch(async (error: unknown) => {
+      await watch.return?.();
+      throw error;
+    });
   return {
     [Symbol.asyncIterator]() {
       return this;
     },
-    next: () =>
-      watchdog.guard(watch.next()).catch(async (error: unknown) => {
-        await watch.return?.();
-        throw error;
-      }),
+    next: () => guard(watch.next()),
+    ready: () => guard(watch.ready()),
+    poll: () => watch.poll(),
     return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
   };
 }

@@ -91,6 +91,8 @@ export function versionOf(record: NewRecord, locator: Locator): Version {
 
 export const lengthOf = ({ key, value }: NewRecord): number => HEADER_BYTES + key.length + value.length;
 
+export const keyLengthAt = (bytes: Buffer, at: number): number => bytes.readUInt16LE(at + 8);
+
 /** Returns the length of the record whose header is at `at`. */
 export const lengthAt = (bytes: Buffer, at: number): number =>
   HEADER_BYTES + bytes.readUInt32LE(at + 4) + bytes.readUInt16LE(at + 8);

@@ -5,6 +5,7 @@ import { damagedBlob } from '../checkpoint/damage.ts';
 import type { WriteBlob } from '../checkpoint/persistence.ts';
 import { HEADER_BYTES, lengthAt, lengthOf, readRecord, SEGMENT_SPAN, writeRecord } from './record.ts';
 import type { Locator, LogRecord, NewRecord } from './record.ts';
+import { SegmentHolds } from './segment-holds.ts';
 import type { Geometry } from './settings.ts';
 
 /** A sealed segment. */
@@ -37,6 +38,7 @@ interface Pages {
  * checksums instead. Those are computed from content that matches the segment's hash, and are kept outside the segment.
  */
 export class SegmentLog {
+  readonly holds = new SegmentHolds<Segment>();
   readonly #blobs: BlobStore;
   readonly #limits: Geometry;
   readonly #storedChecksums: (segment: Segment) => Buffer | undefined;
@@ -114,7 +116,8 @@ export class SegmentLog {
   }
 
   dropOldest(): void {
-    this.#segments.shift();
+    const oldest = this.#segments.shift();
+    if (oldest !== undefined) this.holds.retain(oldest);
   }
 
   /** Writes those of the segments that are still only in memory. */
@@ -145,9 +148,21 @@ export class SegmentLog {
     return readRecord(pages.bytes, offset - pages.start, locator);
   }
 
-  /** Yields the records of one segment, sealed or open, from an offset on. */
-  *records(number: number, from = 0): Generator<LogRecord> {
-    const segment = this.segment(number);
+  /**
+   * Returns a view of verified bytes of a sealed segment, which may be held, or else of the open one.
+   *
+   * @throws HS-2024 if they are corrupt.
+   */
+  readBytes(segment: Segment | undefined, offset: number, length: number): Buffer {
+    if (segment === undefined) return this.#open.subarray(offset, offset + length);
+    const unwritten = this.#unwritten.get(segment.hash);
+    if (unwritten !== undefined) return unwritten.subarray(offset, offset + length);
+    const { start, bytes } = this.#readPages(segment, offset, offset + length);
+    return bytes.subarray(offset - start, offset - start + length);
+  }
+
+  /** Yields the records of one segment, sealed or open, from an offset on. A held `segment` must be given. */
+  *records(number: number, from = 0, segment = this.segment(number)): Generator<LogRecord> {
     const bytes =
       segment === undefined
         ? this.#open.subarray(0, number === this.#number ? this.#length : 0)

@@ -85,6 +85,11 @@ export class Store extends BuiltInMachine implements Persistence {
     return this.#state.isCheckpointDue;
   }
 
+  /** Returns the hashes of the dropped segments that long reads still need. */
+  heldBlobs(): ReadonlySet<string> {
+    return this.#state.keyspace.log.holds.expireAndList();
+  }
+
   begin(value: Uint8Array, proposer: NodeId): Uint8Array | null | Work<Uint8Array | null> {
     const { state } = this;
     this.#recent?.add(value);

@@ -64,7 +64,7 @@ export async function openSocketServer(options: SocketServerOptions): Promise<So
     admit: (socket) => limiter.admit(socket),
     async close(graceMs) {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-      const timer = setTimeout(() => limiter.clear(), graceMs);
+      const timer = setTimeout(() => limiter.clear(), Math.max(graceMs, 0));
       if (graceMs <= 0) limiter.clear();
       await closed;
       clearTimeout(timer);

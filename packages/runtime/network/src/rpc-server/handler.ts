@@ -48,11 +48,22 @@ export interface ClientHandler {
     readmit?: () => void,
   ): Promise<StoreResponse>;
   /** Streams the changes to a range of keys. It ends like `watch`, and may be absent like `execute`. */
-  watchKeys?(request: KeyWatchRequest, client: ClientIdentity): AsyncIterable<KeyWatchBatch>;
+  watchKeys?(
+    request: KeyWatchRequest,
+    client: ClientIdentity,
+  ): AsyncIterable<KeyWatchBatch> | PacedWatch<KeyWatchBatch>;
   /** Checks the client's right with the guard, and carries the request out. If absent, it fails with HS-2660. */
   personalData?(request: PersonalDataRequest, client: ClientIdentity, guard: AccessGuard): Promise<PersonalDataResult>;
   status(client: ClientIdentity): Promise<JsonValue>;
   admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
   /** Whether the node can serve requests, for the gRPC health service. If absent, it always can. */
   isReady?(): boolean;
+}
+
+/** A watch whose events can stay at their source until the client has room for them. */
+export interface PacedWatch<Event> extends AsyncIterableIterator<Event> {
+  /** Resolves with true when there may be an event, and with false once the watch has ended. */
+  ready(): Promise<boolean>;
+  /** Returns the next event, or null if there is none yet. */
+  poll(): Promise<Event | null>;
 }

@@ -24,6 +24,7 @@ import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc
 import { executedOutcome, keyChangesOutcome } from '../rpc/store-responses.ts';
 import { isStoreQuery, type StoreResponse } from '@hypersync/kv-model';
 import type { ClientHandler } from './handler.ts';
+import { paced } from './paced-watch.ts';
 import { servePersonalData } from './personal-data.ts';
 import type { Reader, Quota, QuotaLimits } from './quota.ts';
 import type { Execute, Request } from '../generated/client_pb.ts';
@@ -74,6 +75,10 @@ export class ClientSession implements Reader {
   /** Whether the stream is closed, so that replies are discarded. */
   #isClosed = false;
   readonly #closed: Promise<void>;
+  /** Resolves when the watches that have an event so far have each sent it. */
+  #watchTurn: Promise<unknown> = Promise.resolve();
+  /** The size of the last event of a watch, while that may still be queued. */
+  #eventBytes = 0;
 
   constructor(call: Call, deps: SessionDeps) {
     this.#deps = deps;
@@ -93,8 +98,9 @@ export class ClientSession implements Reader {
     });
   }
 
+  /** Leaves out the one event that may be queued, because watches wait for their client. */
   get unread(): number {
-    return this.#isClosed ? 0 : this.#writer.size;
+    return this.#isClosed ? 0 : Math.max(0, this.#writer.size - this.#eventBytes);
   }
 
   disconnect(): void {
@@ -284,7 +290,7 @@ export class ClientSession implements Reader {
     this.#reply(id, bytes, this.#stream(id, events, encode, revocation.signal).finally(release), () => null);
   }
 
-  /** Streams a watch with backpressure: the next event is fetched only while the client keeps reading. */
+  /** Streams a watch with backpressure. The watches of a stream take turns, and each waits until the queue has room. */
   async #stream<T>(
     id: number,
     events: AsyncIterator<T>,
@@ -296,10 +302,21 @@ export class ClientSession implements Reader {
       stopped = true;
       void events.return?.();
     });
-    for (let next = await events.next(); next.done !== true; next = await events.next()) {
-      revoked.throwIfAborted();
-      this.#answer(id, encodeAnswer(id, encode(next.value)));
+    const source = paced(events);
+    const sendNext = async (): Promise<void> => {
       await this.#writer.drained();
+      this.#eventBytes = 0;
+      const event = stopped || revoked.aborted ? null : await source.poll();
+      if (event === null) return;
+      revoked.throwIfAborted();
+      const answer = encodeAnswer(id, encode(event));
+      this.#eventBytes = answer.length;
+      this.#answer(id, answer);
+    };
+    while (await source.ready()) {
+      const sent = this.#watchTurn.then(sendNext);
+      this.#watchTurn = sent.catch(() => {});
+      await sent;
     }
     if (stopped && this.#idle === null) return;
     revoked.throwIfAborted();

@@ -5,11 +5,11 @@ export const FEDERATION_VALIDATORS = (() => {
 
 const schema35 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/federation-configuration.schema.json","title":"federation-configuration","description":"The file bridge.runtime.yaml of hypersync federation. Top-level sections other than consensus are ignored.","type":"object","properties":{"consensus":{"type":"object","description":"the settings of the agent and the forge","default":{},"properties":{"node_id":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the name of this agent, unique in its environment"},"environment":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the environment, whose agents elect one leader"},"enabled":{"type":"boolean","description":"whether this agent stands for election; if not, it stays a witness","default":true},"election_method":{"enum":["highest-epoch","consensus-lease","highest_epoch","consensus_lease"],"description":"the election method (default: consensus-lease if a cluster is configured, and otherwise highest-epoch)"},"interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between elections","default":180},"leader_poll_interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between two requests for the leader to the forge","default":10},"stale_threshold":{"type":"number","minimum":0.1,"maximum":86400,"description":"seconds of silence after which an agent is stale","default":300},"lease_ttl":{"type":"integer","minimum":1,"maximum":86400,"default":10,"description":"seconds for which a consensus-lease leadership outlives its agent"},"takeover_delay":{"type":"number","minimum":0,"maximum":86400,"description":"seconds that a better candidate waits before a consensus-lease leader resigns (default: twice its lease_ttl)"},"priority":{"type":"integer","minimum":-1000000,"maximum":1000000,"default":0,"description":"the weight of this agent; the higher one wins"},"preferred_leader":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the agent that wins whenever it is active"},"epoch":{"type":"integer","minimum":0,"maximum":9007199254740991,"description":"the epoch of this agent (default: its start time in Unix seconds)"},"seal_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one seal on each line; the first signs, and all are accepted"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the lowest level that is logged"},"heartbeat":{"type":"object","description":"the heartbeats","default":{},"properties":{"enabled":{"type":"boolean","description":"whether this agent sends heartbeats to the forge","default":true},"interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between heartbeats","default":60}},"additionalProperties":false},"api":{"type":"object","description":"the agent's HTTP server","default":{},"properties":{"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the agent serves HTTP (default: 127.0.0.1:7878, or a free port if that is taken)"},"advertise":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"an http or https URL without credentials or query, at which other hosts reach this agent"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the agent serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"},"deploy_token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one bearer token for POST /deploy on each line"}},"additionalProperties":false},"cluster":{"type":"object","description":"the cluster that grants the lease","default":{},"properties":{"clients":{"type":"string","minLength":1,"maxLength":4096,"description":"comma-separated host:port of client services"},"node_config":{"type":"string","minLength":1,"maxLength":4096,"description":"the configuration file of a local node, which supplies address and credentials"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the cluster"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM CA certificate of the cluster"},"cert":{"type":"string","minLength":1,"maxLength":4096,"description":"a PEM client certificate, as an alternative to a token"},"key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of the client certificate"}},"additionalProperties":false},"handover":{"type":"object","description":"the container handover","default":{},"properties":{"enabled":{"type":"boolean","description":"whether the agent uses the container engine","default":true},"on_demotion":{"enum":["release","drain"],"default":"release","description":"what a demoted leader does with its containers: leave them running, or stop them"},"drain_delay":{"type":"number","minimum":0,"maximum":86400,"description":"seconds before a drain stops the containers","default":10},"stop_timeout":{"type":"integer","minimum":0,"maximum":3600,"default":10,"description":"seconds between SIGTERM and SIGKILL for a container"},"startup_wait":{"type":"number","minimum":0,"maximum":86400,"description":"seconds for which a new container must stay up","default":1},"check_interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between checks of the container engine","default":5},"network":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the default network of deployed containers"}},"additionalProperties":false},"forge":{"type":"object","description":"the forge","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"a dominion://, https:// or http:// URL without credentials or query, at which agents reach the forge"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that agents trust for the forge, in addition to the usual ones"},"timeout":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds that a request to the forge may take","default":5},"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the forge serves HTTP","default":"127.0.0.1:7879"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory of the forge"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the forge serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"}},"additionalProperties":false},"ledger_forward":{"type":"boolean","description":"whether the forge forwards its history to the ledger (default: true if the ledger has a url)"},"ledger":{"type":"object","description":"the ledger","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$","description":"an http or https URL without credentials, to which the forge posts its history"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the ledger"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that the forge trusts for the ledger, in addition to the usual ones"}},"additionalProperties":false}},"additionalProperties":false}},"additionalProperties":true};
 const func1 = Object.prototype.hasOwnProperty;
-const pattern62 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$", "u");
-const pattern65 = new RegExp("^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$", "u");
-const pattern66 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
-const pattern68 = new RegExp("^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
-const pattern70 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$", "u");
+const pattern65 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$", "u");
+const pattern68 = new RegExp("^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$", "u");
+const pattern69 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
+const pattern71 = new RegExp("^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
+const pattern73 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$", "u");
 
 function validate87(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/federation-configuration.schema.json" */;
@@ -84,7 +84,7 @@ let data1 = data0.node_id;
 const _errs5 = errors;
 if(errors === _errs5){
 if(typeof data1 === "string"){
-if(!pattern62.test(data1)){
+if(!pattern65.test(data1)){
 validate87.errors = [{instancePath:instancePath+"/consensus/node_id",schemaPath:"#/properties/consensus/properties/node_id/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema35.properties.consensus.properties.node_id,data:data1}];
 return false;
 }
@@ -105,7 +105,7 @@ let data2 = data0.environment;
 const _errs7 = errors;
 if(errors === _errs7){
 if(typeof data2 === "string"){
-if(!pattern62.test(data2)){
+if(!pattern65.test(data2)){
 validate87.errors = [{instancePath:instancePath+"/consensus/environment",schemaPath:"#/properties/consensus/properties/environment/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema35.properties.consensus.properties.environment,data:data2}];
 return false;
 }
@@ -284,7 +284,7 @@ let data11 = data0.preferred_leader;
 const _errs24 = errors;
 if(errors === _errs24){
 if(typeof data11 === "string"){
-if(!pattern62.test(data11)){
+if(!pattern65.test(data11)){
 validate87.errors = [{instancePath:instancePath+"/consensus/preferred_leader",schemaPath:"#/properties/consensus/properties/preferred_leader/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema35.properties.consensus.properties.preferred_leader,data:data11}];
 return false;
 }
@@ -438,7 +438,7 @@ let data19 = data18.listen;
 const _errs41 = errors;
 if(errors === _errs41){
 if(typeof data19 === "string"){
-if(!pattern65.test(data19)){
+if(!pattern68.test(data19)){
 validate87.errors = [{instancePath:instancePath+"/consensus/api/listen",schemaPath:"#/properties/consensus/properties/api/properties/listen/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$",parentSchema:schema35.properties.consensus.properties.api.properties.listen,data:data19}];
 return false;
 }
@@ -464,7 +464,7 @@ validate87.errors = [{instancePath:instancePath+"/consensus/api/advertise",schem
 return false;
 }
 else {
-if(!pattern66.test(data20)){
+if(!pattern69.test(data20)){
 validate87.errors = [{instancePath:instancePath+"/consensus/api/advertise",schemaPath:"#/properties/consensus/properties/api/properties/advertise/pattern",keyword:"pattern",params:{pattern: "^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"},message:"must match pattern \""+"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"+"\"",schema:"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$",parentSchema:schema35.properties.consensus.properties.api.properties.advertise,data:data20}];
 return false;
 }
@@ -902,7 +902,7 @@ let data38 = data31.network;
 const _errs80 = errors;
 if(errors === _errs80){
 if(typeof data38 === "string"){
-if(!pattern62.test(data38)){
+if(!pattern65.test(data38)){
 validate87.errors = [{instancePath:instancePath+"/consensus/handover/network",schemaPath:"#/properties/consensus/properties/handover/properties/network/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$",parentSchema:schema35.properties.consensus.properties.handover.properties.network,data:data38}];
 return false;
 }
@@ -961,7 +961,7 @@ validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPat
 return false;
 }
 else {
-if(!pattern68.test(data40)){
+if(!pattern71.test(data40)){
 validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/pattern",keyword:"pattern",params:{pattern: "^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"},message:"must match pattern \""+"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"+"\"",schema:"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$",parentSchema:schema35.properties.consensus.properties.forge.properties.url,data:data40}];
 return false;
 }
@@ -1031,7 +1031,7 @@ let data43 = data39.listen;
 const _errs91 = errors;
 if(errors === _errs91){
 if(typeof data43 === "string"){
-if(!pattern65.test(data43)){
+if(!pattern68.test(data43)){
 validate87.errors = [{instancePath:instancePath+"/consensus/forge/listen",schemaPath:"#/properties/consensus/properties/forge/properties/listen/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$",parentSchema:schema35.properties.consensus.properties.forge.properties.listen,data:data43}];
 return false;
 }
@@ -1174,7 +1174,7 @@ validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPa
 return false;
 }
 else {
-if(!pattern70.test(data49)){
+if(!pattern73.test(data49)){
 validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/pattern",keyword:"pattern",params:{pattern: "^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$"},message:"must match pattern \""+"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$"+"\"",schema:"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$",parentSchema:schema35.properties.consensus.properties.ledger.properties.url,data:data49}];
 return false;
 }

@@ -1,0 +1,97 @@
+import type { StoreReader } from '@hypersync/host';
+import { etcdError } from '../errors.ts';
+import type { Exchange } from '../exchange.ts';
+import { Pieces, type Body } from './body.ts';
+import { MIN_PIECE_BYTES, Share } from './memory.ts';
+
+/** gRPC states the length of a message in 32 bits. */
+export const MAX_MESSAGE_BYTES = 2 ** 32 - 1;
+
+/** The memory for a number in an array that grows. */
+export const NUMBER_BYTES = 12;
+
+/** What an answer may use without asking, so that a small one never waits. */
+const FREE_BYTES = 16 * 1024;
+const GROWTH_BYTES = 64 * 1024;
+
+/**
+ * A response with entries of the store. While it is prepared it collects only their locators. It then reads the values
+ * piece by piece, as fast as the client takes them, so a client that does not read holds next to no memory.
+ */
+export class Answer implements Disposable {
+  readonly #exchange: Exchange;
+  readonly #share: Share;
+  readonly #withdraw: () => void;
+  #reader: StoreReader | null = null;
+  #used = 0;
+
+  constructor(exchange: Exchange) {
+    this.#exchange = exchange;
+    this.#share = new Share(exchange);
+    this.#withdraw = exchange.onEnd(() => exchange.memory.release(this.#share));
+  }
+
+  /** Opened on first use. From then on, no compaction affects the answer. */
+  get reader(): StoreReader {
+    return (this.#reader ??= this.#exchange.backend.node.store.openReader());
+  }
+
+  /** Opens the reader now if the store allows it, or replaces one that has become invalid before it was used. */
+  holdHistory(): void {
+    if (this.#reader?.isValid === true) return;
+    const { store } = this.#exchange.backend.node;
+    this.#reader?.close();
+    this.#reader = store.isReadable ? store.openReader() : null;
+  }
+
+  /**
+   * Runs a short part of the work, in turn with other answers.
+   * @throws If the call is over.
+   */
+  async step<T>(work: () => T): Promise<T> {
+    const guarded = (): T => {
+      if (this.#exchange.isOver) throw etcdError('timeout');
+      return work();
+    };
+    return this.#reader === null ? guarded() : this.#reader.step(guarded);
+  }
+
+  /** Counts memory that the answer has taken, or with a negative number freed. */
+  use(bytes: number): void {
+    this.#used += bytes;
+  }
+
+  /** Waits until the listener has granted the memory in use, and `bytes` more. */
+  async reserve(bytes = 0): Promise<void> {
+    const missing = this.#used + bytes - FREE_BYTES - this.#share.bytes;
+    if (missing <= 0) return;
+    if (!this.#exchange.isOver) await this.#exchange.memory.reserve(this.#share, missing + GROWTH_BYTES);
+    if (this.#exchange.isOver) throw etcdError('timeout');
+  }
+
+  /**
+   * Sends a message. Unless the call has only this one, that must be done within `Exchange.inTurn`.
+   * @throws If it is too large for gRPC, or cannot be read to its end. Then the call must fail.
+   */
+  async send(body: Body): Promise<void> {
+    const exchange = this.#exchange;
+    if (body.length > MAX_MESSAGE_BYTES) throw etcdError('responseTooLarge');
+    if (exchange.isOver) return;
+    this.#reader?.endScans();
+    exchange.memory.startSending(this.#share, Math.max(0, this.#used - FREE_BYTES));
+    const pieces = new Pieces(body, exchange.call.splitsFields === true);
+    if (body.length <= MIN_PIECE_BYTES) return exchange.sendWhole(await this.step(() => pieces.next(body.length)));
+    using _ = exchange.memory.countLongResponse();
+    for (let isFirst = true; pieces.left > 0; isFirst = false) {
+      const piece = await this.step(() => pieces.next(exchange.memory.pieceBytes));
+      exchange.sendPiece(piece, isFirst ? body.length : null);
+      await exchange.drained();
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#withdraw();
+    this.#exchange.memory.release(this.#share);
+    this.#reader?.close();
+  }
+}

@@ -1,0 +1,82 @@
+/** @file Encoded messages whose length is known, and whose bytes are produced only when they can be sent. */
+import { fieldBytes, fieldPrefix, type Chunk } from './wire.ts';
+
+export interface Body {
+  readonly length: number;
+  chunks(): Iterable<Chunk>;
+}
+
+/** Joins fields of a message, of which some are encoded already. */
+export function join(...parts: readonly (Body | Uint8Array)[]): Body {
+  return {
+    length: parts.reduce((sum, { length }) => sum + length, 0),
+    *chunks() {
+      for (const part of parts) yield* part instanceof Uint8Array ? [part, null] : part.chunks();
+    },
+  };
+}
+
+/** Makes a message a field of another. */
+export function nest(field: number, message: Body): Body {
+  return {
+    length: fieldBytes(message.length),
+    *chunks() {
+      yield fieldPrefix(field, message.length);
+      yield* message.chunks();
+    },
+  };
+}
+
+/** A piece ends after this many chunks, which keeps its step short if the entries are tiny. */
+const PIECE_CHUNKS = 8192;
+
+/** Cuts a body into pieces. It reads from a value only the part that the piece needs. */
+export class Pieces {
+  /** The bytes that have not been returned yet. */
+  left: number;
+  readonly #chunks: Iterator<Chunk, void>;
+  readonly #splitsFields: boolean;
+  /** The chunk in which the last piece has ended, and how much of it that has taken. */
+  #current: Chunk = null;
+  #offset = 0;
+
+  constructor(body: Body, splitsFields: boolean) {
+    this.left = body.length;
+    this.#chunks = body.chunks()[Symbol.iterator]();
+    this.#splitsFields = splitsFields;
+  }
+
+  /** Returns up to `bytes`. If fields must stay whole, it goes on to the end of the one that reaches this size. */
+  next(bytes: number): Buffer {
+    const parts: Uint8Array[] = [];
+    const limit = this.#splitsFields ? Math.min(bytes, this.left) : this.left;
+    let length = 0;
+    while (length < limit) {
+      const chunk = this.#current ?? this.#nextChunk();
+      if (chunk === null && (length >= bytes || parts.length >= PIECE_CHUNKS)) break;
+      if (chunk === null) continue;
+      const part = this.#take(chunk, limit - length);
+      parts.push(part);
+      length += part.length;
+    }
+    this.left -= length;
+    return Buffer.concat(parts, length);
+  }
+
+  #nextChunk(): Chunk {
+    const next = this.#chunks.next();
+    if (next.done === true) throw new TypeError('The response is shorter than its stated length.');
+    return next.value;
+  }
+
+  #take(chunk: NonNullable<Chunk>, room: number): Uint8Array {
+    const size = chunk instanceof Uint8Array ? chunk.length : chunk.entry.size;
+    const offset = this.#offset;
+    const length = Math.min(size - offset, room);
+    const isLast = offset + length === size;
+    this.#current = isLast ? null : chunk;
+    this.#offset = isLast ? 0 : offset + length;
+    if (!(chunk instanceof Uint8Array)) return chunk.source.readValue(chunk.entry, offset, length);
+    return length === size ? chunk : chunk.subarray(offset, offset + length);
+  }
+}

@@ -1,0 +1,63 @@
+import type { StoredEntry } from '@hypersync/host';
+import { WatchResponseSchema } from '../generated/rpc_pb.ts';
+import { NUMBER_BYTES, type Answer } from './answer.ts';
+import type { Body } from './body.ts';
+import { eventBytes, eventChunks, fieldBytes, type Chunk } from './wire.ts';
+
+const EVENTS_FIELD = WatchResponseSchema.field.events.number;
+const NO_ENTRY = 0;
+
+/** The events of one response of a watch, by locator. */
+class Fragment implements Body {
+  length = 0;
+  /** For each event, the locators of its entry and of the previous one. */
+  readonly locators: number[] = [];
+  readonly #answer: Answer;
+
+  constructor(answer: Answer) {
+    this.#answer = answer;
+  }
+
+  *chunks(): Generator<Chunk> {
+    const { reader } = this.#answer;
+    for (let at = 0; at < this.locators.length; at += 2) {
+      const [entry = NO_ENTRY, previous = NO_ENTRY] = this.locators.slice(at, at + 2);
+      yield* eventChunks(
+        EVENTS_FIELD,
+        reader,
+        reader.entryAt(entry),
+        previous === NO_ENTRY ? null : reader.entryAt(previous),
+      );
+      yield null;
+    }
+  }
+}
+
+/** Collects events, and divides them into responses. */
+export class Events {
+  readonly #answer: Answer;
+  readonly #fragmentBytes: number;
+  readonly #fragments: Fragment[] = [];
+
+  /** @param fragmentBytes A response ends before the event that would make it this large. */
+  constructor(answer: Answer, fragmentBytes: number) {
+    this.#answer = answer;
+    this.#fragmentBytes = fragmentBytes;
+  }
+
+  get fragments(): readonly Body[] {
+    return this.#fragments;
+  }
+
+  add(entry: StoredEntry, previous: StoredEntry | null): void {
+    const size = fieldBytes(eventBytes(entry, previous));
+    let fragment = this.#fragments.at(-1);
+    if (fragment === undefined || fragment.length + size >= this.#fragmentBytes) {
+      fragment = new Fragment(this.#answer);
+      this.#fragments.push(fragment);
+    }
+    fragment.length += size;
+    fragment.locators.push(entry.locator, previous?.locator ?? NO_ENTRY);
+    this.#answer.use(2 * NUMBER_BYTES);
+  }
+}

@@ -1,0 +1,48 @@
+import { readFileSync } from 'node:fs';
+import { LIMITS } from '@hypersync/base';
+
+/** The resources of the listener, which each node sets for itself. */
+export interface ListenerSettings {
+  readonly connections: number;
+  /** Concurrent calls on one connection. */
+  readonly streams: number;
+  /** One client's open calls, other than watches. */
+  readonly clientRequests: number;
+  /** One client's watches, and its streams that carry them. */
+  readonly clientWatches: number;
+  /** The interval of a watch's progress notifications. */
+  readonly progressMs: number;
+  /** How long a connection may be silent before it is pinged, and then before it is closed. */
+  readonly keepaliveIntervalMs: number;
+  readonly keepaliveTimeoutMs: number;
+  /** The memory for the responses that are being prepared or sent. */
+  readonly responseMemoryBytes: number;
+}
+
+/** The file descriptors that connections must leave for the store's segments, the other listeners and the logs. */
+const RESERVED_FILES = 5120;
+
+/** Fills in the defaults, and lowers the number of connections to what the process can open. */
+export function resolveSettings(given: Partial<ListenerSettings>, openFiles = openFileLimit()): ListenerSettings {
+  const affordable = Math.max(openFiles - RESERVED_FILES, LIMITS.connections);
+  return {
+    connections: Math.min(given.connections ?? LIMITS.etcdConnections, affordable),
+    streams: given.streams ?? LIMITS.etcdClientRequests,
+    clientRequests: given.clientRequests ?? LIMITS.etcdClientRequests,
+    clientWatches: given.clientWatches ?? LIMITS.etcdClientWatches,
+    progressMs: given.progressMs ?? 5000,
+    keepaliveIntervalMs: given.keepaliveIntervalMs ?? 10_000,
+    keepaliveTimeoutMs: given.keepaliveTimeoutMs ?? 20_000,
+    responseMemoryBytes: given.responseMemoryBytes ?? LIMITS.etcdResponseBytes,
+  };
+}
+
+/** Returns infinity if there is no limit, or the system does not tell it. */
+function openFileLimit(): number {
+  try {
+    const [, soft] = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1')) ?? [];
+    return soft === undefined ? Number.POSITIVE_INFINITY : Number(soft);
+  } catch {
+    return Number.POSITIVE_INFINITY;
+  }
+}

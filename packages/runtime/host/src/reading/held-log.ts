@@ -1,0 +1,110 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { IsolatedKeyspace } from '../store/isolated-keyspace.ts';
+import { DELETED, HEADER_BYTES, keyLengthAt, readRecord, SEGMENT_SPAN } from '../store/record.ts';
+import type { Locator, LogRecord } from '../store/record.ts';
+import { Refusal } from '../store/refusal.ts';
+import type { SegmentHold } from '../store/segment-holds.ts';
+import type { Segment } from '../store/segment-log.ts';
+
+/** A record without its value. The key has one character for each byte. */
+export type StoredEntry = Omit<LogRecord, 'value'>;
+
+/** The log of a store, including the segments that it drops from now on. */
+export class HeldLog {
+  readonly keyspace: IsolatedKeyspace;
+  /** The oldest revision whose records it has. */
+  readonly oldestRevision: number;
+  readonly #space: number;
+  readonly #hold: SegmentHold<Segment>;
+
+  constructor(keyspace: IsolatedKeyspace) {
+    this.keyspace = keyspace;
+    this.oldestRevision = keyspace.state.compactRevision;
+    this.#space = keyspace.state.active.id;
+    this.#hold = keyspace.log.holds.open();
+  }
+
+  /** False once a backup has been restored, which changes what the records mean. */
+  get isCurrent(): boolean {
+    return this.keyspace.state.active.id === this.#space;
+  }
+
+  /**
+   * Notes that the reader is making progress.
+   * @throws Refusal if it has been idle for so long that it has lost its segments.
+   */
+  renew(): void {
+    const { log, state } = this.keyspace;
+    if (!log.holds.isOpen(this.#hold)) throw new Refusal('compacted', state.compactRevision);
+    this.#hold.usedAt = performance.now();
+  }
+
+  /** Stops holding the segments that are written from now on. */
+  freeze(): void {
+    this.#hold.upTo = Math.floor(this.keyspace.log.end / SEGMENT_SPAN);
+  }
+
+  close(): void {
+    this.keyspace.log.holds.close(this.#hold);
+  }
+
+  /** Returns a sealed segment. */
+  segment(number: number): Segment | undefined {
+    return this.keyspace.log.segment(number) ?? this.#hold.dropped.get(number);
+  }
+
+  /** Returns the number of the first segment that may have a change after a revision. */
+  firstSegmentAfter(revision: number): number {
+    const { log } = this.keyspace;
+    const first = [...this.#hold.dropped.values(), ...log.segments].find(({ lastRevision }) => lastRevision > revision);
+    return first?.number ?? Math.floor(log.end / SEGMENT_SPAN);
+  }
+
+  /** Follows a reference from another record. Returns null if there is none, or its target has been reclaimed. */
+  follow(reference: Locator): StoredEntry | null {
+    const locator = this.keyspace.relocations.find(reference) ?? reference;
+    const number = Math.floor(locator / SEGMENT_SPAN);
+    const exists = number === Math.floor(this.keyspace.log.end / SEGMENT_SPAN) || this.segment(number) !== undefined;
+    return exists ? this.entryAt(locator) : null;
+  }
+
+  /** @throws HS-2024 if the record is corrupt. */
+  entryAt(locator: Locator): StoredEntry {
+    const valueAt = HEADER_BYTES + keyLengthAt(this.#bytes(locator, HEADER_BYTES), 0);
+    const record = readRecord(this.#bytes(locator, valueAt), 0, locator);
+    const { key, kind, space, version, lease, wideLease, previous, length } = record;
+    const { active, former } = this.keyspace.state;
+    // A restored record has the revision at which its space became active.
+    const modRevision = record.modRevision || (space === active.id ? active : former).revision;
+    const createRevision = record.modRevision === 0 ? modRevision : record.createRevision;
+    const size = kind === 'delete' ? DELETED : length - valueAt;
+    return {
+      locator,
+      key,
+      kind,
+      space,
+      createRevision,
+      modRevision,
+      version,
+      lease,
+      wideLease,
+      previous,
+      length,
+      size,
+    };
+  }
+
+  /** Returns a view of a part of a value. It may keep a whole segment alive. */
+  readValue({ locator, key }: Pick<StoredEntry, 'locator' | 'key'>, offset: number, length: number): Uint8Array {
+    return this.#bytes(locator, length, HEADER_BYTES + key.length + offset);
+  }
+
+  #bytes(locator: Locator, length: number, skipped = 0): Buffer {
+    const { log } = this.keyspace;
+    const number = Math.floor(locator / SEGMENT_SPAN);
+    const segment = this.segment(number);
+    if (segment === undefined && number !== Math.floor(log.end / SEGMENT_SPAN))
+      throw new HyperSyncError(codes.nodeNotRunning, 'The state has been replaced.');
+    return log.readBytes(segment, (locator % SEGMENT_SPAN) + skipped, length);
+  }
+}

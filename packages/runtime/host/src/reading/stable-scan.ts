@@ -1,0 +1,125 @@
+/** @file Scans of one revision that go on when that revision is compacted. */
+import { aroundReserved, type KeyRange } from '@hypersync/kv-model';
+import { boundsOf } from '../store/keyspace.ts';
+import { isWithin, Memtable, merged, type Bounds, type IndexEntry } from '../store/memtable.ts';
+import { DELETED, SEGMENT_SPAN, type Key, type LogRecord, type Version } from '../store/record.ts';
+import { Refusal } from '../store/refusal.ts';
+import { StepMeter, visitKeys } from '../store/scans.ts';
+import type { HeldLog } from './held-log.ts';
+
+/** Each step yields the keys that it has found, in order. The store may change between steps. */
+export type Scan = Generator<readonly IndexEntry[], void, void>;
+
+const NONE: readonly IndexEntry[] = [];
+
+/**
+ * Scans a range at a revision. Like every request, it skips the reserved keys unless it lies among them.
+ *
+ * @param written Ranges that are read at the next revision instead, as a transaction sees what it has written.
+ * @throws Refusal if the revision was compacted before the log was held.
+ */
+export function* scanRange(log: HeldLog, range: KeyRange, revision: number, written: readonly KeyRange[]): Scan {
+  const later = written.map(boundsOf).sort((a, b) => (a.from < b.from ? -1 : 1));
+  for (const part of aroundReserved(range) ?? [range]) {
+    const { from: start, to } = boundsOf(part);
+    let from: Key | null = start;
+    for (const bounds of later) {
+      if (from === null || (to !== null && bounds.from >= to)) break;
+      if (bounds.to !== null && bounds.to <= from) continue;
+      if (bounds.from > from) yield* scanBounds(log, { from, to: bounds.from }, revision);
+      const end = to === null || (bounds.to !== null && bounds.to < to) ? bounds.to : to;
+      yield* scanBounds(log, { from: bounds.from > from ? bounds.from : from, to: end }, revision + 1);
+      from = end;
+    }
+    if (from !== null) yield* scanBounds(log, { from, to }, revision);
+  }
+}
+
+function* scanBounds(log: HeldLog, bounds: Bounds, revision: number): Scan {
+  const { keyspace } = log;
+  if (revision < log.oldestRevision) throw new Refusal('compacted', keyspace.state.compactRevision);
+  let { from } = bounds;
+  if (bounds.to !== null && from >= bounds.to) return;
+  let page: IndexEntry[] = [];
+  const steps = visitKeys(keyspace, bounds, revision, (key, version) => page.push([key, version]) > 0);
+  while (revision >= keyspace.state.compactRevision) {
+    page = [];
+    const { done } = steps.next();
+    const last = page.at(-1);
+    if (last !== undefined) from = `${last[0]}\0`;
+    yield page;
+    if (done === true) return;
+  }
+  yield* scanCompacted(log, { from, to: bounds.to }, revision);
+}
+
+/** The index no longer knows the revision, so this scans the current keys and undoes the changes since then. */
+function* scanCompacted(log: HeldLog, bounds: Bounds, revision: number): Scan {
+  const undone = new UndoneChanges(log, bounds, revision);
+  for (let rest: Bounds | null = bounds; rest !== null;) {
+    yield* undone.catchUp();
+    const meter = new StepMeter();
+    const page: IndexEntry[] = [];
+    const entries = merged(undone.versions.scan(rest, 0), log.keyspace.scan(rest));
+    rest = null;
+    for (const entry of entries) {
+      if (entry[1].size !== DELETED) page.push(entry);
+      if (!meter.isFullAfter()) continue;
+      rest = { from: `${entry[0]}\0`, to: bounds.to };
+      break;
+    }
+    yield page;
+  }
+}
+
+/** Follows the log, and notes what each key that changes after a revision was at that revision. */
+class UndoneChanges {
+  /** A key that did not exist has a version that is deleted. */
+  readonly versions = new Memtable();
+  readonly #log: HeldLog;
+  readonly #bounds: Bounds;
+  readonly #revision: number;
+  #segment: number;
+  #offset = 0;
+
+  constructor(log: HeldLog, bounds: Bounds, revision: number) {
+    this.#log = log;
+    this.#bounds = bounds;
+    this.#revision = revision;
+    this.#segment = log.firstSegmentAfter(revision);
+  }
+
+  /** Its last step reaches the end of the log. */
+  *catchUp(): Scan {
+    const { log } = this.#log.keyspace;
+    for (;;) {
+      const sealed = this.#log.segment(this.#segment);
+      const end = log.end;
+      const meter = new StepMeter();
+      for (const record of log.records(this.#segment, this.#offset, sealed)) {
+        this.#note(record);
+        this.#offset = (record.locator % SEGMENT_SPAN) + record.length;
+        if (meter.isFullAfter()) yield NONE;
+      }
+      if (sealed === undefined && log.end === end) return;
+      if (sealed === undefined) continue;
+      this.#segment++;
+      this.#offset = 0;
+      yield NONE;
+    }
+  }
+
+  #note(change: LogRecord): void {
+    const { kind, key, modRevision } = change;
+    if ((kind !== 'put' && kind !== 'delete') || modRevision <= this.#revision) return;
+    if (isWithin(this.#bounds, key) && this.versions.get(key) === undefined)
+      this.versions.set(key, this.#replacedBy(change), false, 0);
+  }
+
+  #replacedBy({ locator, space, modRevision, version, previous }: LogRecord): Version {
+    if (version === 1) return { locator, space, createRevision: 0, modRevision, version: 0, lease: 0, size: DELETED };
+    const replaced = this.#log.follow(previous);
+    if (replaced === null) throw new Refusal('compacted', this.#log.keyspace.state.compactRevision);
+    return replaced;
+  }
+}
