@@ -1,0 +1,37 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import * as etcd from '../../packages/runtime/etcd-api/src/generated/rpc_pb.ts';
+import { bytes, TestClient, tlsChannel } from '../../packages/runtime/etcd-api/test/client.ts';
+import { freePort } from '../../packages/runtime/network/src/index.ts';
+import { Cluster, EVENTUALLY } from './cluster.ts';
+import { currentInstallation, releasedDeployment } from './deployment.ts';
+import { RELEASES } from './releases.ts';
+
+it('a member of release 0.2.0 keeps voting while an upgraded one asks it for its etcd address', async () => {
+  const released = await releasedDeployment(RELEASES[1]!);
+  const current = await currentInstallation();
+  await using cluster = await Cluster.configure(released.root, 'raft', 2);
+  const [first, second] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
+  await cluster.start(cluster.ids, released.root);
+  await cluster.stop(['n1']);
+  await cluster.start(['n1'], current, '--etcd-address', first);
+  const file = (name: string): string => readFileSync(join(cluster.directory, 'clients/app', name), 'utf8');
+  const pem = { ca: file('ca.crt'), certificate: file('client.crt'), key: file('client.key') };
+  using client = new TestClient(first, {}, tlsChannel(pem));
+  const list = client.method(
+    '/etcdserverpb.Cluster/MemberList',
+    etcd.EmptyRequestSchema,
+    etcd.MemberListResponseSchema,
+  );
+  const urls = async (): Promise<string[][]> => (await list({})).members.map(({ clientUrls }) => clientUrls);
+  for (let count = 0; count < 20; count++) {
+    expect(await urls()).toEqual([[`https://${first}`], []]);
+    await client.put({ key: bytes('needs both members') });
+  }
+
+  await cluster.stop(['n2']);
+  await cluster.start(['n2'], current, '--etcd-address', second, '--etcd-advertised-address', 'n2.example:2379');
+  const all = [[`https://${first}`], ['https://n2.example:2379']];
+  await expect.poll(urls, EVENTUALLY).toEqual(all);
+});
