@@ -133,6 +133,29 @@ describe('the JSON gateway', () => {
       .toEqual([expect.stringMatching(/^(400|429)$/), '429', '200']);
   });
 
+  it('sends a large range in pieces, and the large events of a revision in one chunk', async () => {
+    const api = await open();
+    const { store } = running.nodes[0]!;
+    const value = new Uint8Array(400_000);
+    for (let index = 0; index < 20; index++) await store.execute({ type: 'put', key: bytes(`big/${index}`), value });
+    const range = { key: base64('big/'), range_end: base64('big0') };
+    /** Returns the sizes of the HTTP chunks of a response, once they amount to all the values. */
+    const chunkSizes = async (path: string, body: object): Promise<number[]> => {
+      const json = JSON.stringify(body);
+      const socket = createConnection(parseAddress(api.address));
+      socket.write(`POST ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${json.length}\r\n\r\n${json}`);
+      let received = '';
+      for await (const data of socket) if ((received += String(data)).length > 20 * 533_336) break;
+      return [...received.matchAll(/\r\n([0-9a-f]+)\r\n/g)].map(([, size = '']) => Number.parseInt(size, 16));
+    };
+    expect((await chunkSizes('/v3/kv/range', range)).length).toBeGreaterThan(4);
+    const { kvs } = JSON.parse((await ask(api, '/v3/kv/range', JSON.stringify(range))).slice(4));
+    expect(kvs.map((kv: { value: string }) => kv.value.length)).toEqual(Array.from({ length: 20 }, () => 533_336));
+    const { revision } = await store.execute({ type: 'delete', key: bytes('big/'), end: bytes('big0') });
+    const watch = { create_request: { ...range, start_revision: revision, prev_kv: true } };
+    expect(await chunkSizes('/v3/watch', watch)).toHaveLength(2);
+  });
+
   it('leaves no call open behind a pipelined request', async () => {
     const api = await open();
     const socket = createConnection(parseAddress(api.address));

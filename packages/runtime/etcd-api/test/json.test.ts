@@ -1,8 +1,11 @@
+import { PassThrough } from 'node:stream';
 import { fromBinary } from '@bufbuild/protobuf';
 import { describe, expect, it } from 'vitest';
 import * as etcd from '../src/generated/rpc_pb.ts';
+import { JsonCall, type JsonCallDeps } from '../src/http/json-call.ts';
 import { encodeJson, ObjectScanner } from '../src/http/json-request.ts';
 import { JsonTranscoder } from '../src/http/json-response.ts';
+import { ROUTES } from '../src/http/routes.ts';
 import { encode } from '../src/methods.ts';
 import { bytes } from './client.ts';
 
@@ -37,6 +40,25 @@ describe('a response', () => {
     const transcoder = new JsonTranscoder(etcd.TxnResponseSchema, message.length);
     expect(transcoder.push(message.subarray(0, -5))).toContain('"value":"dmFsdWU="');
   });
+});
+
+it('a stream gathers a message only while there is room, and returns the room when its client is gone', () => {
+  const room = { free: 10_000 };
+  const written: string[] = [];
+  const response = Object.assign(new PassThrough(), {
+    setHeader: () => {},
+    write: (text: string) => written.push(text),
+  });
+  const request = Object.assign(new PassThrough(), { headers: {} });
+  const call = new JsonCall(ROUTES.get('watch')!, { request, response, room } as unknown as JsonCallDeps);
+  const piece = encode(etcd.WatchResponseSchema, { events: [{ kv: { value: new Uint8Array(1500) } }] });
+  call.beginMessage(10 * piece.length);
+  for (let count = 0; count < 2; count++) call.sendPiece(piece, () => {});
+  expect(written).toEqual([]);
+  call.sendPiece(piece, () => {});
+  expect([written.length, room.free < 6000]).toEqual([1, true]);
+  response.emit('close');
+  expect(room.free).toBe(10_000);
 });
 
 describe('a request', () => {

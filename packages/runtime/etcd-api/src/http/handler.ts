@@ -9,7 +9,7 @@ import { requireLoopbackHost, requireSameOrigin } from '@hypersync/network/serve
 import type { Call } from '../call.ts';
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../cluster/version.ts';
 import type { HttpHandler } from '../transport/listener.ts';
-import { JsonCall } from './json-call.ts';
+import { JsonCall, type GatherRoom } from './json-call.ts';
 import type { Page, Probes } from './probes.ts';
 import { errorAnswer, JSON_TYPE, plainAnswer, respond, type Answer, type HttpResponse } from './responses.ts';
 import { ROUTES, UNSERVED_ROUTES } from './routes.ts';
@@ -29,11 +29,14 @@ const VERSION: Answer = {
   body: JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: ETCD_CLUSTER_VERSION }),
 };
 
+const GATHER_LENGTH = 64 * 1024 * 1024;
+
 /** The requests that may wait on one HTTP/1.1 connection for the responses to earlier ones. */
 const MAX_PIPELINED = 32;
 
 export function httpHandler({ probes, refusals, requiresCredentials, serveCall }: HttpDeps): HttpHandler {
   const pages = new Map<string, Page>([['/version', async () => VERSION], ...probes.pages]);
+  const room: GatherRoom = { free: GATHER_LENGTH };
   const onFailure = backgroundErrorHandler('Answering a probe of the etcd API');
   return inTurn((request, response, connection) => {
     const { headers, method } = request;
@@ -60,7 +63,8 @@ export function httpHandler({ probes, refusals, requiresCredentials, serveCall }
       (response as HttpResponse).setHeader('allow', allowed);
       return answer(plainAnswer(405));
     }
-    if (route !== undefined) return serveCall(route.method, new JsonCall(route, request, response, connection));
+    if (route !== undefined)
+      return serveCall(route.method, new JsonCall(route, { request, response, connection, room }));
     if (page === undefined) {
       const message = `${codes.unsupportedOperation}: The server does not implement ${path}.`;
       return answer(errorAnswer(status.UNIMPLEMENTED, message, false));

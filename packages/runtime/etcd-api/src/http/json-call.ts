@@ -10,14 +10,25 @@ import { RequestBody } from './request-body.ts';
 import { errorAnswer, JSON_TYPE, respond, type HttpResponse } from './responses.ts';
 import type { Route } from './routes.ts';
 
-/**
- * Clients such as etcd3gw parse each HTTP chunk of a stream as one message. A message that arrives in pieces is
- * therefore gathered, up to this many characters.
- */
-const CHUNK_LENGTH = 8 * 1024 * 1024;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export type HttpRequest = Readable & { readonly headers: IncomingHttpHeaders };
+
+/**
+ * Clients such as etcd3gw parse each HTTP chunk of a stream as one message, so the pieces of a message are gathered.
+ * The streams of a listener share this room for that. A message that does not fit is sent in several chunks.
+ */
+export interface GatherRoom {
+  /** In characters. */
+  free: number;
+}
+
+export interface JsonCallDeps {
+  readonly request: HttpRequest;
+  readonly response: HttpResponse;
+  readonly connection: Connection;
+  readonly room: GatherRoom;
+}
 
 /** A call through the JSON gateway: one HTTP request and its response. */
 export class JsonCall implements Call {
@@ -26,6 +37,9 @@ export class JsonCall implements Call {
   readonly #headers: IncomingHttpHeaders;
   readonly #body: RequestBody;
   readonly #response: HttpResponse;
+  readonly #room: GatherRoom;
+  /** The room that this call has taken. It keeps it until the client has read the text. */
+  #gathered = 0;
   readonly #deadline: NodeJS.Timeout | undefined;
   /** Null once they have been called. */
   #closeListeners: (() => void)[] | null = [];
@@ -36,7 +50,8 @@ export class JsonCall implements Call {
   #hasWritten = false;
   #isOver = false;
 
-  constructor(route: Route, request: HttpRequest, response: HttpResponse, connection: Connection) {
+  constructor(route: Route, { request, response, connection, room }: JsonCallDeps) {
+    this.#room = room;
     this.connection = connection;
     this.#route = route;
     this.#headers = request.headers;
@@ -81,15 +96,20 @@ export class JsonCall implements Call {
   sendPiece(piece: Uint8Array, taken: () => void): void {
     const message = this.#message;
     if (this.#isOver || message === null) return;
-    this.#text += message.push(piece);
+    const text = message.push(piece);
+    this.#text += text;
     if (message.isComplete) {
       this.#message = null;
       if (this.#isStream) this.#text += '}\n';
       else if (!this.#hasWritten) this.#response.setHeader('content-length', Buffer.byteLength(this.#text));
-    } else if (this.#text.length < (this.#isStream ? CHUNK_LENGTH : 1)) return void setImmediate(taken);
+    } else if (this.#text === '' || (this.#isStream && this.#gather(text.length))) return void setImmediate(taken);
     if (!this.#hasWritten) this.#response.setHeader('content-type', JSON_TYPE);
     this.#hasWritten = true;
-    this.#response.write(this.#text, taken);
+    const gathered = Math.min(this.#gathered, this.#text.length);
+    this.#response.write(this.#text, () => {
+      this.#release(gathered);
+      taken();
+    });
     this.#text = '';
   }
 
@@ -123,6 +143,20 @@ export class JsonCall implements Call {
     return this.#route.streams !== 'none';
   }
 
+  /** Takes room for text that is held back. Returns false if there is none. One call leaves half to the others. */
+  #gather(length: number): boolean {
+    if (this.#gathered + 2 * length > this.#room.free) return false;
+    this.#room.free -= length;
+    this.#gathered += length;
+    return true;
+  }
+
+  #release(length: number): void {
+    const released = Math.min(length, this.#gathered);
+    this.#gathered -= released;
+    this.#room.free += released;
+  }
+
   /** Returns false if the call was over already. */
   #finish(): boolean {
     if (this.#isOver) return false;
@@ -141,6 +175,7 @@ export class JsonCall implements Call {
     const listeners = this.#closeListeners ?? [];
     this.#closeListeners = null;
     this.#finish();
+    this.#release(this.#gathered);
     for (const listener of listeners) listener();
   }
 }
