@@ -156,14 +156,14 @@ describe('the JSON gateway', () => {
     expect(await chunkSizes('/v3/watch', watch)).toHaveLength(2);
   });
 
-  it('leaves no call open behind a pipelined request', async () => {
+  it('serves pipelined requests one at a time, and closes a connection with too many', async () => {
     const api = await open();
     const socket = createConnection(parseAddress(api.address));
-    socket.write(
-      `POST /v3/watch HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${WATCH.length}\r\n\r\n${WATCH}`.repeat(3),
-    );
+    const watch = `POST /v3/watch HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${WATCH.length}\r\n\r\n${WATCH}`;
+    socket.on('error', () => {}).write(watch.repeat(3));
     await once(socket, 'data');
-    socket.destroy();
+    expect(api.metrics()).toContain('open_calls{method="Watch"} 1');
+    socket.write(watch.repeat(40));
     await expect.poll(() => api.metrics()).toContain('open_calls{method="Watch"} 0');
   });
 

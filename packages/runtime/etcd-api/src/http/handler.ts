@@ -80,8 +80,8 @@ export function httpHandler({ probes, refusals, requiresCredentials, serveCall }
 }
 
 /**
- * Starts a pipelined request only when its response has the connection. Until then, the response would not notice that
- * the connection has closed, and its call would stay open.
+ * Starts a pipelined request only when its response has the connection. Node.js would run them all at once, so a read
+ * could overtake the write before it, and the responses would wait in memory.
  */
 function inTurn(serve: HttpHandler): HttpHandler {
   const waiting = new WeakMap<Socket, number>();
