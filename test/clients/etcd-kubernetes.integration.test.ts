@@ -1,10 +1,15 @@
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ControlPlane, eventually } from '../../deployment/test/kubernetes/control-plane.ts';
+import { blocksOf, runScript } from '../e2e/harness/manual.ts';
 import { NodeHost, type Served } from '../e2e/harness/nodes.ts';
+import { run } from '../e2e/harness/vendor.ts';
 import { IS_LONG } from '../strict.ts';
 import { KubernetesClient } from './etcd/kubernetes-client.ts';
-import { startHyperSync } from './etcd/servers.ts';
+import { startEtcd, startHyperSync } from './etcd/servers.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3', 'n4'];
 /** The least number of objects of each kind that are created after each disruption. */
@@ -19,37 +24,122 @@ const FEATURES = [
   `--enable-priority-and-fairness=${IS_LONG}`,
 ];
 
-describe('kube-apiserver on four members', () => {
+const PAGE = 'packages/docs/applications/moving-kubernetes.md';
+const PATIENT = { ETCDCTL_DIAL_TIMEOUT: '30s' };
+/** Kubernetes' limit on the data of a config map or a secret. */
+const FULL = randomBytes(768 * 1024).toString('base64');
+const FULL_CONFIG_MAPS = 65;
+/** The namespaces and resources whose objects are compared across a move. */
+const COMPARED = ['bulk configmaps', 'bulk secrets', 'bulk events', 'shop configmaps', 'shop secrets'];
+
+const versionOf = (identity: string): number => Number(identity.split(' ')[2]);
+
+function encryptionFlag(folder: string): string {
+  const aescbc = { keys: [{ name: 'first', secret: randomBytes(32).toString('base64') }] };
+  const resources = [{ resources: ['secrets'], providers: [{ aescbc }] }];
+  const path = join(folder, 'encryption.json');
+  writeFileSync(
+    path,
+    JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration', resources }),
+  );
+  return `--encryption-provider-config=${path}`;
+}
+
+describe('kube-apiserver, from etcd to four members and back', () => {
   let host: NodeHost;
   let plane: ControlPlane;
+  let etcd: Awaited<ReturnType<typeof startEtcd>>;
   let nodes: readonly Served[];
+  let addresses: readonly string[];
   let clients: readonly KubernetesClient[] = [];
+  let commonFlags: readonly string[];
   let flags: readonly string[];
+  let original: readonly string[];
+  let eventLease: string;
   const names: string[] = [];
 
   beforeAll(async () => {
     host = await NodeHost.create();
-    const { addresses, tls, ...cluster } = await startHyperSync(host, MEMBERS);
-    nodes = cluster.nodes;
     plane = new ControlPlane(host.folder);
+    etcd = await startEtcd(host.folder);
+    // Config maps are served from the API server's cache. Each list and watch of secrets reaches the store.
+    commonFlags = ['--watch-cache-sizes=secrets#0', encryptionFlag(host.folder), ...FEATURES];
+    await plane.startApiOn([...commonFlags, `--etcd-servers=http://${etcd.address}`]);
+    for (const namespace of ['shop', 'bulk']) await plane.run(['kubectl', 'create', 'namespace', namespace]);
+    await withClient('bulk configmaps', async (client) => {
+      for (let index = 0; index < FULL_CONFIG_MAPS; index++)
+        await client.create(`full-${index}`, { data: { a: FULL } });
+    });
+    await withClient('bulk secrets', (client) => client.create('full', { stringData: { a: FULL } }));
+    const involvedObject = { kind: 'ConfigMap', namespace: 'bulk', name: 'full-0' };
+    await withClient('bulk events', (client) => client.create('filled', { involvedObject }));
+    original = await identities();
+    ({ nodes, addresses } = await startHyperSync(host, MEMBERS));
     flags = [
+      ...commonFlags,
       `--etcd-servers=${addresses.map((address) => `https://${address}`).join()}`,
-      `--etcd-cafile=${tls.ca}`,
-      `--etcd-certfile=${tls.cert}`,
-      `--etcd-keyfile=${tls.key}`,
-      // Config maps are served from the API server's cache. Each list and watch of secrets reaches the store.
-      '--watch-cache-sizes=secrets#0',
-      ...FEATURES,
+      ...blocksOf(PAGE, 'Move to HyperSync', 'text')[0]!.trim().split('\n').slice(1),
     ];
-    await plane.startApiOn(flags);
-    await plane.run(['kubectl', 'create', 'namespace', 'shop']);
-    clients = ['configmaps', 'secrets'].map((resource) => new KubernetesClient(plane, 'shop', resource));
-    await Promise.all(clients.map((client) => client.startWatch()));
   });
   afterAll(async () => {
     for (const client of clients) client.close();
-    await plane?.killApi();
+    plane?.stop();
+    await etcd?.stop();
     await host?.remove();
+  });
+
+  async function withClient<T>(objects: string, task: (client: KubernetesClient) => Promise<T>): Promise<T> {
+    const [namespace = '', resource = ''] = objects.split(' ');
+    const client = new KubernetesClient(plane, namespace, resource);
+    return task(client).finally(() => client.close());
+  }
+
+  async function identities(): Promise<string[]> {
+    return (await Promise.all(COMPARED.map((objects) => withClient(objects, (one) => one.identities())))).flat();
+  }
+
+  async function followManual(heading: string, env: Record<string, string>): Promise<void> {
+    const { code, stderr } = await runScript(host, blocksOf(PAGE, heading).join(''), { ...PATIENT, ...env });
+    expect(code, stderr).toBe(0);
+  }
+
+  /** Checks that the secret can be decrypted, and returns the resource version of a new object of the largest size. */
+  async function readAndWriteFull(name: string): Promise<number> {
+    const read = ['kubectl', 'get', '--namespace=bulk', 'secret', 'full', '--output=go-template={{len .data.a}}'];
+    expect(Number(await plane.run(read))).toBe(btoa(FULL).length);
+    return withClient('bulk secrets', async (client) => {
+      await client.create(name, { stringData: { a: FULL } });
+      return versionOf((await client.identities()).find((identity) => identity.startsWith(`${name} `))!);
+    });
+  }
+
+  /** Returns the ID and the TTL of the event's lease in etcd. */
+  async function leaseOfEvent(): Promise<string> {
+    const etcdctl = async (...words: string[]) =>
+      (await run('etcdctl', [`--endpoints=${etcd.address}`, ...words], PATIENT)).stdout;
+    const [, id = '0'] =
+      /"Lease" : (\d+)/.exec(await etcdctl('get', '/registry/events/bulk/filled', '-w=fields')) ?? [];
+    return (await etcdctl('lease', 'timetolive', BigInt(id).toString(16))).split(',')[0]!;
+  }
+
+  it('finds every object with its UID and resource version after the move to HyperSync', async () => {
+    const env = {
+      ETCD: etcd.address,
+      CONSENSUS_CONFIG: 'cluster/n1/node.yaml',
+      HYPERSYNC_API: nodes[0]!.first.api,
+    };
+    eventLease = await leaseOfEvent();
+    expect([original.length, eventLease]).toEqual([FULL_CONFIG_MAPS + 2, expect.stringContaining('TTL(3660s)')]);
+    await eventually(leader);
+    await followManual('Prepare', env);
+    await plane.killApi();
+    await followManual('Move to HyperSync', env);
+    await etcd.stop();
+    await plane.startApiOn(flags);
+    expect(await identities()).toEqual(original);
+    expect(await readAndWriteFull('on-hypersync')).toBeGreaterThan(Math.max(...original.map(versionOf)));
+    clients = ['configmaps', 'secrets'].map((resource) => new KubernetesClient(plane, 'shop', resource));
+    await Promise.all(clients.map((client) => client.startWatch()));
   });
 
   async function createAndList(): Promise<void> {
@@ -130,5 +220,21 @@ describe('kube-apiserver on four members', () => {
     await plane.startApiOn([...flags, '--etcd-compaction-interval=1s']);
     await eventually(() => expect(listOld()).rejects.toThrow('too old'));
     expect(await plane.run(['kubectl', 'get', path])).toContain('newer');
+  });
+
+  it('finds them all, and the lease of the event, after the move back to etcd', async () => {
+    const before = await identities();
+    expect(before).toEqual(expect.arrayContaining([...original]));
+    await plane.killApi();
+    const member = addresses[nodes.findIndex(({ process }) => process.signalCode === null)];
+    const [folder, peer] = [join(host.folder, 'restored'), 'http://127.0.0.1:2380'];
+    const restored = { DATA_DIR: join(folder, 'etcd'), NAME: 'default', PEER_URL: peer, MEMBERS: `default=${peer}` };
+    await followManual('Move back to etcd', { MEMBER: `https://${member}`, ...restored });
+    await Promise.all(nodes.map((node) => node.end('SIGKILL')));
+    etcd = await startEtcd(folder);
+    await plane.startApiOn([...commonFlags, `--etcd-servers=http://${etcd.address}`]);
+    expect(await identities()).toEqual(before);
+    expect(await leaseOfEvent()).toBe(eventLease);
+    expect(await readAndWriteFull('on-etcd')).toBeGreaterThan(Math.max(...before.map(versionOf)));
   });
 });

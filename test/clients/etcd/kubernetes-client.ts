@@ -9,6 +9,7 @@ import { eventually, type ControlPlane } from '../../../deployment/test/kubernet
 
 interface Metadata {
   readonly name: string;
+  readonly uid: string;
   readonly resourceVersion: string;
   readonly continue?: string;
 }
@@ -19,6 +20,8 @@ interface List {
 }
 
 const PAGE_SIZE = 5;
+/** Leaves the content of large objects out of a response. */
+const METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
 
 export class KubernetesClient {
   /** Each event of the watch as `TYPE name`. An error is recorded whole, and ends the watch. */
@@ -36,8 +39,15 @@ export class KubernetesClient {
   }
 
   /** A conflict means that an earlier attempt took effect, although its outcome was unknown. */
-  async create(name: string): Promise<void> {
-    await this.#call('POST', '', [201, 409], { metadata: { name } });
+  async create(name: string, content: object = {}): Promise<void> {
+    await this.#call('POST', '', [201, 409], { metadata: { name }, ...content });
+  }
+
+  /** Returns the name, the UID and the resource version of each object. */
+  async identities(): Promise<string[]> {
+    const list = async () => json(await this.#send('GET', '', [200], { accept: METADATA_ONLY }));
+    const { items } = (await eventually(list)) as { readonly items: List['items'] | null };
+    return (items ?? []).map(({ metadata: { name, uid, resourceVersion } }) => `${name} ${uid} ${resourceVersion}`);
   }
 
   async delete(name: string): Promise<void> {
@@ -64,7 +74,7 @@ export class KubernetesClient {
 
   /** Returns the API server's metrics in the Prometheus text format. */
   async metrics(): Promise<string> {
-    return text(await this.#send('GET', '/metrics', [200], undefined, new URL(this.#url).origin));
+    return text(await this.#send('GET', '/metrics', [200], { base: new URL(this.#url).origin }));
   }
 
   close(): void {
@@ -85,17 +95,16 @@ export class KubernetesClient {
   }
 
   #call(method: string, path: string, statuses: readonly number[], body?: object): Promise<unknown> {
-    return eventually(async () => json(await this.#send(method, path, statuses, body)));
+    return eventually(async () => json(await this.#send(method, path, statuses, { body })));
   }
 
   async #send(
     method: string,
     path: string,
     statuses: readonly number[],
-    body?: object,
-    base = this.#url,
+    { body, base = this.#url, accept = '*/*' }: { body?: object | undefined; base?: string; accept?: string } = {},
   ): Promise<IncomingMessage> {
-    const headers = { authorization: `Bearer ${this.#token}`, 'content-type': 'application/json' };
+    const headers = { authorization: `Bearer ${this.#token}`, 'content-type': 'application/json', accept };
     const sent = request(base + path, { method, headers, agent: this.#agent }).end(JSON.stringify(body));
     const [response] = (await once(sent, 'response')) as [IncomingMessage];
     if (!statuses.includes(response.statusCode!)) throw new Error(JSON.stringify(await json(response)));
