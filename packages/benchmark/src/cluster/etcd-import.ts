@@ -1,15 +1,17 @@
 /** @file Moves a large state from etcd into a cluster with the real commands, and out again. */
 import { execFile } from 'node:child_process';
-import { rmSync, statSync } from 'node:fs';
+import { existsSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { cleanEnvironment, megabytesOf, mustRun, withLab } from '../lab.ts';
+import { cleanEnvironment, cpuSeconds, megabytesOf, mustRun, withLab } from '../lab.ts';
 import type { BenchmarkRow } from '../result.ts';
 import { ClientProcess } from './client-process.ts';
 import { etcd, isEtcdInstalled, ours } from './contestants.ts';
 import { stop } from './processes.ts';
 
 const MEBIBYTES = Number(process.env['BENCH_IMPORT_MIB'] ?? 2048);
+/** Keeps etcd's snapshot for later runs, because filling etcd takes longer than the rest. */
+const KEPT_FILE = process.env['BENCH_IMPORT_FILE'];
 const VALUE_BYTES = 1024;
 const TARGET_SECONDS = 300;
 const PLACES = [0, 1, 2];
@@ -25,8 +27,8 @@ export async function etcdImportRows(): Promise<readonly BenchmarkRow[]> {
   return withLab(async ({ folder, installer, licenses }) => {
     const root = join(folder, 'import-host');
     mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]);
-    const file = join(folder, 'etcd.db');
-    await saveFilledEtcd(join(folder, 'import-etcd'), file);
+    const file = KEPT_FILE ?? join(folder, 'etcd.db');
+    if (!existsSync(file)) await saveFilledEtcd(join(folder, 'import-etcd'), file);
     return measure(root, join(folder, 'import'), file);
   });
 }
@@ -68,12 +70,24 @@ async function measure(root: string, folder: string, file: string): Promise<read
       ca,
       ...tls,
     );
+    const nodeSeconds = cluster.processes.reduce((sum, { pid = 0 }) => sum + cpuSeconds(pid), 0);
     const endpoint = `https://${cluster.etcdApi.target([0])[0]}`;
-    const exported = await run('etcdctl', '--endpoints', endpoint, '--cacert', ca, ...tls, 'snapshot', 'save', file);
+    const exported = await run(
+      'etcdctl',
+      '--endpoints',
+      endpoint,
+      '--cacert',
+      ca,
+      ...tls,
+      'snapshot',
+      'save',
+      join(folder, 'back.db'),
+    );
     const target = { words: `below ${TARGET_SECONDS}`, met: imported.seconds < TARGET_SECONDS };
     return [
       row("size of etcd's snapshot", 'MiB', fileMebibytes),
       { ...row('time of the import', 's', imported.seconds), budget: target },
+      row('CPU time of the command and the nodes for it', 's', imported.cpu + nodeSeconds),
       row('peak resident memory of the command', 'MiB', imported.peakMebibytes),
       row('time of the export', 's', exported.seconds),
       row('peak resident memory of the largest node', 'MiB', Math.max(...cluster.processes.map(peakOf))),
@@ -83,15 +97,24 @@ async function measure(root: string, folder: string, file: string): Promise<read
   }
 }
 
-async function run(program: string, ...args: string[]): Promise<{ seconds: number; peakMebibytes: number }> {
+interface Cost {
+  readonly seconds: number;
+  readonly cpu: number;
+  readonly peakMebibytes: number;
+}
+
+async function run(program: string, ...args: string[]): Promise<Cost> {
   const start = performance.now();
   const running = promisify(execFile)(program, args, { env: cleanEnvironment() });
-  let peakMebibytes = 0;
-  // A process that has just ended has no figure.
-  const sampler = setInterval(() => (peakMebibytes = peakOf(running.child) || peakMebibytes), SAMPLE_MS);
-  running.child.once('exit', () => clearInterval(sampler));
+  const { child } = running;
+  let sampled = { cpu: 0, peakMebibytes: 0 };
+  const sampler = setInterval(() => {
+    // A process that has just ended has no figure for its memory.
+    sampled = { cpu: cpuSeconds(child.pid ?? 0), peakMebibytes: peakOf(child) || sampled.peakMebibytes };
+  }, SAMPLE_MS);
+  child.once('exit', () => clearInterval(sampler));
   await running.finally(() => clearInterval(sampler));
-  return { seconds: (performance.now() - start) / 1000, peakMebibytes };
+  return { seconds: (performance.now() - start) / 1000, ...sampled };
 }
 
 function peakOf({ pid = 0 }: { readonly pid?: number | undefined }): number {

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codes } from '@hypersync/base';
 import { afterAll, describe, expect, it } from 'vitest';
+import { withBlockCache } from '../src/snapshot/block-cache.ts';
 import { decodeMeta, encodeMeta } from '../src/snapshot/bolt-format.ts';
 import { FormatError, type BoltSource } from '../src/snapshot/bolt-reader.ts';
 import { layOutDatabase } from '../src/snapshot/bolt-writer.ts';
@@ -164,4 +165,18 @@ it.each([121, 122, 241])('writes %i leaves below branches that each have two chi
   const children = pagesWith(database, 1).map((at) => database.readUInt16LE(at + 10));
   expect([database.length, Math.min(...children) >= 2]).toEqual([size, true]);
   expect((await read(database)).keys).toHaveLength(leaves);
+});
+
+it('reads adjacent pages in blocks, also backwards, and scattered ones singly', () => {
+  const file = Buffer.from(Uint32Array.from({ length: 2 ** 20 - 1024 }, (_, i) => i).buffer);
+  const lengthsFor = (step: number): number[] => {
+    const lengths: number[] = [];
+    const read = (at: number, length: number): Buffer => file.subarray(at, at + lengths[lengths.push(length) - 1]!);
+    const cached = withBlockCache({ size: file.length, read });
+    for (let at = file.length - 2 * PAGE; at >= 0; at -= step)
+      expect(cached.read(at, 2 * PAGE).equals(file.subarray(at, at + 2 * PAGE))).toBe(true);
+    return lengths;
+  };
+  expect(lengthsFor(PAGE).length).toBeLessThan(100);
+  expect(Math.max(...lengthsFor(50 * PAGE))).toBe(2 * PAGE);
 });

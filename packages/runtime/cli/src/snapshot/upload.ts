@@ -32,7 +32,7 @@ export class Upload {
 
   /** Sends the stream, without the part that the store already has, and returns its whole length. */
   async send(stream: AsyncIterable<Uint8Array>): Promise<number> {
-    for await (const bytes of stream) {
+    for await (const bytes of readAhead(stream)) {
       this.#length += bytes.length;
       if (this.#length > this.#offset) this.#unsent.push(bytes);
       while (this.#length - this.#offset >= this.#window * this.#chunkBytes) await this.#sendWindow();
@@ -76,5 +76,32 @@ export class Upload {
     // The chunks after a refused one only report that the restore is gone.
     if (fatal.length > 0) throw fatal.find(({ code }) => code !== codes.restoreFailed) ?? fatal[0]!;
     this.#chunkBytes /= 2;
+  }
+}
+
+/** Joins a stream into pieces of a window's size, and reads the next while the cluster works on the current one. */
+async function* readAhead(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const iterator = stream[Symbol.asyncIterator]();
+  const readPiece = async (): Promise<Uint8Array> => {
+    const parts: Uint8Array[] = [];
+    for (let length = 0; length < MAX_WINDOW * CHUNK_BYTES;) {
+      const { done, value } = await iterator.next();
+      if (done === true) break;
+      parts.push(value);
+      length += value.length;
+    }
+    return Buffer.concat(parts);
+  };
+  let next = readPiece();
+  try {
+    for (let piece = await next; piece.length > 0; piece = await next) {
+      next = readPiece();
+      // Its failure is thrown in the next round, and is not unhandled until then.
+      void Promise.allSettled([next]);
+      yield piece;
+    }
+  } finally {
+    await Promise.allSettled([next]);
+    await iterator.return?.();
   }
 }

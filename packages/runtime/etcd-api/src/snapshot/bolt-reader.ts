@@ -19,7 +19,7 @@ const PAGE_SIZES = Array.from({ length: 15 }, (_, power) => 1024 << power);
 /** The bytes of a database. */
 export interface BoltSource {
   readonly size: number;
-  /** Returns a new buffer with bytes that lie within `size`. */
+  /** Returns bytes that lie within `size`. Later reads do not change them. */
   read(position: number, length: number): Buffer;
 }
 

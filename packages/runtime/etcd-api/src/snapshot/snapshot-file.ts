@@ -4,6 +4,7 @@ import { readSync, type Stats } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { withBlockCache } from './block-cache.ts';
 import { FormatError, type BoltSource } from './bolt-reader.ts';
 import { KeyScan, readOverview, type EtcdOverview } from './database.ts';
 import { CHECKSUM_BYTES, type EtcdKey } from './records.ts';
@@ -12,7 +13,7 @@ import { CHECKSUM_BYTES, type EtcdKey } from './records.ts';
 const SECTOR_BYTES = 512;
 const HASH_READ_BYTES = 1024 * 1024;
 /** Pages are read synchronously, for this long at a time. */
-const TURN_MS = 20;
+const TURN_MS = 4;
 
 const HINT = 'Take another one with etcdctl snapshot save. Stop etcd before you copy its file member/snap/db.';
 
@@ -56,7 +57,7 @@ export class EtcdSnapshotFile implements AsyncDisposable {
     const scan = new KeyScan();
     try {
       let pauseAt = 0;
-      for (const entry of scan.read(sourceOf(this.#file))) {
+      for (const entry of scan.read(withBlockCache(sourceOf(this.#file)))) {
         if (entry !== null) yield entry;
         if (performance.now() < pauseAt) continue;
         await nextTurn();
