@@ -157,7 +157,7 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
 
   async #sleep(ms: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = Number.isFinite(ms) ? setTimeout(resolve, Math.ceil(ms)) : undefined;
+    const timer = Number.isFinite(ms) ? setTimeout(resolve, Math.max(0, Math.ceil(ms))) : undefined;
     this.#resume = resolve;
     await promise;
     clearTimeout(timer);

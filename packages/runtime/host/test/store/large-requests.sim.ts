@@ -11,19 +11,22 @@ const LEASE = { lease: narrowLeaseId(WIDE), wideLease: String(WIDE) };
 const VALUE = new Uint8Array(Buffer.alloc(LIMITS.defaultStoreRequestBytes - 64, 'abcdefg'));
 const PUTS = Array.from({ length: 128 }, (_, i) => ({ type: 'put', key: bytes(`k${i}`), value: bytes('v') }) as const);
 
-it.each(ORDERED)('%s takes the largest requests of a default etcd, and keeps them across a restart', (mechanism) =>
-  inWorld({ mechanisms: [mechanism], nodes: NODES, featureVersion: 3 }, async (world) => {
-    const { store } = world.node('b');
-    await store.execute({ type: 'grant', ...LEASE, ttlSeconds: LIMITS.leaseSeconds }, OPTIONS);
-    await store.execute({ type: 'put', key: bytes('large'), value: VALUE, lease: LEASE.lease }, OPTIONS);
-    const { results } = await store.execute({ type: 'txn', compare: [], success: PUTS, failure: PUTS }, OPTIONS);
-    expect(results).toHaveLength(PUTS.length);
-    world.kill('d');
-    await world.restart('d');
-    const [entry] = (await world.node('d').store.execute({ type: 'range', key: bytes('large') }, OPTIONS)).entries;
-    expect(entry).toMatchObject({ ...LEASE, version: 1 });
-    expect(Buffer.compare(entry!.value, VALUE)).toBe(0);
-  }),
+it.each(ORDERED)(
+  '%s takes the largest requests of a default etcd, and keeps them across a restart',
+  async (mechanism) => {
+    await inWorld({ mechanisms: [mechanism], nodes: NODES, featureVersion: 3 }, async (world) => {
+      const { store } = world.node('b');
+      await store.execute({ type: 'grant', ...LEASE, ttlSeconds: LIMITS.leaseSeconds }, OPTIONS);
+      await store.execute({ type: 'put', key: bytes('large'), value: VALUE, lease: LEASE.lease }, OPTIONS);
+      const { results } = await store.execute({ type: 'txn', compare: [], success: PUTS, failure: PUTS }, OPTIONS);
+      expect(results).toHaveLength(PUTS.length);
+      world.kill('d');
+      await world.restart('d');
+      const [entry] = (await world.node('d').store.execute({ type: 'range', key: bytes('large') }, OPTIONS)).entries;
+      expect(entry).toMatchObject({ ...LEASE, version: 1 });
+      expect(Buffer.compare(entry!.value, VALUE)).toBe(0);
+    });
+  },
 );
 
 it('a large write takes effect once if the mechanism changes between its parts and their joining', () =>
