@@ -12,7 +12,7 @@ import { stop } from './processes.ts';
 
 const RANGE_BYTES = 500_000_000;
 const VALUE_SIZES = [500_000, 1000];
-const PARALLEL_RANGES = 8;
+const PARALLEL_RANGES = 4;
 const CONNECTIONS = 10_000;
 const CHANGE_BYTES = 100_000;
 const CONNECTING_AT_ONCE = 100;
