@@ -1,6 +1,11 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { narrowLeaseId } from '@hypersync/kv-model';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it } from 'vitest';
 import { hostWith } from '../../api/test/running.ts';
+import { SnapshotWriter } from '../../host/src/state/saved-state.ts';
 import { Workspace, type Variables } from './served-nodes.ts';
 
 /** Starts a cluster, and returns functions that run commands on the host of its first node. */
@@ -54,6 +59,32 @@ it('bootstraps with the configured limits on a request, and keeps each when anot
   for (const wrong of ['--request-size 11MiB', '--txn-operations 127'])
     expect((await run(`quota ${wrong}`)).code).toBe(64);
 }, 30_000);
+
+it('names what a backup has beyond the limits of feature version 2, and restores it after the raise', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'hypersync-backups-'));
+  const backupWith = (name: string, valueBytes: number, ttlSeconds: number): string => {
+    const writer = new SnapshotWriter();
+    const position = { class: 'total-order', epoch: 1, index: 1 } as const;
+    const head = {
+      mechanism: 'raft',
+      position,
+      at: '2026-01-01T00:00:00.000Z',
+      revision: 2,
+      leases: { 7: ttlSeconds },
+    };
+    const entry = { key: Buffer.from(name), value: new Uint8Array(valueBytes), lease: 7 };
+    const lines = [writer.header(head), writer.storeEntry({ ...entry, createRevision: 2, modRevision: 2, version: 1 })];
+    writeFileSync(join(folder.path, name), [...lines, writer.trailer()].join(''));
+    return `snapshot restore ${join(folder.path, name)}`;
+  };
+  const [large, lasting] = [backupWith('large', 1_300_000, 60), backupWith('lasting', 1, 2 ** 31)];
+  const { json, run } = await clusterOf(['a'], 'raft', { CONSENSUS_FEATURE_VERSION: '2' });
+  expect((await run(large)).err).toMatch(/HS-1008[^]*1.24 MiB under the key "large"[^]*feature-version raise/);
+  expect((await run(lasting)).err).toMatch(/HS-1008[^]*lease 7 with a TTL of 2147483648 s/);
+  await json('feature-version raise --yes');
+  for (const line of [large, lasting]) expect(await json(line)).toMatchObject({ entries: 1, atomic: true });
+  expect((await run('lease show 9223372036854775807')).err).toContain(`has the ID ${narrowLeaseId(2n ** 63n - 1n)}`);
+}, 60_000);
 
 it.each([
   [{ CONSENSUS_STATE_REQUEST_SIZE: '11MiB' }, /CONSENSUS_STATE_REQUEST_SIZE.*1 MiB to 10 MiB/],

@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { executeFor, type AuditLog, type Node, type StoreOptions } from '@hypersync/host';
-import type { StoreRequest, StoreResponse } from '@hypersync/kv-model';
+import { FIRST_NARROWED_ID, narrowLeaseId, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
+import { UNREACHED } from './convert.ts';
 import { etcdError } from './errors.ts';
 import { ResponseHeaderSchema } from './generated/rpc_pb.ts';
 import { encodeHeaderOnly } from './put-codec.ts';
@@ -65,6 +66,13 @@ export class Backend {
   /** @throws Unless this node is a member of a cluster whose store has the revisions on which etcd's clients rely. */
   requireStore(): void {
     if (!this.node.store.isAvailable) throw this.unsupported ?? this.node.ended ?? etcdError('noLeader');
+  }
+
+  /** Returns the store's ID for a lease. That is one that no lease has if the ID is 0 or maps to another's. */
+  leaseOf(id: bigint): number {
+    const lease = narrowLeaseId(id);
+    if (lease < FIRST_NARROWED_ID) return lease || UNREACHED;
+    return (this.node.store.etcdIdOfLease(lease) ?? id) === id ? lease : UNREACHED;
   }
 
   /** Returns the header of a response. The epoch takes the place of the Raft term. */

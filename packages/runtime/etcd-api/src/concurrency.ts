@@ -13,7 +13,7 @@ import {
   type KeyRequest,
 } from '@hypersync/kv-model';
 import { permissionsFor } from '@hypersync/access';
-import { clamp, keyValueOf, leaseOf, NO_BYTES, rangeOf } from './convert.ts';
+import { clamp, keyValueOf, NO_BYTES, rangeOf } from './convert.ts';
 import { EtcdError, etcdError, hasCode, statusOf } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import * as etcd from './generated/rpc_pb.ts';
@@ -79,7 +79,7 @@ async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: 
   const range = watchable(exchange, name);
   const lease = id === 0n ? (await grant({ id, ttl: DEFAULT_TTL_SECONDS }, exchange)).id : id;
   const key = Buffer.concat([range.key, Buffer.from(lease.toString(16))]);
-  const put: KeyRequest = { type: 'put', key, value, lease: leaseOf(lease) };
+  const put: KeyRequest = { type: 'put', key, value, lease: exchange.backend.leaseOf(lease) };
   const joined = await exchange
     .execute({
       type: 'txn',
@@ -183,7 +183,12 @@ export const ELECTION: Service = {
     async ({ leader, value }, exchange) => {
       if (leader === undefined) throw etcdError('leaderKeyMissing');
       const { key, rev, lease } = leader;
-      const put: KeyRequest = { type: 'put', key, value, lease: lease === 0n ? 'keep' : leaseOf(lease) };
+      const put: KeyRequest = {
+        type: 'put',
+        key,
+        value,
+        lease: lease === 0n ? 'keep' : exchange.backend.leaseOf(lease),
+      };
       const { succeeded, revision } = await ifCreatedAt(exchange, key, clamp(rev), put).catch(asUnknownIfNoLease);
       if (!succeeded) throw etcdError('notElected');
       return { header: exchange.backend.header(revision) };

@@ -1,6 +1,6 @@
 /** @file Conversions between etcd's keys and 64-bit numbers and those of the store. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { etcdLeaseId, narrowLeaseId, type KeyEntry, type KeyRange } from '@hypersync/kv-model';
+import { etcdLeaseId, type KeyEntry, type KeyRange } from '@hypersync/kv-model';
 import { etcdError } from './errors.ts';
 import type { KeyValueSchema } from './generated/rpc_pb.ts';
 
@@ -12,11 +12,6 @@ export const UNREACHED = Number.MAX_SAFE_INTEGER;
 /** Converts a revision or a limit. A negative one means the same as 0. */
 export function clamp(value: bigint): number {
   return Math.min(Math.max(Number(value), 0), UNREACHED);
-}
-
-/** Converts a lease ID. The ID 0 becomes that of a lease that does not exist. */
-export function leaseOf(id: bigint): number {
-  return id === 0n ? UNREACHED : narrowLeaseId(id);
 }
 
 /** In etcd, an empty end selects one key, and a zero byte means no upper bound. */

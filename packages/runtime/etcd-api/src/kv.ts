@@ -14,7 +14,7 @@ export const KV: Service = {
 
   '/etcdserverpb.KV/Put': encoded(async (frame, exchange) => {
     const request = decodeWith(readPutRequest, frame);
-    const put = putOf(request);
+    const put = putOf(request, exchange.backend);
     if (!request.prevKv) return exchange.backend.headerOnly((await exchange.execute(put)).revision);
     return answerCommand(exchange, put, (responses, result, header) => responses.put(request, result, header));
   }),
@@ -26,7 +26,7 @@ export const KV: Service = {
   ),
 
   '/etcdserverpb.KV/Txn': serverStream(etcd.TxnRequestSchema, (request, exchange) => {
-    const txn = txnOf(request, exchange.backend.node.store.limits);
+    const txn = txnOf(request, exchange.backend);
     return answerCommand(exchange, txn, (responses, result, header) => responses.txn(request, result, header));
   }),
 

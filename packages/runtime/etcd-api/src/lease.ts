@@ -2,7 +2,6 @@
 import { randomBytes } from 'node:crypto';
 import { codes } from '@hypersync/base';
 import { etcdLeaseId, isWideLeaseId, narrowLeaseId } from '@hypersync/kv-model';
-import { leaseOf } from './convert.ts';
 import { etcdError, hasCode } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import * as etcd from './generated/rpc_pb.ts';
@@ -29,7 +28,9 @@ export async function grant(
 }
 
 async function keepAlive({ id }: etcd.LeaseId, exchange: Exchange): Promise<LeaseResponse> {
-  const renewed = await exchange.execute({ type: 'keep-alive', lease: leaseOf(id) }).catch(nullIfMissing);
+  const renewed = await exchange
+    .execute({ type: 'keep-alive', lease: exchange.backend.leaseOf(id) })
+    .catch(nullIfMissing);
   return { header: exchange.backend.header(renewed?.revision), id, ttl: BigInt(renewed?.ttlSeconds ?? 0) };
 }
 
@@ -54,7 +55,7 @@ async function timeToLive(
   { id, keys }: etcd.LeaseTimeToLiveRequest,
   exchange: Exchange,
 ): Promise<Fields<typeof etcd.LeaseTimeToLiveResponseSchema>> {
-  const request = { type: 'lease', lease: leaseOf(id), keys } as const;
+  const request = { type: 'lease', lease: exchange.backend.leaseOf(id), keys } as const;
   let lease = await exchange.execute(request).catch(nullIfMissing);
   const attached = [...(lease?.keys ?? [])];
   while (lease?.more === true && !exchange.isOver) {
@@ -77,7 +78,7 @@ export const LEASE: Service = {
   '/etcdserverpb.Lease/LeaseGrant': unary(etcd.LeaseGrantRequestSchema, etcd.LeaseResponseSchema, grant),
 
   '/etcdserverpb.Lease/LeaseRevoke': unary(etcd.LeaseIdSchema, etcd.HeaderResponseSchema, async ({ id }, exchange) => {
-    const { revision } = await exchange.execute({ type: 'revoke', lease: leaseOf(id) });
+    const { revision } = await exchange.execute({ type: 'revoke', lease: exchange.backend.leaseOf(id) });
     return { header: exchange.backend.header(revision) };
   }),
 

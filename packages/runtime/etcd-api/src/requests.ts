@@ -1,8 +1,9 @@
 /** @file Checks etcd's key-value requests as etcd does, and translates them for the store. */
 import { codes } from '@hypersync/base';
-import { checkStoreRequest, type RequestLimits } from '@hypersync/kv-model';
+import { checkStoreRequest } from '@hypersync/kv-model';
 import type * as store from '@hypersync/network';
-import { clamp, leaseOf, NO_BYTES, rangeOf, UNREACHED } from './convert.ts';
+import type { Backend } from './backend.ts';
+import { clamp, NO_BYTES, rangeOf, UNREACHED } from './convert.ts';
 import { etcdError, hasCode } from './errors.ts';
 import type { Compare, DeleteRangeRequest, RequestOp, TxnRequest } from './generated/rpc_pb.ts';
 import type { PutFields } from './put-codec.ts';
@@ -12,11 +13,14 @@ import { firstPageOf } from './range.ts';
 const OPERATORS = ['=', '>', '<', '!='] as const;
 const TARGETS = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
 
-export function putOf({ key, value, lease, prevKv, ignoreValue, ignoreLease }: PutFields): store.PutRequest {
+export function putOf(
+  { key, value, lease, prevKv, ignoreValue, ignoreLease }: PutFields,
+  backend: Backend,
+): store.PutRequest {
   if (key.length === 0) throw etcdError('emptyKey');
   if (ignoreValue && value.length > 0) throw etcdError('valueProvided');
   if (ignoreLease && lease !== 0n) throw etcdError('leaseProvided');
-  const attached = lease === 0n ? 0 : leaseOf(lease);
+  const attached = lease === 0n ? 0 : backend.leaseOf(lease);
   return {
     type: 'put',
     key,
@@ -30,10 +34,10 @@ export function deleteOf(request: DeleteRangeRequest): store.DeleteRequest {
   return { type: 'delete', ...rangeOf(request), previous: request.prevKv };
 }
 
-export function txnOf(request: TxnRequest, limits: RequestLimits): store.TxnRequest {
-  const txn = nestedTxnOf(request, limits.featureVersion >= 3);
+export function txnOf(request: TxnRequest, backend: Backend): store.TxnRequest {
+  const txn = nestedTxnOf(request, backend);
   try {
-    checkStoreRequest(txn, limits);
+    checkStoreRequest(txn, backend.node.store.limits);
   } catch (thrown) {
     // The translation rules out every other way of being invalid.
     throw hasCode(thrown, codes.invalidStoreRequest) ? etcdError('duplicateKey') : thrown;
@@ -41,39 +45,39 @@ export function txnOf(request: TxnRequest, limits: RequestLimits): store.TxnRequ
   return txn;
 }
 
-function nestedTxnOf({ compare, success, failure }: TxnRequest, hasWideLeases: boolean): store.TxnRequest {
+function nestedTxnOf({ compare, success, failure }: TxnRequest, backend: Backend): store.TxnRequest {
   return {
     type: 'txn',
-    compare: compare.map((one) => comparisonOf(one, hasWideLeases)),
-    success: success.map((operation) => operationOf(operation, hasWideLeases)),
-    failure: failure.map((operation) => operationOf(operation, hasWideLeases)),
+    compare: compare.map((one) => comparisonOf(one, backend)),
+    success: success.map((operation) => operationOf(operation, backend)),
+    failure: failure.map((operation) => operationOf(operation, backend)),
   };
 }
 
-function operationOf({ request }: RequestOp, hasWideLeases: boolean): store.KeyRequest {
+function operationOf({ request }: RequestOp, backend: Backend): store.KeyRequest {
   switch (request.case) {
     case 'requestRange':
       return firstPageOf(request.value);
     case 'requestPut':
-      return putOf(request.value);
+      return putOf(request.value, backend);
     case 'requestDeleteRange':
       return deleteOf(request.value);
     case 'requestTxn':
-      return nestedTxnOf(request.value, hasWideLeases);
+      return nestedTxnOf(request.value, backend);
     case undefined:
       throw etcdError('keyNotFound');
   }
 }
 
 /** As in etcd, an operand of another kind than the target counts as 0 or as empty. */
-function comparisonOf(compare: Compare, hasWideLeases: boolean): store.Comparison {
+function comparisonOf(compare: Compare, backend: Backend): store.Comparison {
   const { targetUnion: given } = compare;
   const [range, operator, target] = [rangeOf(compare), OPERATORS[compare.result], TARGETS[compare.target]];
   if (operator === undefined || target === undefined) throw etcdError('malformed');
   if (target === 'value')
     return { ...range, operator, target, operand: given.case === target ? given.value : NO_BYTES };
   const operand = given.case === target ? given.value : 0n;
-  if (target === 'lease' && hasWideLeases)
+  if (target === 'lease' && backend.node.store.limits.featureVersion >= 3)
     return { ...range, operator, target, operand: 0, wideOperand: String(operand) };
   if (operand >= 0n) return { ...range, operator, target, operand: clamp(operand) };
   // The store has no negative numbers. Every key is greater than one, so the result is the same for all keys.

@@ -86,6 +86,15 @@ describe('MemberList', () => {
     expect(await first.urls()).toEqual([first.url, second.url, '']);
   });
 
+  it('is refused by a member that has been removed', async () => {
+    await using cluster = await startRunning();
+    const [n1, , n3] = cluster.nodes as [Node, Node, Node];
+    const removed = await open(n3);
+    await n1.migration.start({ mechanism: 'raft', members: n1.epoch.members.slice(0, 2) });
+    await expect.poll(() => n3.ended, { timeout: 20_000 }).not.toBeNull();
+    await expect(removed.list({})).rejects.toThrow('HS-2052');
+  });
+
   it('keeps the URL of a member that is down, passes it on, and forgets it when the member is removed', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'hypersync-members-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -153,6 +162,21 @@ describe('alarms', () => {
     await expect.poll(first.alarms).toEqual([[idOf('n3'), NOSPACE]]);
     await running.nodes[2]!.store.execute({ type: 'delete', key: bytes('full/a') });
     await expect.poll(first.alarms).toEqual([]);
+  });
+
+  it('do not report NOSPACE for a write that is larger than a mostly empty store, and end with any deletion', async () => {
+    const [{ client, alarms }] = await openAll();
+    const refuse = (size: number) =>
+      expect(client.put({ key: bytes('full/b'), value: new Uint8Array(size) })).rejects.toThrow('space exceeded');
+    await refuse(400_000);
+    expect(await alarms()).toEqual([]);
+    await client.put({ key: bytes('full/a'), value: LARGE });
+    await refuse(LARGE.length);
+    await client.put({ key: bytes('full/c') });
+    expect(await alarms()).toEqual([[idOf('n1'), NOSPACE]]);
+    await running.nodes[0]!.store.execute({ type: 'delete', key: bytes('full/c') });
+    await expect.poll(alarms).toEqual([]);
+    await running.nodes[0]!.store.execute({ type: 'delete', key: bytes('full/a') });
   });
 
   it('report CORRUPT for a member with open findings, which alone is unhealthy and cannot be disarmed', async () => {

@@ -68,6 +68,11 @@ describe('what a default etcd accepts', () => {
     expect((await list({})).leases.map(({ id }) => id)).toEqual(ids);
 
     const key = bytes('key');
+    for (const id of [WIDE - (2n ** 52n - 47n), BigInt(narrowLeaseId(WIDE))]) {
+      await expect(revoke({ id })).rejects.toThrow('lease not found');
+      await expect(client.put({ key, lease: id })).rejects.toThrow('lease not found');
+      expect((await timeToLive({ id })).ttl).toBe(-1n);
+    }
     await client.put({ key, lease: WIDE - 2n ** 53n });
     const holds = async (result: etcd.Compare_CompareResult, value: bigint) => {
       const comparison = { key, result, target: etcd.Compare_CompareTarget.LEASE };

@@ -55,6 +55,12 @@ async function restore(context: Context, flags: SnapshotFlags, file: string): Pr
     const restored = await restoreSnapshot(context, client, source, exact);
     const isMerge = restored.atomic && !exact;
     return { ...restored, moved: isMerge ? await reportMovedLeases(context, client, source) : {} };
+  }).catch((thrown: unknown) => {
+    if (security === 'restored')
+      context.report.note(
+        'The security settings of the backup stay in force, although the restore of its keys has failed.',
+      );
+    throw thrown;
   });
   const skipped = atomic ? 0 : source.survey.reservedKeys;
   if (skipped > 0)

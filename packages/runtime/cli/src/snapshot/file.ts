@@ -64,6 +64,10 @@ async function refuseOtherKinds(file: string): Promise<void> {
     throw new HyperSyncError(codes.snapshotCorrupt, `${file} is a backup of the data keys, and not a snapshot.`, {
       hint: 'Pass it to hypersync personal-data keys restore. This command takes a file from hypersync snapshot save.',
     });
+  if (kind === 'special')
+    throw new HyperSyncError(codes.snapshotCorrupt, `${file} does not start like a snapshot of HyperSync.`, {
+      hint: 'A snapshot of etcd cannot be read from a pipe. Save it to a regular file first.',
+    });
   if (kind === 'other')
     throw new HyperSyncError(codes.snapshotCorrupt, `${file} is not a snapshot, or its start is damaged.`, {
       hint: 'Name a file that hypersync snapshot save or etcdctl snapshot save has written. Decompress or decrypt it first if necessary.',

@@ -29,7 +29,7 @@ export async function reportMovedLeases({ report }: Context, client: Client, sou
     .map(({ from, to, owner }) => plain(`Lease ${from}${owner === null ? '' : ` of ${owner}`} is now lease ${to}.`));
   if (movedLeases.length > NAMED_LEASES) lines.push(`--output json lists all ${movedLeases.length}.`);
   const head =
-    'Warning: Other owners have taken the IDs of saved leases. Their keys expire unless the new IDs are renewed:';
+    'Warning: Other leases have taken the IDs of saved leases. Their keys expire unless the new IDs are renewed:';
   report.note([head, ...lines].join('\n'));
   return { movedLeases };
 }

@@ -18,6 +18,7 @@ import type { Context } from '../context.ts';
 import { entriesIn, keysText, leaseOwnersIn, verifyFile, type SnapshotSummary } from './file.ts';
 import { watchingKeyBackups } from './key-backup-records.ts';
 import { Upload } from './upload.ts';
+import { VersionFit } from './version-fit.ts';
 
 /** Maximum number of concurrent writes. */
 const MAX_IN_FLIGHT = 64;
@@ -28,21 +29,25 @@ const MERGE_WAIT_MS = 10 * 60 * 1000;
 class Survey {
   bytes = 0;
   longestKey = 0;
-  largestWrite = 0;
+  /** The first key whose write exceeds the size of a proposal. */
+  oversized: string | null = null;
   binaryKeys = 0;
   withSiblings = 0;
   reservedKeys = 0;
   personalValues = 0;
   /** One key of each lease that has any. */
   readonly usedLeases = new Map<number, Uint8Array>();
+  readonly versionFit = new VersionFit();
 
-  add({ key, keyBytes, values, lease }: SnapshotEntry): void {
+  add(entry: SnapshotEntry): void {
+    const { key, keyBytes, values, lease } = entry;
+    this.versionFit.add(entry);
     const value = values.at(-1);
     if (value === undefined) return;
     this.bytes += keyBytes.length + value.length;
     this.longestKey = Math.max(this.longestKey, keyBytes.length);
-    if (value.length > LIMITS.proposalBytes / 2)
-      this.largestWrite = Math.max(this.largestWrite, encodeWrite({ key, value }).length);
+    if (value.length > LIMITS.proposalBytes / 2 && encodeWrite({ key, value }).length > LIMITS.proposalBytes)
+      this.oversized ??= key;
     if (!isUtf8(keyBytes)) this.binaryKeys++;
     if (isReserved(key)) this.reservedKeys++;
     if (values.length > 1) this.withSiblings++;
@@ -84,6 +89,7 @@ export async function restoreSnapshot(
 ): Promise<{ readonly atomic: boolean }> {
   const { head, sha256, survey } = source;
   checkKeyLength(source, LIMITS.storeKeyBytes);
+  await survey.versionFit.check(client, source.file, head, exact);
   const leases = await leasesToDeclare(context, client, source, exact);
   // An upload that declares leases has other offsets, so it must not continue one that does not.
   const id = (leases.length === 0 ? 1 : 2) + Number.parseInt(sha256.slice(0, 12), 16);
@@ -158,6 +164,8 @@ async function leasesToDeclare(
   })) as Pick<NodeReport, 'featureVersion'>;
   if (featureVersion >= 3)
     return leases.map(([id, ttl]) => encodeSavedLease(Number(id), ttl, owners.get(Number(id)), head.wideLeases?.[id]));
+  if (head.wideLeases !== undefined)
+    report.note("The leases are restored without etcd's 64-bit IDs, which need feature version 3.");
   if (owners.size > 0) report.note('The leases are restored without their owners, which need feature version 3.');
   return [];
 }
@@ -188,8 +196,11 @@ async function writeEachKey(context: Context, client: Client, source: Restorable
   const { file, survey } = source;
   checkKeyLength(source, LIMITS.keyBytes);
   if (survey.binaryKeys > 0) throw unfit(file, `${keysText(survey.binaryKeys)} with bytes that are not UTF-8`);
-  if (survey.largestWrite > LIMITS.proposalBytes)
-    throw unfit(file, `a key and value of more than ${LIMITS.proposalBytes} bytes together`);
+  if (survey.oversized !== null)
+    throw unfit(
+      file,
+      `a key and value of more than ${LIMITS.proposalBytes} bytes together, under ${JSON.stringify(survey.oversized)}`,
+    );
   const { state } = (await client.status()) as Pick<NodeReport, 'state'>;
   if (state != null && survey.bytes > state.quotaBytes)
     throw new HyperSyncError(
@@ -219,7 +230,7 @@ function checkKeyLength({ file, survey }: Restorable, maxBytes: number): void {
 
 function unfit(file: string, what: string): HyperSyncError {
   return new HyperSyncError(codes.limitExceeded, `${file} has ${what}. Nothing was restored.`, {
-    hint: `Restore with the admin role, into a total-order cluster at feature version 2. That takes any key of up to ${LIMITS.storeKeyBytes} bytes.`,
+    hint: `Restore with the admin role, into a total-order cluster. From feature version 2 on, that takes any key of up to ${LIMITS.storeKeyBytes} bytes, and from version 3 on values above 1 MiB.`,
   });
 }
 

@@ -177,6 +177,18 @@ rules: [{ name: until, effect: allow, actions: ["*"], time: { not_after: "${notA
   });
 });
 
+it('says that the restored settings stay if the keys are then refused', async () => {
+  const old = new SecuredCluster();
+  await old.form(['n1'], { policy: TENANTS });
+  await old.succeed(old.on('n1'), `propose acme/card ${'x'.repeat(70_000)}`);
+  await old.succeed(old.on('n1'), 'snapshot save backup');
+  const fresh = new SecuredCluster();
+  await fresh.form(['m1']);
+  await fresh.succeed(fresh.on('m1'), 'quota 64KiB');
+  const { err } = await fresh.run(fresh.on('m1'), `snapshot restore ${join(old.folder, 'backup')}`);
+  expect(err).toMatch(/settings of the backup stay in force[^]*HS-2060/);
+});
+
 it('restores the saved settings before the keys into a cluster that has none, and otherwise keeps its own', async () => {
   const old = new SecuredCluster();
   await old.form(['n1'], { policy: TENANTS, yaml: '  audit: { retention_days: 400 }\n' });

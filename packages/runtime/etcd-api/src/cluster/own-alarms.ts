@@ -14,8 +14,8 @@ const AMPLE_BYTES = 16 * 1024 * 1024;
 
 export class OwnAlarms implements Disposable {
   readonly #node: Node;
-  /** The free space when the store last refused a write of this node; null if it has had more since. */
-  #freeAtRefusal: number | null = null;
+  /** The least free space since the store last refused a write of this node; null if it has gained any since. */
+  #leastFree: number | null = null;
 
   constructor(node: Node) {
     this.#node = node;
@@ -25,8 +25,8 @@ export class OwnAlarms implements Disposable {
   /** Returns the alarms that hold now. It ends `NOSPACE` if the store has gained space, so call it regularly. */
   evaluate(): readonly Alarm[] {
     const space = this.#space;
-    if (space !== null && this.#freeAtRefusal !== null && space.free > this.#freeAtRefusal) this.#freeAtRefusal = null;
-    const isFull = this.#freeAtRefusal !== null || (space !== null && space.free < space.quota * FULL_SHARE);
+    if (space !== null && this.#leastFree !== null) this.#leastFree = space.free > this.#leastFree ? null : space.free;
+    const isFull = this.#leastFree !== null || (space !== null && space.free < space.quota * FULL_SHARE);
     const { integrity, isMember } = this.#node;
     const fault = isMember ? this.#node.fault : null;
     const isCorrupt = integrity.report.damage.length > 0 || fault?.code === codes.storageCorrupt;
@@ -40,15 +40,17 @@ export class OwnAlarms implements Disposable {
 
   /** Forgets the writes that were refused so far. */
   disarm(): void {
-    this.#freeAtRefusal = null;
+    this.#leastFree = null;
   }
 
   [Symbol.dispose](): void {
     this.#node.record.storeFullListeners.delete(this.#onRefusal);
   }
 
+  /** A store that is at least half empty is not full, however large the refused write was. */
   readonly #onRefusal = (): void => {
-    this.#freeAtRefusal = this.#space?.free ?? null;
+    const space = this.#space;
+    if (space !== null && space.free < space.quota / 2) this.#leastFree = space.free;
   };
 
   get #space(): { readonly free: number; readonly quota: number } | null {

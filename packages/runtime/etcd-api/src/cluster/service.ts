@@ -1,5 +1,6 @@
 /** @file The calls that describe the cluster and its members. */
 import { permissionsFor } from '@hypersync/access';
+import { codes } from '@hypersync/base';
 import { idOf } from '../backend.ts';
 import { etcdError, statusOf } from '../errors.ts';
 import type { Exchange } from '../exchange.ts';
@@ -29,6 +30,8 @@ async function memberList(
 ): Promise<Fields<typeof etcd.MemberListResponseSchema>> {
   guard.require(CLUSTER_READ);
   const { node } = backend;
+  // A removed member has an outdated list.
+  if (node.ended?.code === codes.nodeNotInCluster) throw node.ended;
   if (!node.isMember) throw etcdError('noLeader');
   if (linearizable && node.store.isAvailable) await node.read('');
   await directory.refresh();

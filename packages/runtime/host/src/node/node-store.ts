@@ -178,6 +178,13 @@ export class NodeStore {
     return new StoreReader(this.#store(), this.#pacer);
   }
 
+  /** @internal Returns the ID by which etcd's clients know a lease, if this node has the lease now. */
+  etcdIdOfLease(id: number): bigint | undefined {
+    const store = this.isAvailable ? this.#store() : null;
+    const lease = store?.isUsable === true ? store.state.leases.find(id) : undefined;
+    return lease === undefined ? undefined : BigInt(lease.wideId ?? id);
+  }
+
   /** @internal Reads a range from this node's copy, which may lag, without asking the cluster. */
   async readLocal(request: RangeRequest): Promise<StoreResponse<RangeRequest>> {
     return (await this.#query(request, undefined).catch(asError)) as StoreResponse<RangeRequest>;

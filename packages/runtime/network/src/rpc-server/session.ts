@@ -22,7 +22,7 @@ import { decodeWrite } from '../rpc/key-write.ts';
 import { MAX_REPLY_BYTES, type ProposeRequest } from '../rpc/messages.ts';
 import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
 import { executedOutcome, keyChangesOutcome } from '../rpc/store-responses.ts';
-import { isStoreQuery, type StoreResponse } from '@hypersync/kv-model';
+import { isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
 import type { ClientHandler } from './handler.ts';
 import { paced } from './paced-watch.ts';
 import { servePersonalData } from './personal-data.ts';
@@ -203,8 +203,10 @@ export class ClientSession implements Reader {
           () => handler.watch(watchedFrom(ask.value), client, () => guard.seesReserved()),
           watchEventOutcome,
         );
-      case 'execute':
-        return this.#reply(id, bytes, this.#execute(ask.value), executed);
+      case 'execute': {
+        const request = decodeStoreRequest(ask.value);
+        return this.#reply(id, bytes, this.#execute(request, ask.value), isStoreQuery(request) ? executed : applied);
+      }
       case 'watchKeys': {
         const request = decodeKeyWatch(ask.value);
         const open = () => handler.watchKeys?.(request, client) ?? noStore();
@@ -232,9 +234,8 @@ export class ClientSession implements Reader {
     }
   }
 
-  #execute(message: Execute): Promise<StoreResponse> {
+  #execute(request: StoreRequest, message: Execute): Promise<StoreResponse> {
     const { handler, client, guard } = this.#deps;
-    const request = decodeStoreRequest(message);
     return guard.execute(request, {
       run: (actor, readmit) => {
         if (!isStoreQuery(request)) this.#admitProposal();
@@ -360,11 +361,27 @@ function noStore(): never {
   throw new HyperSyncError(codes.unsupportedOperation, 'This service does not offer the built-in store.');
 }
 
+const LARGE_VALUE_HINT = 'Read a value of this size through the REST API or the etcd API.';
+
 const limitReached = (what: string): HyperSyncError =>
   new HyperSyncError(codes.inFlightLimitReached, `Limit reached: ${what}.`);
 const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
-  new HyperSyncError(codes.limitExceeded, `The reply is ${length} bytes long; the limit is ${MAX_REPLY_BYTES}.`);
+  new HyperSyncError(codes.limitExceeded, `The reply is ${length} bytes long; the limit is ${MAX_REPLY_BYTES}.`, {
+    hint: LARGE_VALUE_HINT,
+  });
 const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
 const executed = (id: number, response: StoreResponse): Uint8Array => encodeAnswer(id, executedOutcome(response));
+
+/** Encodes the response to a command. It has taken effect, so an oversized response must not look like a refusal. */
+function applied(id: number, response: StoreResponse): Uint8Array {
+  const answer = executed(id, response);
+  if (answer.length <= MAX_REPLY_BYTES) return answer;
+  const message = `The request was carried out at revision ${response.revision}, but its result cannot be sent. ${tooLarge(answer).message}`;
+  throw new HyperSyncError(codes.writeOutcomeUnknown, message, {
+    hint: LARGE_VALUE_HINT,
+    details: { retryable: false },
+  });
+}
+
 const json = (id: number, value: JsonValue): Uint8Array =>
   encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });

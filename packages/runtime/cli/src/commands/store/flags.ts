@@ -1,6 +1,7 @@
 /** @file Parses the flags and arguments that the commands for keys share. */
 import { LIMITS } from '@hypersync/base';
-import { integerFlag } from '../../context.ts';
+import { narrowLeaseId } from '@hypersync/kv-model';
+import { integerFlag, usageError } from '../../context.ts';
 import type { NodeFlags } from '../../remote/endpoints.ts';
 
 export interface TimedFlags extends NodeFlags {
@@ -14,6 +15,14 @@ export function timeoutOf(flags: TimedFlags): { readonly timeoutMs: number } {
 /** Parses a revision, a lease ID or a limit. */
 export function positiveInteger(text: string, name: string): number {
   return integerFlag(text, name, { most: Number.MAX_SAFE_INTEGER });
+}
+
+/** Parses a lease ID. The error for one that only the etcd API knows names the ID to use instead. */
+export function leaseIdOf(text: string): number {
+  const id = /^\d{16,19}$/.test(text) ? BigInt(text) : 0n;
+  if (id > Number.MAX_SAFE_INTEGER && id === BigInt.asIntN(64, id))
+    throw usageError(`Lease ${text} of the etcd API has the ID ${narrowLeaseId(id)} here.`);
+  return positiveInteger(text, 'The lease ID');
 }
 
 export function optionalInteger(text: string | undefined, name: string): number | undefined {

@@ -3,7 +3,7 @@ import type { Client, CommandOptions } from '@hypersync/client';
 import { aborted, usageError, type Context } from '../../context.ts';
 import { withClient } from '../../remote/endpoints.ts';
 import { table } from '../../report.ts';
-import { positiveInteger, timeoutOf, ttlOf, type TimedFlags } from './flags.ts';
+import { leaseIdOf, timeoutOf, ttlOf, type TimedFlags } from './flags.ts';
 import { keysCounted, keyText } from './format.ts';
 
 export interface LeaseFlags extends TimedFlags {
@@ -28,7 +28,7 @@ export async function lease(context: Context, flags: LeaseFlags, [name, argument
       'The forms are: lease grant SECONDS, lease keep-alive ID, lease revoke ID, lease show ID and lease list.',
     );
   if (flags.once === true && name !== 'keep-alive') throw usageError('--once applies only to lease keep-alive.');
-  const number = name === 'grant' ? ttlOf(argument!, 'The TTL') : positiveInteger(argument ?? '1', 'The lease ID');
+  const number = name === 'grant' ? ttlOf(argument!, 'The TTL') : leaseIdOf(argument ?? '1');
   const options = timeoutOf(flags);
   await withClient(context, flags, (client) => action(context, client, number, options));
   return 0;

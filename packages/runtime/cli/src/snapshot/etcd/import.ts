@@ -56,6 +56,7 @@ export async function importEtcdSnapshot(
   const exact = flags.exact === true || state.bytes === 0;
   checkQuota(source, state);
   if (state.bytes > 0) context.report.note(exact ? replacingText(state) : mergingText(source, state));
+  if (survey.leases.size > 0) context.report.note(leasesText(exact));
 
   const commit = await upload(context, client, source, exact);
   if (exact && flags.exact !== true && (await readTarget(client)).state.bytes > 0)
@@ -146,6 +147,11 @@ function checkQuota({ path, survey: { bytes } }: Source, { quotaBytes }: StateUs
     `The keys in ${path} take ${formatSize(bytes)}, and the quota is ${formatSize(quotaBytes)}. Nothing was restored.`,
     { hint, details: { bytes, quotaBytes } },
   );
+}
+
+function leasesText(exact: boolean): string {
+  const owners = 'The imported leases have no owner, so under an access policy every tenant can list and renew them.';
+  return exact ? owners : `${owners} A merge leaves out those without keys.`;
 }
 
 function replacingText({ bytes }: StateUsage): string {
