@@ -11,8 +11,6 @@ export type Call = ServerDuplexStream<Buffer, Buffer>;
 
 const KEEPALIVE = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 10_000 };
 
-const CALLS_PER_CONNECTION = 16;
-
 /** Maximum size of everything that an unauthenticated client sends in one call, in bytes. */
 const ANONYMOUS_CALL_BYTES = 4096;
 
@@ -71,6 +69,10 @@ interface ListenOptions extends Method {
   readonly frameBytes: number;
   /** Maximum number of open connections. */
   readonly connections: number;
+  /** Maximum number of concurrent calls on one connection. @default 16 */
+  readonly streams?: number;
+  /** Keeps a connection open between calls once it has authenticated. For services with short calls. */
+  readonly keepsIdle?: true;
   /** Pings idle connections and closes those that do not respond. For services without their own heartbeats. */
   readonly keepalive?: true;
   /**
@@ -91,7 +93,7 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
   const grpc = new Server({
     'grpc.enable_channelz': 0,
     'grpc.max_receive_message_length': options.frameBytes,
-    'grpc.max_concurrent_streams': CALLS_PER_CONNECTION,
+    'grpc.max_concurrent_streams': options.streams ?? 16,
     ...(options.keepalive === true ? KEEPALIVE : {}),
   });
   const connections = new Map<string, IdleGuard>();
@@ -104,7 +106,7 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
       connection.track(call);
       if (accepted === 'anonymous') return limitInput(call, connection.socket);
       if (connection.isAuthenticated) return;
-      connection.isAuthenticated = true;
+      connection.authenticated(options.keepsIdle === true);
       enlargeWindow(call);
       server.admit(connection.socket);
     };
@@ -146,6 +148,7 @@ class IdleGuard {
   readonly socket: Socket;
   readonly #timeoutMs: number;
   isAuthenticated = false;
+  #mayIdle = false;
   #calls = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -155,11 +158,17 @@ class IdleGuard {
     this.#wait();
   }
 
+  authenticated(mayIdle: boolean): void {
+    this.isAuthenticated = true;
+    this.#mayIdle = mayIdle;
+  }
+
   track(call: Call): void {
+    if (this.#mayIdle) return;
     clearTimeout(this.#timer);
     this.#calls++;
     call.once('close', () => {
-      if (--this.#calls === 0) this.#wait();
+      if (--this.#calls === 0 && !this.#mayIdle) this.#wait();
     });
   }
 
