@@ -52,19 +52,19 @@ export async function verifyFile(
     }
     return summaryOf(reader);
   } catch (thrown) {
-    if (reader.head === null) await refuseOtherKinds(file);
+    if (reader.head === null) await refuseOtherKinds(file, thrown);
     throw thrown;
   }
 }
 
 /** @throws HS-2029 if a file is not even a damaged snapshot. */
-async function refuseOtherKinds(file: string): Promise<void> {
+async function refuseOtherKinds(file: string, cause: unknown): Promise<void> {
   const kind = await detectFileKind(file);
   if (kind === 'key-backup')
     throw new HyperSyncError(codes.snapshotCorrupt, `${file} is a backup of the data keys, and not a snapshot.`, {
       hint: 'Pass it to hypersync personal-data keys restore. This command takes a file from hypersync snapshot save.',
     });
-  if (kind === 'special')
+  if (kind === 'special' && isHyperSyncError(cause) && cause.code === codes.snapshotCorrupt)
     throw new HyperSyncError(codes.snapshotCorrupt, `${file} does not start like a snapshot of HyperSync.`, {
       hint: 'A snapshot of etcd cannot be read from a pipe. Save it to a regular file first.',
     });
