@@ -25,7 +25,11 @@ function open(bytes: Buffer): Promise<EtcdSnapshotFile> {
 
 async function read(bytes: Buffer) {
   await using file = await open(bytes);
-  const keys = (await collect(file.keys())).map(({ key, value }) => `${text(key)}=${text(value)}`);
+  const entries = await collect(file.keys());
+  const show = ({ key, value }: (typeof entries)[number]) => `${text(key)}=${text(value)}`;
+  const keys = entries.map(show);
+  const sorted = entries.toSorted((a, b) => Buffer.compare(a.key, b.key));
+  expect((await collect(file.sortedKeys())).map(show)).toEqual(sorted.map(show));
   return { ...file.facts, history: file.history, keys: keys.sort() };
 }
 
@@ -153,7 +157,7 @@ describe('a damaged file', () => {
     await collect(file.keys());
     database.write('y', database.indexOf('xxx'));
     write();
-    await expect(collect(file.keys())).rejects.toMatchObject(corrupt(/changed while/));
+    await expect(collect(file.sortedKeys())).rejects.toMatchObject(corrupt(/changed while/));
   });
 });
 

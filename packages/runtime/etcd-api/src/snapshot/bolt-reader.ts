@@ -23,6 +23,12 @@ export interface BoltSource {
   read(position: number, length: number): Buffer;
 }
 
+/** An entry that has been read. */
+export interface StoredEntry extends BoltEntry {
+  /** Where its value starts in the file. */
+  readonly position: number;
+}
+
 /** A fault in a file. The message continues a sentence that starts with the file's name. */
 export class FormatError extends Error {}
 
@@ -51,7 +57,7 @@ export class BoltReader {
   }
 
   /** Yields the top-level buckets, last name first. */
-  *buckets(): Generator<BoltEntry> {
+  *buckets(): Generator<StoredEntry> {
     for (const entry of descending(this.#leaves(this.#meta.root))) {
       if (entry.isBucket !== true) throw new FormatError('has a value outside any bucket');
       yield entry;
@@ -59,22 +65,22 @@ export class BoltReader {
   }
 
   /** Yields the entries of a bucket, last key first. They are views of a page. */
-  entries({ value }: BoltEntry): Generator<BoltEntry> {
+  entries({ value, position }: StoredEntry): Generator<StoredEntry> {
     if (value.length < BUCKET_HEADER_BYTES) throw new FormatError('has a damaged bucket');
     const root = readUint64(value, 0);
     if (root !== 0) return descending(this.#leaves(root));
     const page = value.subarray(BUCKET_HEADER_BYTES);
     if (page.length < PAGE_HEADER_BYTES || page.readUInt16LE(8) !== PAGE_FLAGS.leaf)
       throw new FormatError('has a damaged bucket');
-    return descending([leafEntries(page)]);
+    return descending([leafEntries(page, position + BUCKET_HEADER_BYTES)]);
   }
 
-  *#leaves(root: number): Generator<BoltEntry[]> {
+  *#leaves(root: number): Generator<StoredEntry[]> {
     const pending = [root];
     for (let id = pending.pop(); id !== undefined; id = pending.pop()) {
       const page = this.#readPage(id);
       const flags = page.readUInt16LE(8);
-      if (flags === PAGE_FLAGS.leaf) yield leafEntries(page);
+      if (flags === PAGE_FLAGS.leaf) yield leafEntries(page, id * this.#meta.pageSize);
       else if (flags === PAGE_FLAGS.branch) for (const child of childrenOf(page)) pending.push(child);
       else throw damaged(page);
     }
@@ -114,7 +120,7 @@ function readMetas(source: BoltSource): BoltMeta[] {
   return [first, second].filter((meta) => meta != null);
 }
 
-function* descending(leaves: Iterable<BoltEntry[]>): Generator<BoltEntry> {
+function* descending(leaves: Iterable<StoredEntry[]>): Generator<StoredEntry> {
   let previous: Buffer | null = null;
   for (const entries of leaves) {
     for (const entry of entries.reverse()) {
@@ -134,15 +140,16 @@ function endOfElements(page: Buffer): number {
 }
 
 /** Pages have no checksum, but their data has no gaps, which reveals a wrong count, position or size. */
-function leafEntries(page: Buffer): BoltEntry[] {
-  const entries: BoltEntry[] = [];
+function leafEntries(page: Buffer, position: number): StoredEntry[] {
+  const entries: StoredEntry[] = [];
   const elementsEnd = endOfElements(page);
   for (let at = PAGE_HEADER_BYTES, start = elementsEnd; at < elementsEnd; at += ELEMENT_BYTES) {
     const keyEnd = start + page.readUInt32LE(at + 8);
     const end = keyEnd + page.readUInt32LE(at + 12);
     if (at + page.readUInt32LE(at + 4) !== start || end > page.length) throw damaged(page);
     const isBucket = (page.readUInt32LE(at) & BUCKET_FLAG) !== 0;
-    entries.push({ key: page.subarray(start, keyEnd), value: page.subarray(keyEnd, end), isBucket });
+    const value = page.subarray(keyEnd, end);
+    entries.push({ key: page.subarray(start, keyEnd), value, isBucket, position: position + keyEnd });
     start = end;
   }
   return entries;

@@ -1,7 +1,6 @@
 /** @file Reads the current keys and the leases from etcd's database. */
-import { crc32 } from 'node:zlib';
-import type { BoltEntry } from './bolt-format.ts';
-import { BoltReader, FormatError, type BoltSource } from './bolt-reader.ts';
+import { BoltReader, FormatError, type BoltSource, type StoredEntry } from './bolt-reader.ts';
+import type { KeyLocations } from './key-locations.ts';
 import { KeySet } from './key-set.ts';
 import {
   COMPACTION_KEYS,
@@ -47,7 +46,7 @@ export interface EtcdOverview {
 /** @throws FormatError */
 export function readOverview(source: BoltSource): EtcdOverview {
   const { reader, known, unknownBuckets } = openDatabase(source);
-  const entriesOf = (name: BucketName): IteratorObject<BoltEntry> => {
+  const entriesOf = (name: BucketName): IteratorObject<StoredEntry> => {
     const bucket = known.get(name);
     return bucket === undefined ? [].values() : reader.entries(bucket);
   };
@@ -79,9 +78,13 @@ export function readOverview(source: BoltSource): EtcdOverview {
 export class KeyScan {
   /** The number of overwritten values and of deletions so far. */
   history = 0;
-  /** The CRC-32 of the records so far. */
-  checksum = 0;
   readonly #seen = new KeySet();
+  readonly #locations: KeyLocations | null;
+
+  /** @param locations Receives the keys that the scan yields. */
+  constructor(locations: KeyLocations | null = null) {
+    this.#locations = locations;
+  }
 
   /**
    * Yields each key that exists at the last revision, and null for each other record, so that the caller can pause.
@@ -92,20 +95,20 @@ export class KeyScan {
     for (const record of reader.entries(keys)) yield this.#current(record);
   }
 
-  #current({ key: position, value, isBucket }: BoltEntry): EtcdKey | null {
-    const revision = decodeRevision(position);
+  #current({ key: revisionKey, value, isBucket, position }: StoredEntry): EtcdKey | null {
+    const revision = decodeRevision(revisionKey);
     if (isBucket === true) throw new FormatError(`has a damaged key at revision ${revision}`);
-    this.checksum = crc32(value, crc32(position, this.checksum));
     // `etcdutl snapshot restore --bump-revision` leaves an empty record.
     if (value.length === 0) return null;
     const entry = decodeKey(value);
-    if (!this.#seen.add(entry.key) || isTombstone(position)) {
+    if (!this.#seen.add(entry.key) || isTombstone(revisionKey)) {
       this.history++;
       return null;
     }
     const { createRevision, modRevision, version } = entry;
     if (modRevision !== revision || createRevision < 1 || createRevision > revision || version < 1)
       throw new FormatError(`has a damaged key at revision ${revision}`);
+    this.#locations?.add(entry.key, position, value);
     return entry;
   }
 }
@@ -114,14 +117,14 @@ type BucketName = (typeof BUCKETS)[number];
 
 interface OpenDatabase {
   readonly reader: BoltReader;
-  readonly keys: BoltEntry;
-  readonly known: ReadonlyMap<BucketName, BoltEntry>;
+  readonly keys: StoredEntry;
+  readonly known: ReadonlyMap<BucketName, StoredEntry>;
   readonly unknownBuckets: readonly Uint8Array[];
 }
 
 function openDatabase(source: BoltSource): OpenDatabase {
   const reader = new BoltReader(source);
-  const known = new Map<BucketName, BoltEntry>();
+  const known = new Map<BucketName, StoredEntry>();
   const unknownBuckets: Uint8Array[] = [];
   for (const bucket of reader.buckets()) {
     const text = bucket.key.toString('latin1');

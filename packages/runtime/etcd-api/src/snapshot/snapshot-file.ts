@@ -7,7 +7,8 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { withBlockCache } from './block-cache.ts';
 import { FormatError, type BoltSource } from './bolt-reader.ts';
 import { KeyScan, readOverview, type EtcdOverview } from './database.ts';
-import { CHECKSUM_BYTES, type EtcdKey } from './records.ts';
+import { KeyLocations } from './key-locations.ts';
+import { CHECKSUM_BYTES, decodeKey, type EtcdKey } from './records.ts';
 
 /** Every page size is a multiple of this, which is how etcd recognizes the checksum. */
 const SECTOR_BYTES = 512;
@@ -30,8 +31,8 @@ export class EtcdSnapshotFile implements AsyncDisposable {
   /** The number of overwritten values and of deletions. It is known once `keys` has ended. */
   history = 0;
   readonly #file: OpenFile;
-  /** That of the first complete pass over the keys. */
-  #checksum: number | null = null;
+  /** Null until `keys` has ended. */
+  #locations: KeyLocations | null = null;
 
   private constructor(file: OpenFile, facts: EtcdFileFacts) {
     this.#file = file;
@@ -53,20 +54,35 @@ export class EtcdSnapshotFile implements AsyncDisposable {
 
   /** Yields the keys that exist at the last revision, newest first. They are valid only if it ends without an error. */
   async *keys(): AsyncGenerator<EtcdKey> {
+    const locations = new KeyLocations();
+    const scan = new KeyScan(locations);
+    yield* this.#inTurns(scan.read(withBlockCache(sourceOf(this.#file))));
+    this.history = scan.history;
+    this.#locations = locations;
+  }
+
+  /** Yields the same keys again, in key order, in which a store indexes them fastest. `keys` must have ended. */
+  sortedKeys(): AsyncGenerator<EtcdKey> {
+    if (this.#locations === null) throw new TypeError('the keys have not been read');
+    const decode = (record: Buffer | null): EtcdKey => {
+      if (record === null) throw changed();
+      return decodeKey(record);
+    };
+    return this.#inTurns(this.#locations.read(sourceOf(this.#file)).map(decode));
+  }
+
+  async *#inTurns(entries: Iterable<EtcdKey | null>): AsyncGenerator<EtcdKey> {
     const { path, handle, signal, stats } = this.#file;
-    const scan = new KeyScan();
     try {
       let pauseAt = 0;
-      for (const entry of scan.read(withBlockCache(sourceOf(this.#file)))) {
+      for (const entry of entries) {
         if (entry !== null) yield entry;
         if (performance.now() < pauseAt) continue;
         await nextTurn();
         signal.throwIfAborted();
         pauseAt = performance.now() + TURN_MS;
       }
-      this.#checksum ??= scan.checksum;
-      if (this.#checksum !== scan.checksum || (await handle.stat()).mtimeMs !== stats.mtimeMs) throw changed();
-      this.history = scan.history;
+      if ((await handle.stat()).mtimeMs !== stats.mtimeMs) throw changed();
     } catch (thrown) {
       throw explain(path, thrown);
     }

@@ -187,7 +187,7 @@ async function* encoded(context: Context, { file, survey }: Source, exact: boole
       if (exact || keys > 0) yield encodeSavedLease(id, ttlSeconds, '', wideId);
   const progress = progressOf(context, 'Sent', survey.entries);
   let sent = 0;
-  for await (const key of file.keys()) {
+  for await (const key of file.sortedKeys()) {
     const entry = survey.convert(key);
     if (entry === null) continue;
     yield encodeSavedEntry(entry);
