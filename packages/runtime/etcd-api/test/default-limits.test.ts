@@ -51,7 +51,7 @@ describe('what a default etcd accepts', () => {
   );
 
   it('includes every call on a 64-bit lease ID', async () => {
-    await using cluster = await start(['raft'], 1);
+    await using cluster = await start(['raft'], 1, PATIENT);
     const { client } = cluster;
     const lease = (method: string) => `/etcdserverpb.Lease/Lease${method}`;
     const list = client.method(lease('Leases'), etcd.EmptyRequestSchema, etcd.LeaseLeasesResponseSchema);
@@ -95,7 +95,7 @@ describe('what a default etcd accepts', () => {
 
 describe('the limits on a request', () => {
   it('refuse what etcd refuses, until the cluster raises them', async () => {
-    await using cluster = await start(['raft'], 3);
+    await using cluster = await start(['raft'], IS_LONG ? 3 : 1, PATIENT);
     const { client, node } = cluster;
     const large = { key: bytes('large'), value: pattern(LIMITS.storeRequestBytes - 64) };
     await expect(client.put({ ...large, value: pattern(1.5 * MIB) })).rejects.toThrow('request is too large');
@@ -103,18 +103,21 @@ describe('the limits on a request', () => {
     const nested = { request: { case: 'requestTxn', value: { success: puts(65, 'n') } } } as const;
     await expect(client.txn({ success: [...puts(63), nested] })).rejects.toThrow('too many operations');
 
-    const store = { requestBytes: LIMITS.storeRequestBytes, txnOperations: LIMITS.txnBranchOperations };
+    const store = {
+      requestBytes: LIMITS.storeRequestBytes,
+      txnOperations: IS_LONG ? LIMITS.txnBranchOperations : 1024,
+    };
     await node.migration.start({ mechanism: 'raft', store });
     await expect.poll(() => node.store.limits).toMatchObject(store);
     await Promise.all([client.put(large), client.put(large)]);
     expect(large.value.equals((await client.range({ key: large.key })).kvs[0]!.value)).toBe(true);
-    const many = puts(LIMITS.txnBranchOperations);
+    const many = puts(store.txnOperations);
     expect((await client.txn({ success: many })).responses).toHaveLength(many.length);
     await expect(client.txn({ success: [...many.slice(1), many[9]!] })).rejects.toThrow('duplicate key');
   });
 
   it('stay those of release 0.2.0 at feature version 2, and rise with the version', async () => {
-    await using cluster = await start(['raft'], 1, { featureVersion: 2 });
+    await using cluster = await start(['raft'], 1, { ...PATIENT, featureVersion: 2 });
     const { client, node } = cluster;
     const large = { key: bytes('large'), value: pattern(MIB) };
     await expect(client.put(large)).rejects.toThrow('request is too large');
