@@ -42,23 +42,23 @@ describe('a response', () => {
   });
 });
 
-it('a stream gathers a message only while there is room, and returns the room when its client is gone', () => {
-  const room = { free: 10_000 };
+it('a stream gathers a message only within the memory budget, and releases its share when its client is gone', () => {
+  const budget = { free: 10_000 };
   const written: string[] = [];
   const response = Object.assign(new PassThrough(), {
     setHeader: () => {},
     write: (text: string) => written.push(text),
   });
   const request = Object.assign(new PassThrough(), { headers: {} });
-  const call = new JsonCall(ROUTES.get('watch')!, { request, response, room } as unknown as JsonCallDeps);
+  const call = new JsonCall(ROUTES.get('watch')!, { request, response, budget } as unknown as JsonCallDeps);
   const piece = encode(etcd.WatchResponseSchema, { events: [{ kv: { value: new Uint8Array(1500) } }] });
   call.beginMessage(10 * piece.length);
   for (let count = 0; count < 2; count++) call.sendPiece(piece, () => {});
   expect(written).toEqual([]);
   call.sendPiece(piece, () => {});
-  expect([written.length, room.free < 6000]).toEqual([1, true]);
+  expect([written.length, budget.free < 6000]).toEqual([1, true]);
   response.emit('close');
-  expect(room.free).toBe(10_000);
+  expect(budget.free).toBe(10_000);
 });
 
 describe('a request', () => {

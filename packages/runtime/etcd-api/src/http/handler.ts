@@ -9,7 +9,7 @@ import { requireLoopbackHost, requireSameOrigin } from '@hypersync/network/serve
 import type { Call } from '../call.ts';
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../cluster/version.ts';
 import type { HttpHandler } from '../transport/listener.ts';
-import { JsonCall, type GatherRoom } from './json-call.ts';
+import { JsonCall, type GatherBudget } from './json-call.ts';
 import type { Page, Probes } from './probes.ts';
 import { errorAnswer, JSON_TYPE, plainAnswer, respond, type Answer, type HttpResponse } from './responses.ts';
 import { ROUTES, UNSERVED_ROUTES } from './routes.ts';
@@ -36,7 +36,7 @@ const MAX_PIPELINED = 32;
 
 export function httpHandler({ probes, refusals, requiresCredentials, serveCall }: HttpDeps): HttpHandler {
   const pages = new Map<string, Page>([['/version', async () => VERSION], ...probes.pages]);
-  const room: GatherRoom = { free: GATHER_LENGTH };
+  const budget: GatherBudget = { free: GATHER_LENGTH };
   const onFailure = backgroundErrorHandler('Answering a probe of the etcd API');
   return inTurn((request, response, connection) => {
     const { headers, method } = request;
@@ -64,7 +64,7 @@ export function httpHandler({ probes, refusals, requiresCredentials, serveCall }
       return answer(plainAnswer(405));
     }
     if (route !== undefined)
-      return serveCall(route.method, new JsonCall(route, { request, response, connection, room }));
+      return serveCall(route.method, new JsonCall(route, { request, response, connection, budget }));
     if (page === undefined) {
       const message = `${codes.unsupportedOperation}: The server does not implement ${path}.`;
       return answer(errorAnswer(status.UNIMPLEMENTED, message, false));

@@ -16,9 +16,9 @@ export type HttpRequest = Readable & { readonly headers: IncomingHttpHeaders };
 
 /**
  * Clients such as etcd3gw parse each HTTP chunk of a stream as one message, so the pieces of a message are gathered.
- * The streams of a listener share this room for that. A message that does not fit is sent in several chunks.
+ * The streams of a listener share this memory budget for that. A message that does not fit is sent in several chunks.
  */
-export interface GatherRoom {
+export interface GatherBudget {
   /** In characters. */
   free: number;
 }
@@ -27,7 +27,7 @@ export interface JsonCallDeps {
   readonly request: HttpRequest;
   readonly response: HttpResponse;
   readonly connection: Connection;
-  readonly room: GatherRoom;
+  readonly budget: GatherBudget;
 }
 
 /** A call through the JSON gateway: one HTTP request and its response. */
@@ -37,8 +37,8 @@ export class JsonCall implements Call {
   readonly #headers: IncomingHttpHeaders;
   readonly #body: RequestBody;
   readonly #response: HttpResponse;
-  readonly #room: GatherRoom;
-  /** The room that this call has taken. It keeps it until the client has read the text. */
+  readonly #budget: GatherBudget;
+  /** The part of the budget that this call has taken. It keeps it until the client has read the text. */
   #gathered = 0;
   readonly #deadline: NodeJS.Timeout | undefined;
   /** Null once they have been called. */
@@ -50,8 +50,8 @@ export class JsonCall implements Call {
   #hasWritten = false;
   #isOver = false;
 
-  constructor(route: Route, { request, response, connection, room }: JsonCallDeps) {
-    this.#room = room;
+  constructor(route: Route, { request, response, connection, budget }: JsonCallDeps) {
+    this.#budget = budget;
     this.connection = connection;
     this.#route = route;
     this.#headers = request.headers;
@@ -143,10 +143,10 @@ export class JsonCall implements Call {
     return this.#route.streams !== 'none';
   }
 
-  /** Takes room for text that is held back. Returns false if there is none. One call leaves half to the others. */
+  /** Reserves memory for text that is held back. Returns false if too little is free. A call leaves half to others. */
   #gather(length: number): boolean {
-    if (this.#gathered + 2 * length > this.#room.free) return false;
-    this.#room.free -= length;
+    if (this.#gathered + 2 * length > this.#budget.free) return false;
+    this.#budget.free -= length;
     this.#gathered += length;
     return true;
   }
@@ -154,7 +154,7 @@ export class JsonCall implements Call {
   #release(length: number): void {
     const released = Math.min(length, this.#gathered);
     this.#gathered -= released;
-    this.#room.free += released;
+    this.#budget.free += released;
   }
 
   /** Returns false if the call was over already. */
