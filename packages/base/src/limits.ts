@@ -152,6 +152,13 @@ export const LIMITS = {
   federationSeals: 8,
   /** Peers listed in the answer to a heartbeat. */
   federationPeers: 16,
+  /** The containers that an environment records and an agent reports, and the recent deploys that an agent reports. */
+  federationContainers: 256,
+  federationDeploys: 20,
+  /** The stored description of one deployed container. */
+  deploymentRecordBytes: 256 * KIB,
+  /** The leader changes and the deploys of one environment that a cluster keeps, each. */
+  federationClusterHistory: 1000,
   /** What one forge keeps: environments, agents in all of them, unexpired nonces, history and unforwarded entries. */
   forgeEnvironments: 1000,
   forgeAgents: 10_000,

@@ -83,6 +83,11 @@ export class Lock implements AsyncDisposable {
     return this.#lost.signal;
   }
 
+  /** How much longer this holder may act without another confirmation, in ms; 0 once the lock has ended. */
+  get remainingMs(): number {
+    return this.signal.aborted ? 0 : this.lease.remainingMs;
+  }
+
   /** A condition for a transaction that holds only while this lock does. */
   get isHeld(): Comparison {
     return compare.createRevision(this.key, '=', this.fencingToken);

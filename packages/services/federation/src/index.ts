@@ -36,6 +36,7 @@ export type {
   ReportAnswer,
 } from './protocol/messages.ts';
 export { Seals, signRequest } from './protocol/seal.ts';
+export type { ContainerSummary, DeploymentStore, DeploySummary, EngineState, Workload } from './protocol/workload.ts';
 export type { GuardedOptions, GuardedResult } from './role/guarded-command.ts';
 export type { Hook, HookOptions } from './role/hooks.ts';
 export { NotLeaderError } from './role/not-leader-error.ts';

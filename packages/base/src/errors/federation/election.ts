@@ -23,6 +23,13 @@ export const ELECTION_ERRORS = {
     exit: 65,
     http: 500,
   },
+  'HS-2523': {
+    title: 'Switchover is refused',
+    cause: 'The chosen agent is not an active candidate, its engine is down, or an agent is too old to take part.',
+    hint: 'Choose an agent that `hypersync federation status` lists as active.',
+    exit: 65,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -30,4 +37,5 @@ export const ELECTION_CODES = {
   notFederationLeader: 'HS-2520',
   duplicateCandidate: 'HS-2521',
   guardedCommandFailed: 'HS-2522',
+  switchoverRefused: 'HS-2523',
 } as const satisfies Record<string, keyof typeof ELECTION_ERRORS>;

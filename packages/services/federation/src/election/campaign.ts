@@ -53,7 +53,7 @@ export class Campaign {
 
   async #lead(lock: Lock): Promise<void> {
     const { role, self } = this.#settings;
-    const remainingMs = (): number => (lock.signal.aborted ? 0 : lock.lease.remainingMs);
+    const remainingMs = (): number => lock.remainingMs;
     this.#lock = lock;
     role.setLeader(self.nodeId, { address: self.address, fencingToken: lock.fencingToken, remainingMs });
     this.#onRoleChange();

@@ -3,6 +3,7 @@ import type { Client } from '@hypersync/client';
 import type { ForgeClient } from '../protocol/forge-client.ts';
 import type { Log } from '../protocol/log.ts';
 import type { Candidate, ElectionMethod } from '../protocol/messages.ts';
+import type { Workload } from '../protocol/workload.ts';
 import type { Role } from '../role/role.ts';
 
 /** A candidate of the same environment. */
@@ -46,6 +47,8 @@ export interface ElectionOptions {
   readonly staleAfterMs?: number | undefined;
   /** The time between elections, each of which is reported to the forge. @default 180000 */
   readonly electionIntervalMs?: number | undefined;
+  /** Returns the state of this agent's engine, which affects its rank and is reported. It is called often. */
+  readonly workload?: (() => Workload) | undefined;
   readonly log?: Log | undefined;
 }
 

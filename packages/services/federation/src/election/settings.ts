@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { noLog, type Log } from '../protocol/log.ts';
+import type { Workload } from '../protocol/workload.ts';
 import type { Role } from '../role/role.ts';
 import type { ElectionOptions, Peer } from './election.ts';
 
@@ -13,13 +14,17 @@ export interface Settings {
   readonly heartbeatIntervalMs: number;
   readonly staleAfterMs: number;
   readonly electionIntervalMs: number;
+  readonly workload: () => Workload;
   readonly log: Log;
 }
+
+const withoutEngine = (): Workload => ({ engine: 'off', containers: [], deploys: [] });
 
 export function settingsOf(options: ElectionOptions): Settings {
   const { role, environment, address = null, priority = 0, epoch = Math.floor(Date.now() / 1000) } = options;
   const { heartbeatIntervalMs = 60_000, staleAfterMs = 300_000, electionIntervalMs = 180_000, log = noLog } = options;
   const self = { nodeId: role.nodeId, address, priority, epoch, preferred: options.preferredLeader === role.nodeId };
+  const { workload = withoutEngine } = options;
   const instanceId = randomUUID();
-  return { role, environment, self, instanceId, heartbeatIntervalMs, staleAfterMs, electionIntervalMs, log };
+  return { role, environment, self, instanceId, heartbeatIntervalMs, staleAfterMs, electionIntervalMs, workload, log };
 }
