@@ -88,3 +88,15 @@ it('a demotion does not wait for a promotion hook, and a removed hook does not r
   await role.settled();
   expect(events).toEqual(['hanging', 'replaced 0']);
 });
+
+it('resigning ends a leadership, and leaves a witness as it is', async () => {
+  const { role, events, observe } = observedRole();
+  observe();
+  role.setLeader('a', { fencingToken: 1 });
+  await role.settled();
+  role.resign();
+  role.setLeader('b');
+  role.resign();
+  await role.settled();
+  expect([events, role.leaderId()]).toEqual([['promoted 1', 'resigned 1'], 'b']);
+});

@@ -9,7 +9,7 @@ export interface RoleOptions {
 }
 
 /**
- * Why a leadership ended. With `stopped` (the agent shuts down) and `resigned` (a better candidate is waiting), a lease
+ * Why a leadership ended. With `stopped` (the agent shuts down) and `resigned` (it makes way for another), a lease
  * is held until the demotion hooks have run. With `expired` and `replaced`, another agent may already lead.
  */
 export type DemotionReason = 'stopped' | 'resigned' | 'expired' | 'replaced';
@@ -115,6 +115,11 @@ export class Role {
     const next = isValid ? { id, address, fencingToken, leaseToken, remainingMs } : undefined;
     if (continues && isValid) this.#leader = next;
     else this.#change(next, reason);
+  }
+
+  /** Ends this agent's leadership with the reason `resigned`. It has no effect on a witness. */
+  resign(): void {
+    if (this.amLeader()) this.setLeader(null, { reason: 'resigned' });
   }
 
   /** Replaces the lease token, unless the leadership with this fencing token has ended. */

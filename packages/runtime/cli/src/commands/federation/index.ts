@@ -2,4 +2,4 @@
 export { agent } from './agent.ts';
 export { demo } from './demo.ts';
 export { forge } from './forge.ts';
-export { history, status } from './queries.ts';
+export * from './queries.ts';
