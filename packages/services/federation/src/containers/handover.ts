@@ -1,6 +1,9 @@
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Log } from '../protocol/log.ts';
+import type { Seals } from '../protocol/seal.ts';
+import type { DeploymentStore, Workload } from '../protocol/workload.ts';
 import type { Role } from '../role/role.ts';
+import type { DeployBounds } from './bounds.ts';
 import { parseDeployRequest, type DeployRequest } from './deploy-request.ts';
 import { deploy, type DeployResult, type DeploySettings } from './deploy.ts';
 import { drainContainer } from './drain.ts';
@@ -33,6 +36,11 @@ export interface HandoverOptions {
   readonly checkMs?: number | undefined;
   /** The timeout of an engine call other than a pull, in ms. @default 30000 */
   readonly timeoutMs?: number | undefined;
+  readonly bounds?: DeployBounds | undefined;
+  /** Holds what the environment should run. Without it, a leader runs only what its own engine has. */
+  readonly deployments?: DeploymentStore | undefined;
+  /** Encrypts and authenticates the records in `deployments`. */
+  readonly seals?: Seals | undefined;
 }
 
 export interface HandoverStatus {
@@ -47,11 +55,15 @@ export interface HandoverStatus {
 /** Keeps the containers of one environment on one engine in step with the agent's role. */
 export interface Handover {
   status(): HandoverStatus;
+  /** Returns what the latest check of the engine found, and the recent deploys. */
+  workload(): Workload;
   /**
    * Validates the request, and creates or replaces its container.
    * @throws NotLeaderError if the agent does not lead, or its leadership ends during the deploy.
    */
   deploy(request: DeployRequest): Promise<DeployResult>;
+  /** Refuses new deploys, and completes or rolls back those in progress. Call it before the election stops. */
+  finishDeploys(): Promise<void>;
   /** Stops watching the engine. Call it after the election has stopped, because it waits for a pending drain. */
   close(): Promise<void>;
 }
@@ -134,6 +146,15 @@ class EngineHandover implements Handover {
     } finally {
       this.#pendingDeploys--;
     }
+  }
+
+  workload(): Workload {
+    const state = this.#offReason === null ? 'available' : 'unavailable';
+    return { engine: this.#options.engine === null ? 'off' : state, containers: [], deploys: [] };
+  }
+
+  finishDeploys(): Promise<void> {
+    return this.#queue.settled();
   }
 
   async close(): Promise<void> {
