@@ -4,9 +4,12 @@
 readonly TOOLS="${XDG_CACHE_HOME:-$HOME/.cache}/hypersync-ci"
 
 readonly DEBIAN_PACKAGES=(
-  chromium curl e2fsprogs etcd-client etcd-server g++ iproute2 jq make nats-server nginx-light openssl patroni
-  postgresql prometheus python3-etcd python3-etcd3 python3-etcd3gw python3-grpc-tools python3-grpcio shellcheck softhsm2 systemd
+  chromium curl e2fsprogs etcd-client etcd-server g++ iproute2 jq libdevmapper1.02.1 libseccomp2 make nats-server
+  nginx-light openssl patroni postgresql prometheus python3-etcd python3-etcd3 python3-etcd3gw python3-grpc-tools
+  python3-grpcio shellcheck softhsm2 systemd
 )
+# These are unpacked, not installed, so that they neither start a service nor replace the machine's own Docker.
+readonly ENGINE_PACKAGES=(busybox-static containerd docker.io runc)
 # Debian has none of these, or only old ones.
 readonly LINT_PACKAGES=(actionlint=1.7.12)
 readonly KUBERNETES_PACKAGES=(
@@ -50,8 +53,24 @@ install_conda() {
   echo "$*" >"$prefix/.packages"
 }
 
+# Unpacks a Docker engine into $TOOLS/engine. Without root or apt, its programs must already be on the PATH.
+install_engine() {
+  if ! command -v apt-get >/dev/null || [ "$(id -u)" != 0 ]; then return; fi
+  local prefix="$TOOLS/engine" archive
+  if [ "$(cat "$prefix/.packages" 2>/dev/null)" = "${ENGINE_PACKAGES[*]}" ]; then return; fi
+  rm -rf "$prefix"
+  mkdir -p "$prefix/bin" "$prefix/archives"
+  apt-get update -qq
+  (cd "$prefix/archives" && apt-get download -qq "${ENGINE_PACKAGES[@]}")
+  for archive in "$prefix"/archives/*.deb; do dpkg-deb --extract "$archive" "$prefix/archives/root"; done
+  find "$prefix/archives/root" -type f -regex '.*/s?bin/[^/]+' -exec mv -t "$prefix/bin" {} +
+  rm -rf "$prefix/archives"
+  echo "${ENGINE_PACKAGES[*]}" >"$prefix/.packages"
+}
+
 install_programs() {
   install_debian "${DEBIAN_PACKAGES[@]}"
+  install_engine
   install_conda kubernetes "${KUBERNETES_PACKAGES[@]}"
   install_conda cloud "${CLOUD_PACKAGES[@]}"
 }
@@ -63,4 +82,4 @@ build_pkcs11_binding() {
 }
 
 # The cloud tools come last, because moto brings a Python that must not hide the system's.
-export PATH="$TOOLS/kubernetes/bin:$PATH:$TOOLS/lint/bin:$TOOLS/cloud/bin"
+export PATH="$TOOLS/kubernetes/bin:$PATH:$TOOLS/engine/bin:$TOOLS/lint/bin:$TOOLS/cloud/bin"
