@@ -2,6 +2,7 @@
 import type * as m from '../protocol/messages.ts';
 import { ELECTION_METHODS, HISTORY_KINDS, HISTORY_REASONS, NAME_PATTERN, ROUTES } from '../protocol/messages.ts';
 import type { Problem } from '../protocol/problem.ts';
+import { DEPLOY_OUTCOMES, ENGINE_STATES, type ContainerSummary, type DeploySummary } from '../protocol/workload.ts';
 import { list, nullable, object, type Schema } from './schema.ts';
 import { DEFAULT_HISTORY_LIMIT } from './store.ts';
 
@@ -19,6 +20,19 @@ const time = about(text, "An ISO 8601 time by the forge's clock.");
 const method: Schema = { type: 'string', enum: ELECTION_METHODS };
 const address = about(nullable({ type: 'string', pattern: '^[!-~]{1,512}$' }), "The URL of the agent's API.");
 const term = about(count, 'The fencing token of the current or last leader.');
+
+const engine: Schema = { type: 'string', enum: ENGINE_STATES };
+const container = object<ContainerSummary>({ name: text, image: text, state: text });
+const deploy = object<DeploySummary>({
+  id: text,
+  at: about(text, "An ISO 8601 time by the agent's clock."),
+  node: name,
+  fencingToken: count,
+  name: text,
+  image: text,
+  outcome: { type: 'string', enum: DEPLOY_OUTCOMES },
+  code: nullable(text),
+});
 
 const identity = { environment: name, nodeId: name, instanceId: about(name, 'Random for each agent process.') };
 const candidate = {
@@ -75,7 +89,7 @@ const nodeStatus = object<m.NodeStatus>({
   role: { type: 'string', enum: ['leader', 'witness'] },
   claimsLeadership: flag,
   lastSeen: time,
-});
+ engine, containers: list(container), omittedContainers: about(count, 'The containers that were left out to bound the size of the answer.')}, ['engine','containers','omittedContainers']);
 const environmentStatus = object<m.EnvironmentStatus>({
   environment: name,
   method,
@@ -84,7 +98,7 @@ const environmentStatus = object<m.EnvironmentStatus>({
   nodes: list(nodeStatus),
   splitBrain: nullable(object<m.SplitBrain>({ since: time, nodes: list(name) })),
   history: entries,
-});
+ deploys: about(list(deploy), 'The latest deploys, newest first.')}, ['deploys']);
 
 export const PROBLEM = object<Problem>({
   type: text,

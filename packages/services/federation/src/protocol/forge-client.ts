@@ -1,10 +1,15 @@
-import { codes, ERRORS, HyperSyncError, systemClock, type Clock, type ErrorCode } from '@hypersync/base';
+import { codes, errorFrom, ERRORS, HyperSyncError, systemClock, type Clock, type ErrorCode } from '@hypersync/base';
 import { forgeUrl } from './forge-address.ts';
 import { describeFailure, HttpClient, type HttpAnswer, type HttpOptions } from './http.ts';
 import {
+  NEWER_ROUTES,
   ROUTES,
+  type Acknowledgement,
   type AgentIdentity,
   type ConsensusReport,
+  type DeploymentPage,
+  type DeploymentQuery,
+  type DeploymentWrite,
   type FederationStatus,
   type Heartbeat,
   type HeartbeatAnswer,
@@ -13,6 +18,7 @@ import {
   type LeaderAnswer,
   type LeaseKeys,
   type ReportAnswer,
+  type SwitchoverRequest,
 } from './messages.ts';
 import { answerContent, HEADERS, signRequest, type Seals } from './seal.ts';
 
@@ -25,6 +31,8 @@ export interface ForgeClientOptions extends HttpOptions {
 }
 
 type Query = Readonly<Record<string, string | number | undefined>>;
+
+const UPGRADE_HINT = 'Upgrade the forge, and check the path in FORGE_DOMINION_ROOT.';
 
 /**
  * The client of a forge. It makes one attempt for each call. A call fails with HS-2506 if the forge does not answer,
@@ -78,6 +86,31 @@ export class ForgeClient {
     return this.#call(ROUTES.keys, 'keys');
   }
 
+  /**
+   * Hands the leadership of a `highest-epoch` environment to an agent. The old leader stops first, so the answer may
+   * name no leader yet. The switchover is complete when `status` shows that the agent claims the leadership.
+   * @throws HS-2523 if that agent cannot lead, or the forge is too old.
+   */
+  async switchover({ environment, nodeId }: SwitchoverRequest): Promise<LeaderAnswer> {
+    try {
+      return await this.#call<LeaderAnswer>(NEWER_ROUTES.switchover, 'term', { environment, nodeId });
+    } catch (cause) {
+      if (errorFrom(cause).code !== codes.routeNotFound) throw cause;
+      const message = `The forge at ${this.url} does not support switchovers.`;
+      throw new HyperSyncError(codes.switchoverRefused, message, { cause, hint: UPGRADE_HINT });
+    }
+  }
+
+  /** Returns one page of the records of what an environment should run. */
+  listDeployments(query: DeploymentQuery): Promise<DeploymentPage> {
+    return this.#call(NEWER_ROUTES.listDeployments, 'records', query);
+  }
+
+  /** @throws HS-2544 unless the node leads under this fencing token. */
+  writeDeployment(write: DeploymentWrite): Promise<Acknowledgement> {
+    return this.#call(NEWER_ROUTES.writeDeployment, 'accepted', write);
+  }
+
   /** Closes the connections, which fails the calls in progress. */
   close(): void {
     this.#http.close();
@@ -97,6 +130,10 @@ export class ForgeClient {
     });
     const authentic = signed === undefined || this.#isSigned(answer, signed[HEADERS.nonce]);
     const json = parseObject(answer.body);
+    // An older forge does not sign the answer for a route that it lacks.
+    if (json['code'] === codes.routeNotFound && Object.values<string>(NEWER_ROUTES).includes(target)) {
+      throw new HyperSyncError(codes.routeNotFound, `The forge at ${this.url} has no route ${target}.`, { hint: UPGRADE_HINT });
+    }
     if (answer.status !== 200) throw this.#refusal(answer.status, json, authentic);
     if (!authentic) throw this.#invalid('has no valid signature');
     if (!(field in json)) throw this.#invalid('is not that of a forge');

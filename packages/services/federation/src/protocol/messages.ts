@@ -1,4 +1,5 @@
 /** @file The messages between agents and the forge. Points in time are ISO 8601 strings by the forge's clock. */
+import type { ContainerSummary, DeploySummary, EngineState } from './workload.ts';
 
 export const ELECTION_METHODS = ['highest-epoch', 'consensus-lease'] as const;
 export type ElectionMethod = (typeof ELECTION_METHODS)[number];
@@ -14,6 +15,14 @@ export const ROUTES = {
   status: '/federation/status',
   history: '/federation/history',
   keys: '/federation/keys',
+} as const;
+
+/** The routes that a forge of version 0.2.0 does not have. */
+export const NEWER_ROUTES = {
+  switchover: '/federation/switchover',
+  workload: '/federation/workload',
+  listDeployments: '/federation/deployments/list',
+  writeDeployment: '/federation/deployments/write',
 } as const;
 
 /** Identifies one agent process. */
@@ -106,6 +115,43 @@ export interface ReportAnswer extends HeartbeatAnswer {
   readonly accepted: boolean;
 }
 
+/** The body of `POST /federation/switchover`. */
+export interface SwitchoverRequest {
+  readonly environment: string;
+  /** The agent that should lead. */
+  readonly nodeId: string;
+}
+
+/** The body of `POST /federation/deployments/list`. */
+export interface DeploymentQuery {
+  readonly environment: string;
+  /** Returns only the records with a later name, for paging. */
+  readonly after?: string | undefined;
+}
+
+export interface DeploymentPage {
+  /** In the order of their names. */
+  readonly records: readonly { readonly name: string; readonly record: string }[];
+  /** The value of `after` for the next page, or null if this is the last. */
+  readonly next: string | null;
+}
+
+/** The body of `POST /federation/deployments/write`. */
+export interface DeploymentWrite {
+  readonly environment: string;
+  readonly nodeId: string;
+  readonly fencingToken: number;
+  /** The name of the container. */
+  readonly name: string;
+  /** Null deletes the record. */
+  readonly record: string | null;
+}
+
+/** The answer to a request that only stores something. */
+export interface Acknowledgement {
+  readonly accepted: boolean;
+}
+
 export type NodeHealth = 'active' | 'stale';
 
 export interface NodeStatus extends Peer {
@@ -114,6 +160,12 @@ export interface NodeStatus extends Peer {
   /** Whether the node's last heartbeat said that it leads. */
   readonly claimsLeadership: boolean;
   readonly lastSeen: string;
+  /** Absent if the agent does not report it. */
+  readonly engine?: EngineState;
+  /** The environment's containers on the agent's engine. */
+  readonly containers?: readonly ContainerSummary[];
+  /** The number of containers that were left out to bound the size of the answer, if any were. */
+  readonly omittedContainers?: number;
 }
 
 export interface SplitBrain {
@@ -133,6 +185,8 @@ export const HISTORY_REASONS = [
   'concurrent-claims',
   'led-during-partition',
   'reconciled',
+  'switchover',
+  'engine-unavailable',
 ] as const;
 
 export interface HistoryEntry {
@@ -165,6 +219,8 @@ export interface EnvironmentStatus {
   readonly splitBrain: SplitBrain | null;
   /** The latest 20 entries, newest first. */
   readonly history: readonly HistoryEntry[];
+  /** The latest deploys, newest first. */
+  readonly deploys?: readonly DeploySummary[];
 }
 
 /** The answer of `GET /federation/status`. */

@@ -1,4 +1,4 @@
-import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
+import { createHmac, hkdfSync, randomBytes, timingSafeEqual } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 
 /** How far the timestamp of a signed request may be from the forge's clock, in either direction. */
@@ -12,6 +12,7 @@ export const HEADERS = {
 
 const VERSION = 'hypersync-federation-v1';
 const SIGNATURE_LENGTH = 32;
+const DERIVED_KEY_BYTES = 32;
 const SIGNATURE = /^[0-9a-f]{32}$/;
 
 /** Signs bytes with one seal. */
@@ -19,6 +20,7 @@ export type Signer = (content: Uint8Array) => string;
 
 /** The shared secrets of a federation. The first one signs, and all are accepted, so a seal can be rotated. */
 export class Seals {
+  #seals: readonly string[] = [];
   #signers: readonly Signer[] = [];
 
   /** @throws HS-2500 if there is no seal, or if there are too many. */
@@ -50,6 +52,7 @@ export class Seals {
       const message = `${seals.length} seals are configured, but the limit is ${LIMITS.federationSeals}.`;
       throw new HyperSyncError(codes.sealMissing, message, { hint: 'Remove the seals that no agent uses any more.' });
     }
+    this.#seals = [...seals];
     this.#signers = seals.map(
       (seal) => (content) => createHmac('sha256', seal).update(content).digest('hex').slice(0, SIGNATURE_LENGTH),
     );
@@ -58,6 +61,11 @@ export class Seals {
   /** Returns the first 32 hex characters of the HMAC-SHA256 of `content` under the first seal. */
   sign(content: Uint8Array): string {
     return this.#signers[0]!(content);
+  }
+
+  /** Derives a 32-byte key for one purpose from each seal with HKDF-SHA256. That of the signing seal comes first. */
+  deriveKeys(purpose: string): readonly Buffer[] {
+    return this.#seals.map((seal) => Buffer.from(hkdfSync('sha256', seal, VERSION, purpose, DERIVED_KEY_BYTES)));
   }
 
   /** Compares in constant time with every seal. Returns the signer of the seal that matches, or null. */
