@@ -30,9 +30,16 @@ export interface YamlPosition {
   readonly column: number;
 }
 
+/** The key of a mapping, with the keys that lead to it. */
+export interface YamlKey extends YamlPosition {
+  readonly path: readonly string[];
+}
+
 /** A parsed document with the source position of each node. */
 export interface PositionedYaml {
   readonly value: JsonValue;
+  /** If one section was asked for, the keys outside it, and its own key if it is empty. */
+  readonly skipped?: readonly YamlKey[];
   /** Returns the position of the node at `path`, or of its nearest existing ancestor. */
   positionOf(path: readonly (string | number)[]): YamlPosition;
 }
@@ -62,7 +69,7 @@ export function parsePositionedYaml(bytes: Uint8Array, limits: YamlLimits, secti
   const lines = new LineCounter();
   try {
     const document = parseDocument(text, { ...STRICT, lineCounter: lines });
-    if (section !== undefined) keepOnly(document, section);
+    const removed = section === undefined ? [] : keepOnly(document, section);
     const problem = document.errors[0] ?? document.warnings[0];
     // The parser is recursive, so a stack overflow means that the depth limit was exceeded.
     if (problem?.code === 'RESOURCE_EXHAUSTION') throw tooDeep(source, maxDepth);
@@ -70,6 +77,7 @@ export function parsePositionedYaml(bytes: Uint8Array, limits: YamlLimits, secti
     refuseUnsafe(document, maxDepth, source, lines);
     return {
       value: document.toJS({ maxAliasCount: 0 }) as JsonValue,
+      skipped: keysIn(removed, maxDepth, lines),
       positionOf(path) {
         const { line, col } = lines.linePos(offsetOf(document.contents, path));
         return { line: Math.max(1, line), column: Math.max(1, col) };
@@ -90,16 +98,29 @@ const STRICT = {
   logLevel: 'error',
 } as const;
 
-/** Removes the other top-level entries and the warnings about them. An entry without a value is removed too. */
-function keepOnly(document: Document, section: string): void {
+/** Removes and returns the other top-level entries, and the section if it is empty. Warnings about them are dropped. */
+function keepOnly(document: Document, section: string): readonly Pair[] {
   const { contents } = document;
-  if (!isMap(contents)) return;
-  contents.items = contents.items.filter(
-    ({ key, value }) => isScalar(key) && key.value === section && !(isScalar(value) && value.value === null),
-  );
+  if (!isMap(contents)) return [];
+  const isKept = ({ key, value }: Pair): boolean =>
+    isScalar(key) && key.value === section && !(isScalar(value) && value.value === null);
+  const removed = contents.items.filter((pair) => !isKept(pair));
+  contents.items = contents.items.filter(isKept);
   const [kept] = contents.items;
   const [start, end] = [startOf((kept?.key as Node) ?? null), (kept?.value as Node | undefined)?.range?.[1] ?? 0];
   document.warnings = document.warnings.filter(({ pos }) => pos[0] >= start && pos[0] < end);
+  return removed;
+}
+
+/** Lists the keys of nested mappings down to `depth` levels. It follows no alias and enters no list. */
+function keysIn(pairs: readonly Pair[], depth: number, lines: LineCounter, parent: readonly string[] = []): YamlKey[] {
+  return pairs.flatMap(({ key, value }) => {
+    if (!isScalar(key)) return [];
+    const path = [...parent, String(key.value)];
+    const { line, col } = lines.linePos(startOf(key));
+    const nested = isMap(value) && path.length < depth ? keysIn(value.items, depth, lines, path) : [];
+    return [{ path, line, column: col }, ...nested];
+  });
 }
 
 /** Returns the text offset of the node at `path`. A mapping entry starts at its key. */

@@ -23,13 +23,19 @@ const settings = (...rows: readonly Row[]): readonly FederationSetting[] =>
 const SEAL_FILE: Row = ['seal-file', 'DOMINION_SEAL_FILE', 'seal_file', 'file', 'file with one seal on each line'];
 const LOG_LEVEL: Row = ['log-level', 'BRH_LOG_LEVEL', 'log_level', 'text', 'debug, info, warn or error'];
 
-/** The settings of the commands that query a forge. */
+/** The settings of the commands that query a forge or a cluster. */
 export const QUERY_SETTINGS = settings(
   ['env', 'BRH_ENV', 'environment', 'text', 'name of the environment'],
   ['forge', 'FORGE_DOMINION_ROOT', 'forge.url', 'url', 'dominion://, https:// or http:// address of the forge'],
   ['forge-ca', 'BRH_FORGE_CA', 'forge.ca', 'file', 'additional CA certificates (PEM)'],
   ['forge-timeout', 'BRH_FORGE_TIMEOUT', 'forge.timeout', 'seconds', 'timeout of a request'],
   SEAL_FILE,
+  ['clients', 'BRH_CLUSTER_CLIENTS', 'cluster.clients', 'text', 'comma-separated host:port of client services'],
+  ['node-config', 'BRH_CLUSTER_CONFIG', 'cluster.node_config', 'file', 'configuration of a local node of the cluster'],
+  ['token-file', 'BRH_CLUSTER_TOKEN_FILE', 'cluster.token_file', 'file', 'bearer token for the cluster'],
+  ['ca', 'BRH_CLUSTER_CA', 'cluster.ca', 'file', 'CA certificate of the cluster (PEM)'],
+  ['cert', 'BRH_CLUSTER_CERT', 'cluster.cert', 'file', 'client certificate for the cluster (PEM)'],
+  ['key', 'BRH_CLUSTER_KEY', 'cluster.key', 'file', 'private key of the client certificate (PEM)'],
 );
 
 // oxfmt-ignore
@@ -49,12 +55,6 @@ export const AGENT_SETTINGS = [
     ['priority', 'BRH_PRIORITY', 'priority', 'number', 'weight of this agent; the higher one wins'],
     ['preferred-leader', 'BRH_PREFERRED_LEADER', 'preferred_leader', 'text', 'agent that wins whenever it is active'],
     ['epoch', 'BRH_EPOCH', 'epoch', 'number', 'epoch to use instead of the start time'],
-    ['clients', 'BRH_CLUSTER_CLIENTS', 'cluster.clients', 'text', 'comma-separated host:port of client services'],
-    ['node-config', 'BRH_CLUSTER_CONFIG', 'cluster.node_config', 'file', 'configuration of a local node of the cluster'],
-    ['token-file', 'BRH_CLUSTER_TOKEN_FILE', 'cluster.token_file', 'file', 'bearer token for the cluster'],
-    ['ca', 'BRH_CLUSTER_CA', 'cluster.ca', 'file', 'CA certificate of the cluster (PEM)'],
-    ['cert', 'BRH_CLUSTER_CERT', 'cluster.cert', 'file', 'client certificate for the cluster (PEM)'],
-    ['key', 'BRH_CLUSTER_KEY', 'cluster.key', 'file', 'private key of the client certificate (PEM)'],
     ['listen', 'BRH_LISTEN', 'api.listen', 'text', 'host:port to serve on'],
     ['advertise', 'BRH_ADVERTISE', 'api.advertise', 'url', 'URL at which other hosts reach this agent'],
     ['tls-cert', 'BRH_TLS_CERT', 'api.tls_cert', 'file', 'certificate chain with which to serve HTTPS (PEM)'],
@@ -67,6 +67,12 @@ export const AGENT_SETTINGS = [
     ['startup-wait', 'BRH_HANDOVER_STARTUP_WAIT', 'handover.startup_wait', 'seconds', 'how long a new one must stay up'],
     ['check-interval', 'BRH_HANDOVER_CHECK_INTERVAL', 'handover.check_interval', 'seconds', 'time between engine checks'],
     ['network', 'BRH_HANDOVER_NETWORK', 'handover.network', 'text', 'default network of deployed containers'],
+    ['allowed-host-paths', 'BRH_HANDOVER_ALLOWED_HOST_PATHS', 'handover.allowed_host_paths', 'text', 'host paths that a deploy may mount'],
+    ['allowed-volumes', 'BRH_HANDOVER_ALLOWED_VOLUMES', 'handover.allowed_volumes', 'text', 'patterns of the volumes that a deploy may name'],
+    ['allowed-labels', 'BRH_HANDOVER_ALLOWED_LABELS', 'handover.allowed_labels', 'text', 'patterns of the labels that a deploy may set'],
+    ['max-memory', 'BRH_HANDOVER_MAX_MEMORY', 'handover.max_memory', 'text', 'most memory of a container, such as 2GiB'],
+    ['max-cpus', 'BRH_HANDOVER_MAX_CPUS', 'handover.max_cpus', 'number', 'most CPUs of a container'],
+    ['max-pids', 'BRH_HANDOVER_MAX_PIDS', 'handover.max_pids', 'number', 'most processes of a container'],
     LOG_LEVEL,
   ),
 ];

@@ -1,10 +1,14 @@
 /** @file The settings of the federation. It is a separate entry point, so that no other command loads its validator. */
-import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Problem } from '@hypersync/document-parser';
 import { FEDERATION_VALIDATORS } from './generated/federation-validators.mjs';
-import type { FederationSetting } from './federation-setting-names.ts';
-import { LayeredSettings, READERS, valueAt, type Override } from './layered-settings.ts';
+import { refuseIgnoredSettings, SECTION } from './federation-ignored-settings.ts';
+import { AGENT_SETTINGS, FORGE_SETTINGS, type FederationSetting } from './federation-setting-names.ts';
+import { readerOf } from './federation-values.ts';
+import { LayeredSettings, valueAt, type Override } from './layered-settings.ts';
 import type { SettingPath, SettingSources } from './sources.ts';
+
+export { readSeconds } from './federation-values.ts';
 
 /** The `consensus` section of `bridge.runtime.yaml`, with schema defaults applied. Times are in seconds. */
 export interface FederationSection {
@@ -33,6 +37,13 @@ export interface FederationSection {
     readonly startup_wait: number;
     readonly check_interval: number;
     readonly network?: string;
+    readonly allowed_host_paths?: readonly string[];
+    readonly allowed_volumes?: readonly string[];
+    readonly allowed_labels?: readonly string[];
+    /** In bytes. */
+    readonly max_memory?: number;
+    readonly max_cpus?: number;
+    readonly max_pids?: number;
   };
   readonly forge: Texts<'url' | 'ca' | 'data_dir' | 'tls_cert' | 'tls_key'> & {
     readonly timeout: number;
@@ -47,7 +58,6 @@ type Texts<K extends string> = Readonly<Partial<Record<K, string>>>;
 /** Where a secret is: in a variable, or in a file that can be read again. */
 export type SecretSource = { readonly value: string } | { readonly file: string };
 
-const SECTION = 'consensus';
 const pathOf = (key: string): readonly string[] => [SECTION, ...key.split('.')];
 
 /** The validated settings of one federation command. Keys are written with dots, such as `forge.url`. */
@@ -55,7 +65,7 @@ export class FederationSettings {
   readonly values: FederationSection;
   readonly #layers: LayeredSettings;
   readonly #settings: readonly FederationSetting[];
-  readonly #environment: SettingSources['environment'];
+  readonly #sources: SettingSources;
 
   /**
    * @param settings The flags and variables that the command reads.
@@ -64,14 +74,25 @@ export class FederationSettings {
    */
   constructor(sources: SettingSources, settings: readonly FederationSetting[]) {
     this.#settings = settings;
-    this.#environment = sources.environment;
+    this.#sources = sources;
     this.#layers = new LayeredSettings(sources, settings.map(overrideOf), SECTION);
+    // The whole section is validated, including the keys of the other commands.
+    for (const setting of [...AGENT_SETTINGS, ...FORGE_SETTINGS]) this.#layers.parseString(overrideOf(setting));
     const document = this.#layers.validated(FEDERATION_VALIDATORS['federation-configuration'], rewordUrl);
     this.values = (document as { readonly consensus: FederationSection }).consensus;
     for (const { key } of settings.filter(({ kind }) => kind === 'url')) {
       const url = this.#textOf(key)?.replace(/^dominion:/, 'https:');
       if (url !== undefined && !URL.canParse(url)) throw this.#layers.errorAt(pathOf(key), rewordUrl(pathOf(key))!);
     }
+  }
+
+  /**
+   * @param isAlone Whether the agent would lead alone, which makes the check stricter.
+   * @throws HS-1007 for a key or a variable that seems to be meant for an agent, but that it does not read.
+   */
+  refuseIgnored(isAlone: boolean): void {
+    const { skipped } = this.#layers;
+    refuseIgnoredSettings({ sources: this.#sources, skipped, isAlone, isGiven: (key) => this.isGiven(key) });
   }
 
   /** Returns the absolute path that a key names, if it is set. */
@@ -85,7 +106,7 @@ export class FederationSettings {
    * @throws HS-1007 if both are given as variables.
    */
   secret(variable: string, key: string): SecretSource | undefined {
-    const [value = '', file] = [this.#environment[variable], this.file(key)];
+    const [value = '', file] = [this.#sources.environment[variable], this.file(key)];
     const origin = this.#layers.originOf(pathOf(key));
     if (value === '' || origin.startsWith('--')) return file === undefined ? undefined : { file };
     if (origin !== this.#settingOf(key).variable) return { value };
@@ -122,14 +143,8 @@ export class FederationSettings {
   }
 }
 
-function overrideOf({ name, variable, key, kind }: FederationSetting): Override {
-  const read = kind === 'switch' ? readSwitch : kind === 'number' || kind === 'seconds' ? READERS.number : READERS.text;
-  return { name, variable, path: pathOf(key), read };
-}
-
-function readSwitch(text: string): JsonValue {
-  if (/^(true|yes|on|1)$/i.test(text)) return true;
-  return /^(false|no|off|0)$/i.test(text) ? false : text;
+function overrideOf(setting: FederationSetting): Override {
+  return { name: setting.name, variable: setting.variable, path: pathOf(setting.key), read: readerOf(setting) };
 }
 
 /** Describes an invalid URL without repeating it, because it may contain a password. */

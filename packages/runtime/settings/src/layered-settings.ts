@@ -1,6 +1,12 @@
 import { codes, HyperSyncError, LIMITS, type JsonValue } from '@hypersync/base';
 import type { ValidateFunction } from 'ajv';
-import { explainProblem, type Problem, parsePositionedYaml, type PositionedYaml } from '@hypersync/document-parser';
+import {
+  explainProblem,
+  type Problem,
+  parsePositionedYaml,
+  type PositionedYaml,
+  type YamlKey,
+} from '@hypersync/document-parser';
 import type { SettingPath, SettingSources } from './sources.ts';
 
 /** A configuration key that also has a flag and an environment variable. */
@@ -46,6 +52,17 @@ export class LayeredSettings {
   /** Whether there is neither a file nor any variable or flag. */
   get isEmpty(): boolean {
     return this.#text === null && this.#given.length === 0;
+  }
+
+  /** The keys of the file that are outside the section. */
+  get skipped(): readonly YamlKey[] {
+    return this.#text?.skipped ?? [];
+  }
+
+  /** Parses a setting that the file gives as a string in the same way as its flag. */
+  parseString({ path, read }: Override): void {
+    const value = valueAt(this.#root, path);
+    if (typeof value === 'string') put(this.#root as object, path, read(value));
   }
 
   /**

@@ -949,8 +949,8 @@ const schema40 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id"
 const pattern12 = new RegExp("^[0-9a-f]{32}$", "u");
 const pattern9 = new RegExp("^(0|[1-9]\\d{0,9})\\.(0|[1-9]\\d{0,9})\\.(0|[1-9]\\d{0,9})(-[0-9A-Za-z-]+(\\.[0-9A-Za-z-]+)*)?$", "u");
 const pattern11 = new RegExp("^[a-z][a-z0-9-]{0,31}$", "u");
-const pattern92 = new RegExp("^HS-\\d{4}$", "u");
-const pattern93 = new RegExp("^\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d{3})?Z$", "u");
+const pattern107 = new RegExp("^HS-\\d{4}$", "u");
+const pattern108 = new RegExp("^\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d{3})?Z$", "u");
 
 function validate92(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/host-report.schema.json" */;
@@ -1328,7 +1328,7 @@ return false;
 }
 if(errors === _errs32){
 if(typeof data15 === "string"){
-if(!pattern92.test(data15)){
+if(!pattern107.test(data15)){
 validate92.errors = [{instancePath:instancePath+"/outcomes/" + i0+"/code",schemaPath:"#/properties/outcomes/items/properties/code/pattern",keyword:"pattern",params:{pattern: "^HS-\\d{4}$"},message:"must match pattern \""+"^HS-\\d{4}$"+"\"",schema:"^HS-\\d{4}$",parentSchema:schema40.properties.outcomes.items.properties.code,data:data15}];
 return false;
 }
@@ -1345,7 +1345,7 @@ let data16 = data11.at;
 const _errs34 = errors;
 if(errors === _errs34){
 if(typeof data16 === "string"){
-if(!pattern93.test(data16)){
+if(!pattern108.test(data16)){
 validate92.errors = [{instancePath:instancePath+"/outcomes/" + i0+"/at",schemaPath:"#/properties/outcomes/items/properties/at/pattern",keyword:"pattern",params:{pattern: "^\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d{3})?Z$"},message:"must match pattern \""+"^\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d{3})?Z$"+"\"",schema:"^\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d{3})?Z$",parentSchema:schema40.properties.outcomes.items.properties.at,data:data16}];
 return false;
 }
@@ -1413,7 +1413,7 @@ validate92.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
 
 const schema41 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/license-keys.schema.json","title":"license-keys","description":"The public keys that verify licenses, and the revoked serial numbers.","type":"object","required":["schemaVersion","kind","vendor","keys","revokedSerials"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"license-keys"},"vendor":{"type":"string","minLength":1,"maxLength":200},"keys":{"type":"array","maxItems":32,"items":{"type":"object","required":["kid","kty","crv","x"],"properties":{"kid":{"type":"string","minLength":1,"maxLength":100},"kty":{"const":"OKP"},"crv":{"const":"Ed25519"},"x":{"type":"string","pattern":"^[A-Za-z0-9_-]{43}$","description":"The 32 key bytes in base64url."}},"additionalProperties":false}},"revokedSerials":{"type":"array","maxItems":10000,"uniqueItems":true,"items":{"type":"string","minLength":1,"maxLength":100}}},"additionalProperties":false};
-const pattern94 = new RegExp("^[A-Za-z0-9_-]{43}$", "u");
+const pattern109 = new RegExp("^[A-Za-z0-9_-]{43}$", "u");
 
 function validate93(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/license-keys.schema.json" */;
@@ -1586,7 +1586,7 @@ let data8 = data4.x;
 const _errs15 = errors;
 if(errors === _errs15){
 if(typeof data8 === "string"){
-if(!pattern94.test(data8)){
+if(!pattern109.test(data8)){
 validate93.errors = [{instancePath:instancePath+"/keys/" + i0+"/x",schemaPath:"#/properties/keys/items/properties/x/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9_-]{43}$"},message:"must match pattern \""+"^[A-Za-z0-9_-]{43}$"+"\"",schema:"^[A-Za-z0-9_-]{43}$",parentSchema:schema41.properties.keys.items.properties.x,data:data8}];
 return false;
 }
@@ -2102,8 +2102,8 @@ validate95.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
 
 const schema44 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/multisig-certificate.schema.json","title":"multisig-certificate","description":"An ML-DSA-87 threshold multi-signature on an epoch or a checkpoint.","type":"object","required":["schemaVersion","kind","statement","threatLevel","members","aggregate"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"multisig-certificate"},"statement":{"anyOf":[{"type":"object","required":["type","epoch","record","beginning"],"properties":{"type":{"const":"epoch"},"epoch":{"type":"integer","minimum":1,"maximum":9007199254740991},"record":{"type":"string","pattern":"^[0-9a-f]{64,128}$"},"beginning":{"type":"string","pattern":"^[0-9a-f]{64,128}$"}},"additionalProperties":false},{"type":"object","required":["type","epoch","index","head"],"properties":{"type":{"const":"checkpoint"},"epoch":{"type":"integer","minimum":1,"maximum":9007199254740991},"index":{"type":"integer","minimum":0,"maximum":9007199254740991},"head":{"type":"string","pattern":"^[0-9a-f]{64,128}$"}},"additionalProperties":false}],"description":"the epoch or the checkpoint that is certified"},"threatLevel":{"enum":["normal","elevated","high"],"description":"the confidence that the epoch demanded"},"members":{"type":"array","minItems":1,"maxItems":1000,"items":{"type":"object","required":["id","weight"],"properties":{"id":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},"weight":{"type":"integer","minimum":1,"maximum":1000000000}},"additionalProperties":false},"description":"the members of the epoch and their voting weights"},"aggregate":{"type":"string","maxLength":8388608,"description":"the aggregate signature in base64"}},"additionalProperties":false};
-const pattern98 = new RegExp("^[0-9a-f]{64,128}$", "u");
-const pattern74 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", "u");
+const pattern113 = new RegExp("^[0-9a-f]{64,128}$", "u");
+const pattern89 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", "u");
 
 function validate96(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/multisig-certificate.schema.json" */;
@@ -2263,7 +2263,7 @@ let data5 = data2.record;
 const _errs12 = errors;
 if(errors === _errs12){
 if(typeof data5 === "string"){
-if(!pattern98.test(data5)){
+if(!pattern113.test(data5)){
 const err6 = {instancePath:instancePath+"/statement/record",schemaPath:"#/properties/statement/anyOf/0/properties/record/pattern",keyword:"pattern",params:{pattern: "^[0-9a-f]{64,128}$"},message:"must match pattern \""+"^[0-9a-f]{64,128}$"+"\"",schema:"^[0-9a-f]{64,128}$",parentSchema:schema44.properties.statement.anyOf[0].properties.record,data:data5};
 if(vErrors === null){
 vErrors = [err6];
@@ -2296,7 +2296,7 @@ let data6 = data2.beginning;
 const _errs14 = errors;
 if(errors === _errs14){
 if(typeof data6 === "string"){
-if(!pattern98.test(data6)){
+if(!pattern113.test(data6)){
 const err8 = {instancePath:instancePath+"/statement/beginning",schemaPath:"#/properties/statement/anyOf/0/properties/beginning/pattern",keyword:"pattern",params:{pattern: "^[0-9a-f]{64,128}$"},message:"must match pattern \""+"^[0-9a-f]{64,128}$"+"\"",schema:"^[0-9a-f]{64,128}$",parentSchema:schema44.properties.statement.anyOf[0].properties.beginning,data:data6};
 if(vErrors === null){
 vErrors = [err8];
@@ -2489,7 +2489,7 @@ let data10 = data2.head;
 const _errs24 = errors;
 if(errors === _errs24){
 if(typeof data10 === "string"){
-if(!pattern98.test(data10)){
+if(!pattern113.test(data10)){
 const err20 = {instancePath:instancePath+"/statement/head",schemaPath:"#/properties/statement/anyOf/1/properties/head/pattern",keyword:"pattern",params:{pattern: "^[0-9a-f]{64,128}$"},message:"must match pattern \""+"^[0-9a-f]{64,128}$"+"\"",schema:"^[0-9a-f]{64,128}$",parentSchema:schema44.properties.statement.anyOf[1].properties.head,data:data10};
 if(vErrors === null){
 vErrors = [err20];
@@ -2624,7 +2624,7 @@ let data14 = data13.id;
 const _errs32 = errors;
 if(errors === _errs32){
 if(typeof data14 === "string"){
-if(!pattern74.test(data14)){
+if(!pattern89.test(data14)){
 validate96.errors = [{instancePath:instancePath+"/members/" + i0+"/id",schemaPath:"#/properties/members/items/properties/id/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema44.properties.members.items.properties.id,data:data14}];
 return false;
 }
@@ -2734,7 +2734,7 @@ validate96.evaluated = {"props":true,"dynamicProps":false,"dynamicItems":false};
 
 
 const schema45 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/registry-info.schema.json","title":"registry-info","description":"registry.json: the vendor that publishes this tree, and its public URL.","type":"object","required":["schemaVersion","kind","vendor","origin","release"],"properties":{"schemaVersion":{"const":1},"kind":{"const":"registry"},"vendor":{"type":"string","minLength":1,"maxLength":200},"origin":{"type":"string","maxLength":500,"pattern":"^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$","description":"The public URL, without a trailing slash."},"release":{"type":"integer","minimum":0,"description":"The release number, which increases with every publication."}},"additionalProperties":false};
-const pattern102 = new RegExp("^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$", "u");
+const pattern117 = new RegExp("^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$", "u");
 
 function validate97(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/registry-info.schema.json" */;
@@ -2827,7 +2827,7 @@ validate97.errors = [{instancePath:instancePath+"/origin",schemaPath:"#/properti
 return false;
 }
 else {
-if(!pattern102.test(data3)){
+if(!pattern117.test(data3)){
 validate97.errors = [{instancePath:instancePath+"/origin",schemaPath:"#/properties/origin/pattern",keyword:"pattern",params:{pattern: "^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$"},message:"must match pattern \""+"^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$"+"\"",schema:"^https?://[^/?#\\s]+(/[^?#\\s]*[^/?#\\s])?$",parentSchema:schema45.properties.origin,data:data3}];
 return false;
 }

@@ -73,11 +73,97 @@ describe('the settings of an agent', () => {
   });
 });
 
+describe('the spelling of a value', () => {
+  it.each([
+    ['500ms', 500],
+    ['1.5 s', 1500],
+    ['3M', 180_000],
+    ['2min', 120_000],
+    ['1h30m', 5_400_000],
+    ['1d', 86_400_000],
+  ])('%s is a duration in a variable and in the file', (text, ms) => {
+    const workspace = new FederationWorkspace();
+    workspace.write('bridge.runtime.yaml', `consensus: { interval: ${text} }`);
+    const { options } = read(workspace, { ...NAMES, BRH_TAKEOVER_DELAY: text });
+    expect(options).toMatchObject({ electionIntervalMs: ms, takeoverDelayMs: ms });
+  });
+
+  it('may be in upper case, which names keep', () => {
+    const workspace = new FederationWorkspace();
+    workspace.write(
+      'bridge.runtime.yaml',
+      'consensus: { handover: { on_demotion: DRAIN }, heartbeat: { enabled: NO } }',
+    );
+    const env = { BRH_NODE_ID: 'A', BRH_ELECTION_METHOD: 'CONSENSUS_LEASE', BRH_LOG_LEVEL: 'WARNING' };
+    const { options, settings } = read(workspace, { ...NAMES, ...env });
+    expect(options).toMatchObject({ nodeId: 'A', method: 'consensus-lease', heartbeatEnabled: false });
+    expect(settings.values).toMatchObject({ log_level: 'warn', handover: { on_demotion: 'drain' } });
+  });
+
+  it('may be a list or a size in the bounds of a deploy', () => {
+    const workspace = new FederationWorkspace();
+    workspace.write('bridge.runtime.yaml', 'consensus: { handover: { allowed_volumes: [db-*], max_memory: 1.5g } }');
+    const { options } = read(workspace, { ...NAMES, BRH_HANDOVER_ALLOWED_HOST_PATHS: '/srv, /etc/app:ro' });
+    const bounds = { hostPaths: ['/srv', '/etc/app:ro'], volumes: ['db-*'], maxMemoryBytes: 1536 * 2 ** 20 };
+    expect(options.handover?.bounds).toEqual(bounds);
+  });
+});
+
+describe('a setting that the agent would ignore', () => {
+  const FORGE = { FORGE_DOMINION_ROOT: 'http://127.0.0.1:1' };
+  const readFile = (text: string, env: Variables = {}, name = 'bridge.runtime.yaml') => {
+    const workspace = new FederationWorkspace();
+    workspace.write(name, text);
+    return read(workspace, { ...NAMES, ...env });
+  };
+
+  it.each([
+    ['Consensus: { forge: x }', '1:1: The section "Consensus"'],
+    ['concensus:\n  priority: 1', '2:3: The key "concensus.priority"'],
+    ['consensus:\npriority: 1', '2:1: The key "priority"'],
+    ['consensus: { priority: 1 }\ncluster: { clients: x }', 'The key "cluster.clients"'],
+    ['consensus.cluster.clients: x', 'The key "consensus.cluster.clients"'],
+    ['runtime: { consensus: { electionMethod: x } }', 'The key "runtime.consensus.electionMethod"'],
+    ['BRH_CLUSTER_CLIENTS: x', 'The key "BRH_CLUSTER_CLIENTS"'],
+    ['consensus: { election_method: highest_epoch, cluster: { clients: x } }', 'ignore the configured cluster'],
+  ])('is refused in %j', (text, message) => {
+    expect(() => readFile(text)).toThrow(message);
+    expect(() => readFile(text, FORGE)).toThrow(message);
+  });
+
+  it.each<[string, Variables, string]>([
+    ['forge: { url: x }', {}, 'The key "forge.url"'],
+    ['agent: { cluster: { node_config: x } }', {}, 'The key "agent.cluster.node_config"'],
+    ['consensus: { forge: { data_dir: x } }', {}, 'would lead alone'],
+    ['', { BRH_PREFERRED_LEADER: 'b' }, 'would lead alone'],
+    ['', { BRH_FORGE_URL: 'x' }, 'BRH_FORGE_URL: '],
+    ['', { FORGE_DOMINON_ROOT: 'x' }, 'FORGE_DOMINON_ROOT: '],
+  ])('is refused in %j with %j only if the agent would lead alone', (text, env, message) => {
+    expect(() => readFile(text, env)).toThrow(message);
+    expect(readFile(text, { ...env, ...FORGE }).options.nodeId).toBe('a');
+  });
+
+  it('is refused in a misspelled variable and in a file with the wrong extension', () => {
+    expect(() => readFile('', { ...FORGE, BRH_CLUSTER_CLIENT: 'x' })).toThrow('BRH_CLUSTER_CLIENT: ');
+    expect(() => readFile('', {}, 'bridge.runtime.yml')).toThrow('because of its extension');
+  });
+
+  it('is told from the sections and variables of other programs', () => {
+    const text = 'api: { listen: x }\nlog_level: x\ncluster: { name: x }\nforge: { id: x }\ncensus: { enabled: true }';
+    const env = { BRH_PORT: '1', SSH_LOG_LEVEL: 'x', FORGE_DATA_DIR: 'x' };
+    expect(readFile(text, env).options.nodeId).toBe('a');
+  });
+});
+
 describe('a bad setting', () => {
   it.each<[Variables, string, string]>([
     [{ BRH_NODE_ID: '' }, 'HS-1007', 'BRH_NODE_ID is required'],
     [{ BRH_ENV: 'a b' }, 'HS-1007', 'BRH_ENV: $.consensus.environment is "a b"'],
-    [{ BRH_CONSENSUS_INTERVAL: '3m' }, 'HS-1007', 'BRH_CONSENSUS_INTERVAL: $.consensus.interval is "3m"'],
+    [{ BRH_CONSENSUS_INTERVAL: '3m5' }, 'HS-1007', 'BRH_CONSENSUS_INTERVAL: $.consensus.interval is "3m5"'],
+    [{ BRH_CONSENSUS_INTERVAL: '2d' }, 'HS-1007', 'BRH_CONSENSUS_INTERVAL: '],
+    [{ BRH_LEASE_TTL: '1500ms' }, 'HS-1007', 'BRH_LEASE_TTL: '],
+    [{ BRH_HANDOVER_MAX_MEMORY: 'plenty' }, 'HS-1007', 'BRH_HANDOVER_MAX_MEMORY: '],
+    [{ BRH_HANDOVER_ALLOWED_HOST_PATHS: '/srv,data' }, 'HS-1007', 'BRH_HANDOVER_ALLOWED_HOST_PATHS: '],
     [{ BRH_HEARTBEAT_INTERVAL: '0' }, 'HS-1007', 'BRH_HEARTBEAT_INTERVAL: '],
     [{ BRH_HEARTBEAT_INTERVAL: '600' }, 'HS-1007', 'BRH_HEARTBEAT_INTERVAL: $.consensus.heartbeat.interval would'],
     [{ BRH_STALE_THRESHOLD: '30' }, 'HS-1007', 'BRH_STALE_THRESHOLD: $.consensus.stale_threshold would'],

@@ -4,11 +4,11 @@
 export const ACCESS_VALIDATORS = (() => {
 
 const schema36 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/access-policy.schema.json","title":"access-policy","description":"The roles, principals and rules that decide what clients may do.","type":"object","required":["version"],"properties":{"version":{"const":1,"description":"1, the version of the format"},"unlisted":{"enum":["credential-role","deny"],"default":"credential-role","description":"credential-role or deny: what applies to a client that is not among the principals"},"roles":{"type":"object","default":{},"maxProperties":256,"propertyNames":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"additionalProperties":{"type":"object","description":"a mapping, which may be empty: {}","properties":{"inherits":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":8,"description":"a list of up to 8 roles whose rules also apply to this role"}},"additionalProperties":false}},"principals":{"type":"object","default":{},"maxProperties":4096,"propertyNames":{"type":"string","minLength":1,"maxLength":128,"description":"the name of a token or certificate"},"additionalProperties":{"type":"object","description":"a mapping, which may be empty: {}","properties":{"tenant":{"type":"string","pattern":"^[a-z0-9][a-z0-9_-]{0,63}$","description":"a name of 1 to 64 lower-case letters, digits, dashes or underscores"},"roles":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":0,"maxItems":32,"description":"a list of up to 32 roles, which replace the role of the token or certificate"}},"additionalProperties":false}},"rules":{"type":"array","default":[],"maxItems":256,"items":{"type":"object","required":["name","effect","actions"],"properties":{"name":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"effect":{"enum":["allow","deny"]},"actions":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 actions, such as keys:read, keys:* or *"},"roles":{"type":"array","items":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$","description":"a name of 1 to 64 letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 roles"},"principals":{"type":"array","items":{"type":"string","minLength":1,"maxLength":128,"description":"the name of a token or certificate"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 principals"},"tenants":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 tenants, or * for any tenant"},"prefixes":{"type":"array","items":{"type":"string","minLength":1,"maxLength":1024},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 key prefixes, which may contain ${tenant}"},"owners":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 tenants, * for any tenant, or _shared for personal data of no tenant"},"purposes":{"type":"array","items":{"type":"string","pattern":"^[a-z0-9][a-z0-9._-]{0,39}$","description":"a purpose of 1 to 40 lower-case letters, digits, dots, dashes or underscores"},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 purposes of personal data"},"networks":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 networks, one of which must contain the source address"},"except_networks":{"type":"array","items":{"type":"string","minLength":1,"maxLength":64},"minItems":1,"maxItems":32,"description":"a list of 1 to 32 networks, none of which may contain the source address"},"time":{"type":"object","properties":{"days":{"type":"array","items":{"enum":["mon","tue","wed","thu","fri","sat","sun"]},"minItems":1,"maxItems":7,"description":"a list of days, such as [mon, tue]"},"from":{"type":"string","pattern":"^([01][0-9]|2[0-3]):[0-5][0-9]$","description":"a time of day from 00:00 to 23:59"},"to":{"type":"string","pattern":"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$","description":"a time of day from 00:00 to 24:00"},"zone":{"type":"string","minLength":1,"maxLength":64,"default":"UTC","description":"an IANA time zone"},"not_before":{"type":"string","maxLength":64,"description":"a time such as 2030-01-31T17:00:00Z"},"not_after":{"type":"string","maxLength":64,"description":"a time such as 2030-01-31T17:00:00Z"}},"additionalProperties":false}},"additionalProperties":false}}},"additionalProperties":false};
-const pattern74 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", "u");
-const pattern76 = new RegExp("^[a-z0-9][a-z0-9_-]{0,63}$", "u");
-const pattern80 = new RegExp("^[a-z0-9][a-z0-9._-]{0,39}$", "u");
-const pattern81 = new RegExp("^([01][0-9]|2[0-3]):[0-5][0-9]$", "u");
-const pattern82 = new RegExp("^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$", "u");
+const pattern89 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", "u");
+const pattern91 = new RegExp("^[a-z0-9][a-z0-9_-]{0,63}$", "u");
+const pattern95 = new RegExp("^[a-z0-9][a-z0-9._-]{0,39}$", "u");
+const pattern96 = new RegExp("^([01][0-9]|2[0-3]):[0-5][0-9]$", "u");
+const pattern97 = new RegExp("^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$", "u");
 const func1 = Object.prototype.hasOwnProperty;
 
 function validate88(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
@@ -85,7 +85,7 @@ for(const key1 in data2){
 const _errs6 = errors;
 if(errors === _errs6){
 if(typeof key1 === "string"){
-if(!pattern74.test(key1)){
+if(!pattern89.test(key1)){
 const err0 = {instancePath:instancePath+"/roles",schemaPath:"#/properties/roles/propertyNames/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema36.properties.roles.propertyNames,data:key1,propertyName:key1};
 if(vErrors === null){
 vErrors = [err0];
@@ -159,7 +159,7 @@ let data5 = data4[i0];
 const _errs14 = errors;
 if(errors === _errs14){
 if(typeof data5 === "string"){
-if(!pattern74.test(data5)){
+if(!pattern89.test(data5)){
 validate88.errors = [{instancePath:instancePath+"/roles/" + key2.replace(/~/g, "~0").replace(/\//g, "~1")+"/inherits/" + i0,schemaPath:"#/properties/roles/additionalProperties/properties/inherits/items/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema36.properties.roles.additionalProperties.properties.inherits.items,data:data5}];
 return false;
 }
@@ -287,7 +287,7 @@ let data8 = data7.tenant;
 const _errs24 = errors;
 if(errors === _errs24){
 if(typeof data8 === "string"){
-if(!pattern76.test(data8)){
+if(!pattern91.test(data8)){
 validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/tenant",schemaPath:"#/properties/principals/additionalProperties/properties/tenant/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9][a-z0-9_-]{0,63}$"},message:"must match pattern \""+"^[a-z0-9][a-z0-9_-]{0,63}$"+"\"",schema:"^[a-z0-9][a-z0-9_-]{0,63}$",parentSchema:schema36.properties.principals.additionalProperties.properties.tenant,data:data8}];
 return false;
 }
@@ -325,7 +325,7 @@ let data10 = data9[i1];
 const _errs28 = errors;
 if(errors === _errs28){
 if(typeof data10 === "string"){
-if(!pattern74.test(data10)){
+if(!pattern89.test(data10)){
 validate88.errors = [{instancePath:instancePath+"/principals/" + key5.replace(/~/g, "~0").replace(/\//g, "~1")+"/roles/" + i1,schemaPath:"#/properties/principals/additionalProperties/properties/roles/items/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema36.properties.principals.additionalProperties.properties.roles.items,data:data10}];
 return false;
 }
@@ -412,7 +412,7 @@ let data13 = data12.name;
 const _errs35 = errors;
 if(errors === _errs35){
 if(typeof data13 === "string"){
-if(!pattern74.test(data13)){
+if(!pattern89.test(data13)){
 validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/name",schemaPath:"#/properties/rules/items/properties/name/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema36.properties.rules.items.properties.name,data:data13}];
 return false;
 }
@@ -520,7 +520,7 @@ let data18 = data17[i4];
 const _errs44 = errors;
 if(errors === _errs44){
 if(typeof data18 === "string"){
-if(!pattern74.test(data18)){
+if(!pattern89.test(data18)){
 validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/roles/" + i4,schemaPath:"#/properties/rules/items/properties/roles/items/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"},message:"must match pattern \""+"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"+"\"",schema:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$",parentSchema:schema36.properties.rules.items.properties.roles.items,data:data18}];
 return false;
 }
@@ -799,7 +799,7 @@ let data28 = data27[i9];
 const _errs64 = errors;
 if(errors === _errs64){
 if(typeof data28 === "string"){
-if(!pattern80.test(data28)){
+if(!pattern95.test(data28)){
 validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/purposes/" + i9,schemaPath:"#/properties/rules/items/properties/purposes/items/pattern",keyword:"pattern",params:{pattern: "^[a-z0-9][a-z0-9._-]{0,39}$"},message:"must match pattern \""+"^[a-z0-9][a-z0-9._-]{0,39}$"+"\"",schema:"^[a-z0-9][a-z0-9._-]{0,39}$",parentSchema:schema36.properties.rules.items.properties.purposes.items,data:data28}];
 return false;
 }
@@ -1007,7 +1007,7 @@ let data36 = data33.from;
 const _errs80 = errors;
 if(errors === _errs80){
 if(typeof data36 === "string"){
-if(!pattern81.test(data36)){
+if(!pattern96.test(data36)){
 validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/from",schemaPath:"#/properties/rules/items/properties/time/properties/from/pattern",keyword:"pattern",params:{pattern: "^([01][0-9]|2[0-3]):[0-5][0-9]$"},message:"must match pattern \""+"^([01][0-9]|2[0-3]):[0-5][0-9]$"+"\"",schema:"^([01][0-9]|2[0-3]):[0-5][0-9]$",parentSchema:schema36.properties.rules.items.properties.time.properties.from,data:data36}];
 return false;
 }
@@ -1028,7 +1028,7 @@ let data37 = data33.to;
 const _errs82 = errors;
 if(errors === _errs82){
 if(typeof data37 === "string"){
-if(!pattern82.test(data37)){
+if(!pattern97.test(data37)){
 validate88.errors = [{instancePath:instancePath+"/rules/" + i2+"/time/to",schemaPath:"#/properties/rules/items/properties/time/properties/to/pattern",keyword:"pattern",params:{pattern: "^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$"},message:"must match pattern \""+"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$"+"\"",schema:"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$",parentSchema:schema36.properties.rules.items.properties.time.properties.to,data:data37}];
 return false;
 }

@@ -3,13 +3,18 @@
 // oxfmt-ignore
 export const FEDERATION_VALIDATORS = (() => {
 
-const schema35 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/federation-configuration.schema.json","title":"federation-configuration","description":"The file bridge.runtime.yaml of hypersync federation. Top-level sections other than consensus are ignored.","type":"object","properties":{"consensus":{"type":"object","description":"the settings of the agent and the forge","default":{},"properties":{"node_id":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the name of this agent, unique in its environment"},"environment":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the environment, whose agents elect one leader"},"enabled":{"type":"boolean","description":"whether this agent stands for election; if not, it stays a witness","default":true},"election_method":{"enum":["highest-epoch","consensus-lease","highest_epoch","consensus_lease"],"description":"the election method (default: consensus-lease if a cluster is configured, and otherwise highest-epoch)"},"interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between elections","default":180},"leader_poll_interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between two requests for the leader to the forge","default":10},"stale_threshold":{"type":"number","minimum":0.1,"maximum":86400,"description":"seconds of silence after which an agent is stale","default":300},"lease_ttl":{"type":"integer","minimum":1,"maximum":86400,"default":10,"description":"seconds for which a consensus-lease leadership outlives its agent"},"takeover_delay":{"type":"number","minimum":0,"maximum":86400,"description":"seconds that a better candidate waits before a consensus-lease leader resigns (default: twice its lease_ttl)"},"priority":{"type":"integer","minimum":-1000000,"maximum":1000000,"default":0,"description":"the weight of this agent; the higher one wins"},"preferred_leader":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the agent that wins whenever it is active"},"epoch":{"type":"integer","minimum":0,"maximum":9007199254740991,"description":"the epoch of this agent (default: its start time in Unix seconds)"},"seal_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one seal on each line; the first signs, and all are accepted"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the lowest level that is logged"},"heartbeat":{"type":"object","description":"the heartbeats","default":{},"properties":{"enabled":{"type":"boolean","description":"whether this agent sends heartbeats to the forge","default":true},"interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between heartbeats","default":60}},"additionalProperties":false},"api":{"type":"object","description":"the agent's HTTP server","default":{},"properties":{"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the agent serves HTTP (default: 127.0.0.1:7878, or a free port if that is taken)"},"advertise":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"an http or https URL without credentials or query, at which other hosts reach this agent"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the agent serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"},"deploy_token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one bearer token for POST /deploy on each line"}},"additionalProperties":false},"cluster":{"type":"object","description":"the cluster that grants the lease","default":{},"properties":{"clients":{"type":"string","minLength":1,"maxLength":4096,"description":"comma-separated host:port of client services"},"node_config":{"type":"string","minLength":1,"maxLength":4096,"description":"the configuration file of a local node, which supplies address and credentials"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the cluster"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM CA certificate of the cluster"},"cert":{"type":"string","minLength":1,"maxLength":4096,"description":"a PEM client certificate, as an alternative to a token"},"key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of the client certificate"}},"additionalProperties":false},"handover":{"type":"object","description":"the container handover","default":{},"properties":{"enabled":{"type":"boolean","description":"whether the agent uses the container engine","default":true},"on_demotion":{"enum":["release","drain"],"default":"release","description":"what a demoted leader does with its containers: leave them running, or stop them"},"drain_delay":{"type":"number","minimum":0,"maximum":86400,"description":"seconds before a drain stops the containers","default":10},"stop_timeout":{"type":"integer","minimum":0,"maximum":3600,"default":10,"description":"seconds between SIGTERM and SIGKILL for a container"},"startup_wait":{"type":"number","minimum":0,"maximum":86400,"description":"seconds for which a new container must stay up","default":1},"check_interval":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds between checks of the container engine","default":5},"network":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the default network of deployed containers"}},"additionalProperties":false},"forge":{"type":"object","description":"the forge","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"a dominion://, https:// or http:// URL without credentials or query, at which agents reach the forge"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that agents trust for the forge, in addition to the usual ones"},"timeout":{"type":"number","minimum":0.05,"maximum":86400,"description":"seconds that a request to the forge may take","default":5},"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the forge serves HTTP","default":"127.0.0.1:7879"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory of the forge"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the forge serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"}},"additionalProperties":false},"ledger_forward":{"type":"boolean","description":"whether the forge forwards its history to the ledger (default: true if the ledger has a url)"},"ledger":{"type":"object","description":"the ledger","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$","description":"an http or https URL without credentials, to which the forge posts its history"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the ledger"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that the forge trusts for the ledger, in addition to the usual ones"}},"additionalProperties":false}},"additionalProperties":false}},"additionalProperties":true};
+const schema35 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/federation-configuration.schema.json","title":"federation-configuration","description":"The file bridge.runtime.yaml of hypersync federation. Top-level sections other than consensus belong to other programs.","type":"object","properties":{"consensus":{"type":"object","description":"the settings of the agent and the forge","default":{},"properties":{"node_id":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the name of this agent, unique in its environment"},"environment":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the environment, whose agents elect one leader"},"enabled":{"type":"boolean","description":"whether this agent stands for election; if not, it stays a witness","default":true},"election_method":{"enum":["highest-epoch","consensus-lease","highest_epoch","consensus_lease"],"description":"the election method (default: consensus-lease if a cluster is configured, and otherwise highest-epoch)"},"interval":{"type":["number","string"],"minimum":0.05,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds between elections","default":180,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"leader_poll_interval":{"type":["number","string"],"minimum":0.05,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds between two requests for the leader to the forge","default":10,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"stale_threshold":{"type":["number","string"],"minimum":0.1,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds of silence after which an agent is stale","default":300,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"lease_ttl":{"type":["integer","string"],"minimum":1,"maximum":86400,"default":10,"description":"a number or a duration such as 1m30s: the whole seconds for which a consensus-lease leadership outlives its agent","pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"takeover_delay":{"type":["number","string"],"minimum":0,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds that a better candidate waits before a consensus-lease leader resigns (default: twice its lease_ttl)","pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"priority":{"type":"integer","minimum":-1000000,"maximum":1000000,"default":0,"description":"the weight of this agent; the higher one wins"},"preferred_leader":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the agent that wins whenever it is active"},"epoch":{"type":"integer","minimum":0,"maximum":9007199254740991,"description":"the epoch of this agent (default: its start time in Unix seconds)"},"seal_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one seal on each line; the first signs, and all are accepted"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the lowest level that is logged"},"heartbeat":{"type":"object","description":"the heartbeats","default":{},"properties":{"enabled":{"type":"boolean","description":"whether this agent sends heartbeats to the forge","default":true},"interval":{"type":["number","string"],"minimum":0.05,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds between heartbeats","default":60,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"}},"additionalProperties":false},"api":{"type":"object","description":"the agent's HTTP server","default":{},"properties":{"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the agent serves HTTP (default: 127.0.0.1:7878, or a free port if that is taken)"},"advertise":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"an http or https URL without credentials or query, at which other hosts reach this agent"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the agent serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"},"deploy_token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one bearer token for POST /deploy on each line"}},"additionalProperties":false},"cluster":{"type":"object","description":"the cluster that grants the lease","default":{},"properties":{"clients":{"type":"string","minLength":1,"maxLength":4096,"description":"comma-separated host:port of client services"},"node_config":{"type":"string","minLength":1,"maxLength":4096,"description":"the configuration file of a local node, which supplies address and credentials"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the cluster"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM CA certificate of the cluster"},"cert":{"type":"string","minLength":1,"maxLength":4096,"description":"a PEM client certificate, as an alternative to a token"},"key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of the client certificate"}},"additionalProperties":false},"handover":{"type":"object","description":"the container handover","default":{},"properties":{"enabled":{"type":"boolean","description":"whether the agent uses the container engine","default":true},"on_demotion":{"enum":["release","drain"],"default":"release","description":"what a demoted leader does with its containers: leave them running, or stop them"},"drain_delay":{"type":["number","string"],"minimum":0,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds before a drain stops the containers","default":10,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"stop_timeout":{"type":["integer","string"],"minimum":0,"maximum":3600,"default":10,"description":"a number or a duration such as 1m30s: the whole seconds between SIGTERM and SIGKILL for a container","pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"startup_wait":{"type":["number","string"],"minimum":0,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds for which a new container must stay up","default":1,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"check_interval":{"type":["number","string"],"minimum":0.05,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds between checks of the container engine","default":5,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"network":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the default network of deployed containers"},"allowed_host_paths":{"type":"array","maxItems":256,"description":"the host paths that a deploy may mount, with everything below them","items":{"type":"string","maxLength":4096,"pattern":"^/[^:]*(:ro)?$","description":"an absolute path, with the suffix :ro to allow only reading"}},"allowed_volumes":{"type":"array","maxItems":256,"description":"the volumes that a deploy may name","items":{"type":"string","maxLength":4096,"pattern":"^[A-Za-z0-9._*-]+$","description":"the name of a volume, in which * stands for any text"}},"allowed_labels":{"type":"array","maxItems":256,"description":"the labels that a deploy may set","items":{"type":"string","maxLength":4096,"pattern":"^\\S+$","description":"the key of a label, in which * stands for any text"}},"max_memory":{"type":["integer","string"],"minimum":6291456,"maximum":9007199254740991,"pattern":"^[0-9]{1,15}(\\.[0-9]{1,3})? ?([kmgt]|[KMGT]iB)$","description":"bytes or a size such as 512MiB: the most memory of a container"},"max_cpus":{"type":"number","minimum":0.01,"maximum":4096,"description":"the most CPUs of a container"},"max_pids":{"type":"integer","minimum":1,"maximum":4194304,"description":"the most processes of a container"}},"additionalProperties":false},"forge":{"type":"object","description":"the forge","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"a dominion://, https:// or http:// URL without credentials or query, at which agents reach the forge"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that agents trust for the forge, in addition to the usual ones"},"timeout":{"type":["number","string"],"minimum":0.05,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds that a request to the forge may take","default":5,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the forge serves HTTP","default":"127.0.0.1:7879"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory of the forge"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the forge serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"}},"additionalProperties":false},"ledger_forward":{"type":"boolean","description":"whether the forge forwards its history to the ledger (default: true if the ledger has a url)"},"ledger":{"type":"object","description":"the ledger","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$","description":"an http or https URL without credentials, to which the forge posts its history"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the ledger"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that the forge trusts for the ledger, in addition to the usual ones"}},"additionalProperties":false}},"additionalProperties":false}},"additionalProperties":true};
 const func1 = Object.prototype.hasOwnProperty;
 const pattern65 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$", "u");
-const pattern68 = new RegExp("^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$", "u");
-const pattern69 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
-const pattern71 = new RegExp("^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
-const pattern73 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$", "u");
+const pattern67 = new RegExp("^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$", "u");
+const pattern74 = new RegExp("^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$", "u");
+const pattern75 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
+const pattern81 = new RegExp("^/[^:]*(:ro)?$", "u");
+const pattern82 = new RegExp("^[A-Za-z0-9._*-]+$", "u");
+const pattern83 = new RegExp("^\\S+$", "u");
+const pattern84 = new RegExp("^[0-9]{1,15}(\\.[0-9]{1,3})? ?([kmgt]|[KMGT]iB)$", "u");
+const pattern85 = new RegExp("^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
+const pattern88 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$", "u");
 
 function validate87(data, {instancePath="", parentData, parentDataProperty, rootData=data, dynamicAnchors={}}={}){
 /*# sourceURL="https://hypersync.io/schemas/federation-configuration.schema.json" */;
@@ -144,6 +149,10 @@ var valid1 = true;
 if(valid1){
 let data5 = data0.interval;
 const _errs12 = errors;
+if((!((typeof data5 == "number") && (isFinite(data5)))) && (typeof data5 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/interval",schemaPath:"#/properties/consensus/properties/interval/type",keyword:"type",params:{type: schema35.properties.consensus.properties.interval.type},message:"must be number,string",schema:schema35.properties.consensus.properties.interval.type,parentSchema:schema35.properties.consensus.properties.interval,data:data5}];
+return false;
+}
 if(errors === _errs12){
 if((typeof data5 == "number") && (isFinite(data5))){
 if(data5 > 86400 || isNaN(data5)){
@@ -157,15 +166,23 @@ return false;
 }
 }
 }
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/interval",schemaPath:"#/properties/consensus/properties/interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.interval.type,parentSchema:schema35.properties.consensus.properties.interval,data:data5}];
+if(errors === _errs12){
+if(typeof data5 === "string"){
+if(!pattern67.test(data5)){
+validate87.errors = [{instancePath:instancePath+"/consensus/interval",schemaPath:"#/properties/consensus/properties/interval/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.interval,data:data5}];
 return false;
+}
+}
 }
 }
 var valid1 = _errs12 === errors;
 if(valid1){
 let data6 = data0.leader_poll_interval;
 const _errs14 = errors;
+if((!((typeof data6 == "number") && (isFinite(data6)))) && (typeof data6 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/leader_poll_interval",schemaPath:"#/properties/consensus/properties/leader_poll_interval/type",keyword:"type",params:{type: schema35.properties.consensus.properties.leader_poll_interval.type},message:"must be number,string",schema:schema35.properties.consensus.properties.leader_poll_interval.type,parentSchema:schema35.properties.consensus.properties.leader_poll_interval,data:data6}];
+return false;
+}
 if(errors === _errs14){
 if((typeof data6 == "number") && (isFinite(data6))){
 if(data6 > 86400 || isNaN(data6)){
@@ -179,15 +196,23 @@ return false;
 }
 }
 }
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/leader_poll_interval",schemaPath:"#/properties/consensus/properties/leader_poll_interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.leader_poll_interval.type,parentSchema:schema35.properties.consensus.properties.leader_poll_interval,data:data6}];
+if(errors === _errs14){
+if(typeof data6 === "string"){
+if(!pattern67.test(data6)){
+validate87.errors = [{instancePath:instancePath+"/consensus/leader_poll_interval",schemaPath:"#/properties/consensus/properties/leader_poll_interval/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.leader_poll_interval,data:data6}];
 return false;
+}
+}
 }
 }
 var valid1 = _errs14 === errors;
 if(valid1){
 let data7 = data0.stale_threshold;
 const _errs16 = errors;
+if((!((typeof data7 == "number") && (isFinite(data7)))) && (typeof data7 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/stale_threshold",schemaPath:"#/properties/consensus/properties/stale_threshold/type",keyword:"type",params:{type: schema35.properties.consensus.properties.stale_threshold.type},message:"must be number,string",schema:schema35.properties.consensus.properties.stale_threshold.type,parentSchema:schema35.properties.consensus.properties.stale_threshold,data:data7}];
+return false;
+}
 if(errors === _errs16){
 if((typeof data7 == "number") && (isFinite(data7))){
 if(data7 > 86400 || isNaN(data7)){
@@ -201,17 +226,21 @@ return false;
 }
 }
 }
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/stale_threshold",schemaPath:"#/properties/consensus/properties/stale_threshold/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.stale_threshold.type,parentSchema:schema35.properties.consensus.properties.stale_threshold,data:data7}];
+if(errors === _errs16){
+if(typeof data7 === "string"){
+if(!pattern67.test(data7)){
+validate87.errors = [{instancePath:instancePath+"/consensus/stale_threshold",schemaPath:"#/properties/consensus/properties/stale_threshold/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.stale_threshold,data:data7}];
 return false;
+}
+}
 }
 }
 var valid1 = _errs16 === errors;
 if(valid1){
 let data8 = data0.lease_ttl;
 const _errs18 = errors;
-if(!(((typeof data8 == "number") && (!(data8 % 1) && !isNaN(data8))) && (isFinite(data8)))){
-validate87.errors = [{instancePath:instancePath+"/consensus/lease_ttl",schemaPath:"#/properties/consensus/properties/lease_ttl/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema35.properties.consensus.properties.lease_ttl.type,parentSchema:schema35.properties.consensus.properties.lease_ttl,data:data8}];
+if((!(((typeof data8 == "number") && (!(data8 % 1) && !isNaN(data8))) && (isFinite(data8)))) && (typeof data8 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/lease_ttl",schemaPath:"#/properties/consensus/properties/lease_ttl/type",keyword:"type",params:{type: schema35.properties.consensus.properties.lease_ttl.type},message:"must be integer,string",schema:schema35.properties.consensus.properties.lease_ttl.type,parentSchema:schema35.properties.consensus.properties.lease_ttl,data:data8}];
 return false;
 }
 if(errors === _errs18){
@@ -227,12 +256,24 @@ return false;
 }
 }
 }
+if(errors === _errs18){
+if(typeof data8 === "string"){
+if(!pattern67.test(data8)){
+validate87.errors = [{instancePath:instancePath+"/consensus/lease_ttl",schemaPath:"#/properties/consensus/properties/lease_ttl/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.lease_ttl,data:data8}];
+return false;
+}
+}
+}
 }
 var valid1 = _errs18 === errors;
 if(valid1){
 if(data0.takeover_delay !== undefined){
 let data9 = data0.takeover_delay;
 const _errs20 = errors;
+if((!((typeof data9 == "number") && (isFinite(data9)))) && (typeof data9 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/takeover_delay",schemaPath:"#/properties/consensus/properties/takeover_delay/type",keyword:"type",params:{type: schema35.properties.consensus.properties.takeover_delay.type},message:"must be number,string",schema:schema35.properties.consensus.properties.takeover_delay.type,parentSchema:schema35.properties.consensus.properties.takeover_delay,data:data9}];
+return false;
+}
 if(errors === _errs20){
 if((typeof data9 == "number") && (isFinite(data9))){
 if(data9 > 86400 || isNaN(data9)){
@@ -246,9 +287,13 @@ return false;
 }
 }
 }
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/takeover_delay",schemaPath:"#/properties/consensus/properties/takeover_delay/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.takeover_delay.type,parentSchema:schema35.properties.consensus.properties.takeover_delay,data:data9}];
+if(errors === _errs20){
+if(typeof data9 === "string"){
+if(!pattern67.test(data9)){
+validate87.errors = [{instancePath:instancePath+"/consensus/takeover_delay",schemaPath:"#/properties/consensus/properties/takeover_delay/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.takeover_delay,data:data9}];
 return false;
+}
+}
 }
 }
 var valid1 = _errs20 === errors;
@@ -391,6 +436,10 @@ var valid2 = _errs34 === errors;
 if(valid2){
 let data17 = data15.interval;
 const _errs36 = errors;
+if((!((typeof data17 == "number") && (isFinite(data17)))) && (typeof data17 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/heartbeat/interval",schemaPath:"#/properties/consensus/properties/heartbeat/properties/interval/type",keyword:"type",params:{type: schema35.properties.consensus.properties.heartbeat.properties.interval.type},message:"must be number,string",schema:schema35.properties.consensus.properties.heartbeat.properties.interval.type,parentSchema:schema35.properties.consensus.properties.heartbeat.properties.interval,data:data17}];
+return false;
+}
 if(errors === _errs36){
 if((typeof data17 == "number") && (isFinite(data17))){
 if(data17 > 86400 || isNaN(data17)){
@@ -404,9 +453,13 @@ return false;
 }
 }
 }
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/heartbeat/interval",schemaPath:"#/properties/consensus/properties/heartbeat/properties/interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.heartbeat.properties.interval.type,parentSchema:schema35.properties.consensus.properties.heartbeat.properties.interval,data:data17}];
+if(errors === _errs36){
+if(typeof data17 === "string"){
+if(!pattern67.test(data17)){
+validate87.errors = [{instancePath:instancePath+"/consensus/heartbeat/interval",schemaPath:"#/properties/consensus/properties/heartbeat/properties/interval/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.heartbeat.properties.interval,data:data17}];
 return false;
+}
+}
 }
 }
 var valid2 = _errs36 === errors;
@@ -438,7 +491,7 @@ let data19 = data18.listen;
 const _errs41 = errors;
 if(errors === _errs41){
 if(typeof data19 === "string"){
-if(!pattern68.test(data19)){
+if(!pattern74.test(data19)){
 validate87.errors = [{instancePath:instancePath+"/consensus/api/listen",schemaPath:"#/properties/consensus/properties/api/properties/listen/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$",parentSchema:schema35.properties.consensus.properties.api.properties.listen,data:data19}];
 return false;
 }
@@ -464,7 +517,7 @@ validate87.errors = [{instancePath:instancePath+"/consensus/api/advertise",schem
 return false;
 }
 else {
-if(!pattern69.test(data20)){
+if(!pattern75.test(data20)){
 validate87.errors = [{instancePath:instancePath+"/consensus/api/advertise",schemaPath:"#/properties/consensus/properties/api/properties/advertise/pattern",keyword:"pattern",params:{pattern: "^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"},message:"must match pattern \""+"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"+"\"",schema:"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$",parentSchema:schema35.properties.consensus.properties.api.properties.advertise,data:data20}];
 return false;
 }
@@ -786,7 +839,7 @@ data31.check_interval = 5;
 }
 const _errs68 = errors;
 for(const key4 in data31){
-if(!(((((((key4 === "enabled") || (key4 === "on_demotion")) || (key4 === "drain_delay")) || (key4 === "stop_timeout")) || (key4 === "startup_wait")) || (key4 === "check_interval")) || (key4 === "network"))){
+if(!(func1.call(schema35.properties.consensus.properties.handover.properties, key4))){
 validate87.errors = [{instancePath:instancePath+"/consensus/handover",schemaPath:"#/properties/consensus/properties/handover/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key4},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.handover,data:data31}];
 return false;
 break;
@@ -811,6 +864,10 @@ var valid5 = _errs71 === errors;
 if(valid5){
 let data34 = data31.drain_delay;
 const _errs72 = errors;
+if((!((typeof data34 == "number") && (isFinite(data34)))) && (typeof data34 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/drain_delay",schemaPath:"#/properties/consensus/properties/handover/properties/drain_delay/type",keyword:"type",params:{type: schema35.properties.consensus.properties.handover.properties.drain_delay.type},message:"must be number,string",schema:schema35.properties.consensus.properties.handover.properties.drain_delay.type,parentSchema:schema35.properties.consensus.properties.handover.properties.drain_delay,data:data34}];
+return false;
+}
 if(errors === _errs72){
 if((typeof data34 == "number") && (isFinite(data34))){
 if(data34 > 86400 || isNaN(data34)){
@@ -824,17 +881,21 @@ return false;
 }
 }
 }
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/handover/drain_delay",schemaPath:"#/properties/consensus/properties/handover/properties/drain_delay/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.handover.properties.drain_delay.type,parentSchema:schema35.properties.consensus.properties.handover.properties.drain_delay,data:data34}];
+if(errors === _errs72){
+if(typeof data34 === "string"){
+if(!pattern67.test(data34)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/drain_delay",schemaPath:"#/properties/consensus/properties/handover/properties/drain_delay/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.handover.properties.drain_delay,data:data34}];
 return false;
+}
+}
 }
 }
 var valid5 = _errs72 === errors;
 if(valid5){
 let data35 = data31.stop_timeout;
 const _errs74 = errors;
-if(!(((typeof data35 == "number") && (!(data35 % 1) && !isNaN(data35))) && (isFinite(data35)))){
-validate87.errors = [{instancePath:instancePath+"/consensus/handover/stop_timeout",schemaPath:"#/properties/consensus/properties/handover/properties/stop_timeout/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema35.properties.consensus.properties.handover.properties.stop_timeout.type,parentSchema:schema35.properties.consensus.properties.handover.properties.stop_timeout,data:data35}];
+if((!(((typeof data35 == "number") && (!(data35 % 1) && !isNaN(data35))) && (isFinite(data35)))) && (typeof data35 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/stop_timeout",schemaPath:"#/properties/consensus/properties/handover/properties/stop_timeout/type",keyword:"type",params:{type: schema35.properties.consensus.properties.handover.properties.stop_timeout.type},message:"must be integer,string",schema:schema35.properties.consensus.properties.handover.properties.stop_timeout.type,parentSchema:schema35.properties.consensus.properties.handover.properties.stop_timeout,data:data35}];
 return false;
 }
 if(errors === _errs74){
@@ -850,11 +911,23 @@ return false;
 }
 }
 }
+if(errors === _errs74){
+if(typeof data35 === "string"){
+if(!pattern67.test(data35)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/stop_timeout",schemaPath:"#/properties/consensus/properties/handover/properties/stop_timeout/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.handover.properties.stop_timeout,data:data35}];
+return false;
+}
+}
+}
 }
 var valid5 = _errs74 === errors;
 if(valid5){
 let data36 = data31.startup_wait;
 const _errs76 = errors;
+if((!((typeof data36 == "number") && (isFinite(data36)))) && (typeof data36 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/startup_wait",schemaPath:"#/properties/consensus/properties/handover/properties/startup_wait/type",keyword:"type",params:{type: schema35.properties.consensus.properties.handover.properties.startup_wait.type},message:"must be number,string",schema:schema35.properties.consensus.properties.handover.properties.startup_wait.type,parentSchema:schema35.properties.consensus.properties.handover.properties.startup_wait,data:data36}];
+return false;
+}
 if(errors === _errs76){
 if((typeof data36 == "number") && (isFinite(data36))){
 if(data36 > 86400 || isNaN(data36)){
@@ -868,15 +941,23 @@ return false;
 }
 }
 }
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/handover/startup_wait",schemaPath:"#/properties/consensus/properties/handover/properties/startup_wait/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.handover.properties.startup_wait.type,parentSchema:schema35.properties.consensus.properties.handover.properties.startup_wait,data:data36}];
+if(errors === _errs76){
+if(typeof data36 === "string"){
+if(!pattern67.test(data36)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/startup_wait",schemaPath:"#/properties/consensus/properties/handover/properties/startup_wait/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.handover.properties.startup_wait,data:data36}];
 return false;
+}
+}
 }
 }
 var valid5 = _errs76 === errors;
 if(valid5){
 let data37 = data31.check_interval;
 const _errs78 = errors;
+if((!((typeof data37 == "number") && (isFinite(data37)))) && (typeof data37 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/check_interval",schemaPath:"#/properties/consensus/properties/handover/properties/check_interval/type",keyword:"type",params:{type: schema35.properties.consensus.properties.handover.properties.check_interval.type},message:"must be number,string",schema:schema35.properties.consensus.properties.handover.properties.check_interval.type,parentSchema:schema35.properties.consensus.properties.handover.properties.check_interval,data:data37}];
+return false;
+}
 if(errors === _errs78){
 if((typeof data37 == "number") && (isFinite(data37))){
 if(data37 > 86400 || isNaN(data37)){
@@ -890,9 +971,13 @@ return false;
 }
 }
 }
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/handover/check_interval",schemaPath:"#/properties/consensus/properties/handover/properties/check_interval/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.handover.properties.check_interval.type,parentSchema:schema35.properties.consensus.properties.handover.properties.check_interval,data:data37}];
+if(errors === _errs78){
+if(typeof data37 === "string"){
+if(!pattern67.test(data37)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/check_interval",schemaPath:"#/properties/consensus/properties/handover/properties/check_interval/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.handover.properties.check_interval,data:data37}];
 return false;
+}
+}
 }
 }
 var valid5 = _errs78 === errors;
@@ -917,6 +1002,254 @@ var valid5 = _errs80 === errors;
 else {
 var valid5 = true;
 }
+if(valid5){
+if(data31.allowed_host_paths !== undefined){
+let data39 = data31.allowed_host_paths;
+const _errs82 = errors;
+if(errors === _errs82){
+if(Array.isArray(data39)){
+if(data39.length > 256){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_host_paths",schemaPath:"#/properties/consensus/properties/handover/properties/allowed_host_paths/maxItems",keyword:"maxItems",params:{limit: 256},message:"must NOT have more than 256 items",schema:256,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_host_paths,data:data39}];
+return false;
+}
+else {
+var valid6 = true;
+const len0 = data39.length;
+for(let i0=0; i0<len0; i0++){
+let data40 = data39[i0];
+const _errs84 = errors;
+if(errors === _errs84){
+if(typeof data40 === "string"){
+if(data40.length > 4096){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_host_paths/" + i0,schemaPath:"#/properties/consensus/properties/handover/properties/allowed_host_paths/items/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_host_paths.items,data:data40}];
+return false;
+}
+else {
+if(!pattern81.test(data40)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_host_paths/" + i0,schemaPath:"#/properties/consensus/properties/handover/properties/allowed_host_paths/items/pattern",keyword:"pattern",params:{pattern: "^/[^:]*(:ro)?$"},message:"must match pattern \""+"^/[^:]*(:ro)?$"+"\"",schema:"^/[^:]*(:ro)?$",parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_host_paths.items,data:data40}];
+return false;
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_host_paths/" + i0,schemaPath:"#/properties/consensus/properties/handover/properties/allowed_host_paths/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.handover.properties.allowed_host_paths.items.type,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_host_paths.items,data:data40}];
+return false;
+}
+}
+var valid6 = _errs84 === errors;
+if(!valid6){
+break;
+}
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_host_paths",schemaPath:"#/properties/consensus/properties/handover/properties/allowed_host_paths/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema35.properties.consensus.properties.handover.properties.allowed_host_paths.type,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_host_paths,data:data39}];
+return false;
+}
+}
+var valid5 = _errs82 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data31.allowed_volumes !== undefined){
+let data41 = data31.allowed_volumes;
+const _errs86 = errors;
+if(errors === _errs86){
+if(Array.isArray(data41)){
+if(data41.length > 256){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_volumes",schemaPath:"#/properties/consensus/properties/handover/properties/allowed_volumes/maxItems",keyword:"maxItems",params:{limit: 256},message:"must NOT have more than 256 items",schema:256,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_volumes,data:data41}];
+return false;
+}
+else {
+var valid7 = true;
+const len1 = data41.length;
+for(let i1=0; i1<len1; i1++){
+let data42 = data41[i1];
+const _errs88 = errors;
+if(errors === _errs88){
+if(typeof data42 === "string"){
+if(data42.length > 4096){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_volumes/" + i1,schemaPath:"#/properties/consensus/properties/handover/properties/allowed_volumes/items/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_volumes.items,data:data42}];
+return false;
+}
+else {
+if(!pattern82.test(data42)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_volumes/" + i1,schemaPath:"#/properties/consensus/properties/handover/properties/allowed_volumes/items/pattern",keyword:"pattern",params:{pattern: "^[A-Za-z0-9._*-]+$"},message:"must match pattern \""+"^[A-Za-z0-9._*-]+$"+"\"",schema:"^[A-Za-z0-9._*-]+$",parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_volumes.items,data:data42}];
+return false;
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_volumes/" + i1,schemaPath:"#/properties/consensus/properties/handover/properties/allowed_volumes/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.handover.properties.allowed_volumes.items.type,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_volumes.items,data:data42}];
+return false;
+}
+}
+var valid7 = _errs88 === errors;
+if(!valid7){
+break;
+}
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_volumes",schemaPath:"#/properties/consensus/properties/handover/properties/allowed_volumes/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema35.properties.consensus.properties.handover.properties.allowed_volumes.type,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_volumes,data:data41}];
+return false;
+}
+}
+var valid5 = _errs86 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data31.allowed_labels !== undefined){
+let data43 = data31.allowed_labels;
+const _errs90 = errors;
+if(errors === _errs90){
+if(Array.isArray(data43)){
+if(data43.length > 256){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_labels",schemaPath:"#/properties/consensus/properties/handover/properties/allowed_labels/maxItems",keyword:"maxItems",params:{limit: 256},message:"must NOT have more than 256 items",schema:256,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_labels,data:data43}];
+return false;
+}
+else {
+var valid8 = true;
+const len2 = data43.length;
+for(let i2=0; i2<len2; i2++){
+let data44 = data43[i2];
+const _errs92 = errors;
+if(errors === _errs92){
+if(typeof data44 === "string"){
+if(data44.length > 4096){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_labels/" + i2,schemaPath:"#/properties/consensus/properties/handover/properties/allowed_labels/items/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_labels.items,data:data44}];
+return false;
+}
+else {
+if(!pattern83.test(data44)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_labels/" + i2,schemaPath:"#/properties/consensus/properties/handover/properties/allowed_labels/items/pattern",keyword:"pattern",params:{pattern: "^\\S+$"},message:"must match pattern \""+"^\\S+$"+"\"",schema:"^\\S+$",parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_labels.items,data:data44}];
+return false;
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_labels/" + i2,schemaPath:"#/properties/consensus/properties/handover/properties/allowed_labels/items/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.handover.properties.allowed_labels.items.type,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_labels.items,data:data44}];
+return false;
+}
+}
+var valid8 = _errs92 === errors;
+if(!valid8){
+break;
+}
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/allowed_labels",schemaPath:"#/properties/consensus/properties/handover/properties/allowed_labels/type",keyword:"type",params:{type: "array"},message:"must be array",schema:schema35.properties.consensus.properties.handover.properties.allowed_labels.type,parentSchema:schema35.properties.consensus.properties.handover.properties.allowed_labels,data:data43}];
+return false;
+}
+}
+var valid5 = _errs90 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data31.max_memory !== undefined){
+let data45 = data31.max_memory;
+const _errs94 = errors;
+if((!(((typeof data45 == "number") && (!(data45 % 1) && !isNaN(data45))) && (isFinite(data45)))) && (typeof data45 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/max_memory",schemaPath:"#/properties/consensus/properties/handover/properties/max_memory/type",keyword:"type",params:{type: schema35.properties.consensus.properties.handover.properties.max_memory.type},message:"must be integer,string",schema:schema35.properties.consensus.properties.handover.properties.max_memory.type,parentSchema:schema35.properties.consensus.properties.handover.properties.max_memory,data:data45}];
+return false;
+}
+if(errors === _errs94){
+if((typeof data45 == "number") && (isFinite(data45))){
+if(data45 > 9007199254740991 || isNaN(data45)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/max_memory",schemaPath:"#/properties/consensus/properties/handover/properties/max_memory/maximum",keyword:"maximum",params:{comparison: "<=", limit: 9007199254740991},message:"must be <= 9007199254740991",schema:9007199254740991,parentSchema:schema35.properties.consensus.properties.handover.properties.max_memory,data:data45}];
+return false;
+}
+else {
+if(data45 < 6291456 || isNaN(data45)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/max_memory",schemaPath:"#/properties/consensus/properties/handover/properties/max_memory/minimum",keyword:"minimum",params:{comparison: ">=", limit: 6291456},message:"must be >= 6291456",schema:6291456,parentSchema:schema35.properties.consensus.properties.handover.properties.max_memory,data:data45}];
+return false;
+}
+}
+}
+if(errors === _errs94){
+if(typeof data45 === "string"){
+if(!pattern84.test(data45)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/max_memory",schemaPath:"#/properties/consensus/properties/handover/properties/max_memory/pattern",keyword:"pattern",params:{pattern: "^[0-9]{1,15}(\\.[0-9]{1,3})? ?([kmgt]|[KMGT]iB)$"},message:"must match pattern \""+"^[0-9]{1,15}(\\.[0-9]{1,3})? ?([kmgt]|[KMGT]iB)$"+"\"",schema:"^[0-9]{1,15}(\\.[0-9]{1,3})? ?([kmgt]|[KMGT]iB)$",parentSchema:schema35.properties.consensus.properties.handover.properties.max_memory,data:data45}];
+return false;
+}
+}
+}
+}
+var valid5 = _errs94 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data31.max_cpus !== undefined){
+let data46 = data31.max_cpus;
+const _errs96 = errors;
+if(errors === _errs96){
+if((typeof data46 == "number") && (isFinite(data46))){
+if(data46 > 4096 || isNaN(data46)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/max_cpus",schemaPath:"#/properties/consensus/properties/handover/properties/max_cpus/maximum",keyword:"maximum",params:{comparison: "<=", limit: 4096},message:"must be <= 4096",schema:4096,parentSchema:schema35.properties.consensus.properties.handover.properties.max_cpus,data:data46}];
+return false;
+}
+else {
+if(data46 < 0.01 || isNaN(data46)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/max_cpus",schemaPath:"#/properties/consensus/properties/handover/properties/max_cpus/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.01},message:"must be >= 0.01",schema:0.01,parentSchema:schema35.properties.consensus.properties.handover.properties.max_cpus,data:data46}];
+return false;
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/max_cpus",schemaPath:"#/properties/consensus/properties/handover/properties/max_cpus/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.handover.properties.max_cpus.type,parentSchema:schema35.properties.consensus.properties.handover.properties.max_cpus,data:data46}];
+return false;
+}
+}
+var valid5 = _errs96 === errors;
+}
+else {
+var valid5 = true;
+}
+if(valid5){
+if(data31.max_pids !== undefined){
+let data47 = data31.max_pids;
+const _errs98 = errors;
+if(!(((typeof data47 == "number") && (!(data47 % 1) && !isNaN(data47))) && (isFinite(data47)))){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/max_pids",schemaPath:"#/properties/consensus/properties/handover/properties/max_pids/type",keyword:"type",params:{type: "integer"},message:"must be integer",schema:schema35.properties.consensus.properties.handover.properties.max_pids.type,parentSchema:schema35.properties.consensus.properties.handover.properties.max_pids,data:data47}];
+return false;
+}
+if(errors === _errs98){
+if((typeof data47 == "number") && (isFinite(data47))){
+if(data47 > 4194304 || isNaN(data47)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/max_pids",schemaPath:"#/properties/consensus/properties/handover/properties/max_pids/maximum",keyword:"maximum",params:{comparison: "<=", limit: 4194304},message:"must be <= 4194304",schema:4194304,parentSchema:schema35.properties.consensus.properties.handover.properties.max_pids,data:data47}];
+return false;
+}
+else {
+if(data47 < 1 || isNaN(data47)){
+validate87.errors = [{instancePath:instancePath+"/consensus/handover/max_pids",schemaPath:"#/properties/consensus/properties/handover/properties/max_pids/minimum",keyword:"minimum",params:{comparison: ">=", limit: 1},message:"must be >= 1",schema:1,parentSchema:schema35.properties.consensus.properties.handover.properties.max_pids,data:data47}];
+return false;
+}
+}
+}
+}
+var valid5 = _errs98 === errors;
+}
+else {
+var valid5 = true;
+}
+}
+}
+}
+}
+}
+}
 }
 }
 }
@@ -932,328 +1265,336 @@ return false;
 }
 var valid1 = _errs66 === errors;
 if(valid1){
-let data39 = data0.forge;
-const _errs82 = errors;
-if(errors === _errs82){
-if(data39 && typeof data39 == "object" && !Array.isArray(data39)){
-if(data39.timeout === undefined){
-data39.timeout = 5;
+let data48 = data0.forge;
+const _errs100 = errors;
+if(errors === _errs100){
+if(data48 && typeof data48 == "object" && !Array.isArray(data48)){
+if(data48.timeout === undefined){
+data48.timeout = 5;
 }
-if(data39.listen === undefined){
-data39.listen = "127.0.0.1:7879";
+if(data48.listen === undefined){
+data48.listen = "127.0.0.1:7879";
 }
-const _errs84 = errors;
-for(const key5 in data39){
+const _errs102 = errors;
+for(const key5 in data48){
 if(!(((((((key5 === "url") || (key5 === "ca")) || (key5 === "timeout")) || (key5 === "listen")) || (key5 === "data_dir")) || (key5 === "tls_cert")) || (key5 === "tls_key"))){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge",schemaPath:"#/properties/consensus/properties/forge/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.forge,data:data39}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge",schemaPath:"#/properties/consensus/properties/forge/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key5},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.forge,data:data48}];
 return false;
 break;
 }
 }
-if(_errs84 === errors){
-if(data39.url !== undefined){
-let data40 = data39.url;
-const _errs85 = errors;
-if(errors === _errs85){
-if(typeof data40 === "string"){
-if(data40.length > 512){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/maxLength",keyword:"maxLength",params:{limit: 512},message:"must NOT have more than 512 characters",schema:512,parentSchema:schema35.properties.consensus.properties.forge.properties.url,data:data40}];
+if(_errs102 === errors){
+if(data48.url !== undefined){
+let data49 = data48.url;
+const _errs103 = errors;
+if(errors === _errs103){
+if(typeof data49 === "string"){
+if(data49.length > 512){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/maxLength",keyword:"maxLength",params:{limit: 512},message:"must NOT have more than 512 characters",schema:512,parentSchema:schema35.properties.consensus.properties.forge.properties.url,data:data49}];
 return false;
 }
 else {
-if(!pattern71.test(data40)){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/pattern",keyword:"pattern",params:{pattern: "^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"},message:"must match pattern \""+"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"+"\"",schema:"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$",parentSchema:schema35.properties.consensus.properties.forge.properties.url,data:data40}];
-return false;
-}
-}
-}
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.url.type,parentSchema:schema35.properties.consensus.properties.forge.properties.url,data:data40}];
-return false;
-}
-}
-var valid6 = _errs85 === errors;
-}
-else {
-var valid6 = true;
-}
-if(valid6){
-if(data39.ca !== undefined){
-let data41 = data39.ca;
-const _errs87 = errors;
-if(errors === _errs87){
-if(typeof data41 === "string"){
-if(data41.length > 4096){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.ca,data:data41}];
-return false;
-}
-else {
-if(data41.length < 1){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.ca,data:data41}];
+if(!pattern85.test(data49)){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/pattern",keyword:"pattern",params:{pattern: "^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"},message:"must match pattern \""+"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$"+"\"",schema:"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$",parentSchema:schema35.properties.consensus.properties.forge.properties.url,data:data49}];
 return false;
 }
 }
 }
 else {
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.ca.type,parentSchema:schema35.properties.consensus.properties.forge.properties.ca,data:data41}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/url",schemaPath:"#/properties/consensus/properties/forge/properties/url/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.url.type,parentSchema:schema35.properties.consensus.properties.forge.properties.url,data:data49}];
 return false;
 }
 }
-var valid6 = _errs87 === errors;
+var valid9 = _errs103 === errors;
 }
 else {
-var valid6 = true;
+var valid9 = true;
 }
-if(valid6){
-let data42 = data39.timeout;
-const _errs89 = errors;
-if(errors === _errs89){
-if((typeof data42 == "number") && (isFinite(data42))){
-if(data42 > 86400 || isNaN(data42)){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data42}];
-return false;
-}
-else {
-if(data42 < 0.05 || isNaN(data42)){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data42}];
-return false;
-}
-}
-}
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/type",keyword:"type",params:{type: "number"},message:"must be number",schema:schema35.properties.consensus.properties.forge.properties.timeout.type,parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data42}];
-return false;
-}
-}
-var valid6 = _errs89 === errors;
-if(valid6){
-let data43 = data39.listen;
-const _errs91 = errors;
-if(errors === _errs91){
-if(typeof data43 === "string"){
-if(!pattern68.test(data43)){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/listen",schemaPath:"#/properties/consensus/properties/forge/properties/listen/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$",parentSchema:schema35.properties.consensus.properties.forge.properties.listen,data:data43}];
-return false;
-}
-}
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/listen",schemaPath:"#/properties/consensus/properties/forge/properties/listen/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.listen.type,parentSchema:schema35.properties.consensus.properties.forge.properties.listen,data:data43}];
-return false;
-}
-}
-var valid6 = _errs91 === errors;
-if(valid6){
-if(data39.data_dir !== undefined){
-let data44 = data39.data_dir;
-const _errs93 = errors;
-if(errors === _errs93){
-if(typeof data44 === "string"){
-if(data44.length > 4096){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.data_dir,data:data44}];
+if(valid9){
+if(data48.ca !== undefined){
+let data50 = data48.ca;
+const _errs105 = errors;
+if(errors === _errs105){
+if(typeof data50 === "string"){
+if(data50.length > 4096){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.ca,data:data50}];
 return false;
 }
 else {
-if(data44.length < 1){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.data_dir,data:data44}];
+if(data50.length < 1){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.ca,data:data50}];
 return false;
 }
 }
 }
 else {
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.data_dir.type,parentSchema:schema35.properties.consensus.properties.forge.properties.data_dir,data:data44}];
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/ca",schemaPath:"#/properties/consensus/properties/forge/properties/ca/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.ca.type,parentSchema:schema35.properties.consensus.properties.forge.properties.ca,data:data50}];
 return false;
 }
 }
-var valid6 = _errs93 === errors;
+var valid9 = _errs105 === errors;
 }
 else {
-var valid6 = true;
+var valid9 = true;
 }
-if(valid6){
-if(data39.tls_cert !== undefined){
-let data45 = data39.tls_cert;
-const _errs95 = errors;
-if(errors === _errs95){
-if(typeof data45 === "string"){
-if(data45.length > 4096){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_cert,data:data45}];
+if(valid9){
+let data51 = data48.timeout;
+const _errs107 = errors;
+if((!((typeof data51 == "number") && (isFinite(data51)))) && (typeof data51 !== "string")){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/type",keyword:"type",params:{type: schema35.properties.consensus.properties.forge.properties.timeout.type},message:"must be number,string",schema:schema35.properties.consensus.properties.forge.properties.timeout.type,parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data51}];
+return false;
+}
+if(errors === _errs107){
+if((typeof data51 == "number") && (isFinite(data51))){
+if(data51 > 86400 || isNaN(data51)){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/maximum",keyword:"maximum",params:{comparison: "<=", limit: 86400},message:"must be <= 86400",schema:86400,parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data51}];
 return false;
 }
 else {
-if(data45.length < 1){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_cert,data:data45}];
-return false;
-}
-}
-}
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.tls_cert.type,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_cert,data:data45}];
-return false;
-}
-}
-var valid6 = _errs95 === errors;
-}
-else {
-var valid6 = true;
-}
-if(valid6){
-if(data39.tls_key !== undefined){
-let data46 = data39.tls_key;
-const _errs97 = errors;
-if(errors === _errs97){
-if(typeof data46 === "string"){
-if(data46.length > 4096){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_key,data:data46}];
-return false;
-}
-else {
-if(data46.length < 1){
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_key,data:data46}];
+if(data51 < 0.05 || isNaN(data51)){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/minimum",keyword:"minimum",params:{comparison: ">=", limit: 0.05},message:"must be >= 0.05",schema:0.05,parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data51}];
 return false;
 }
 }
 }
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.tls_key.type,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_key,data:data46}];
+if(errors === _errs107){
+if(typeof data51 === "string"){
+if(!pattern67.test(data51)){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data51}];
 return false;
 }
 }
-var valid6 = _errs97 === errors;
-}
-else {
-var valid6 = true;
 }
 }
-}
-}
-}
-}
-}
-}
-}
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/forge",schemaPath:"#/properties/consensus/properties/forge/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.properties.forge.type,parentSchema:schema35.properties.consensus.properties.forge,data:data39}];
+var valid9 = _errs107 === errors;
+if(valid9){
+let data52 = data48.listen;
+const _errs109 = errors;
+if(errors === _errs109){
+if(typeof data52 === "string"){
+if(!pattern74.test(data52)){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/listen",schemaPath:"#/properties/consensus/properties/forge/properties/listen/pattern",keyword:"pattern",params:{pattern: "^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"},message:"must match pattern \""+"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"+"\"",schema:"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$",parentSchema:schema35.properties.consensus.properties.forge.properties.listen,data:data52}];
 return false;
 }
 }
-var valid1 = _errs82 === errors;
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/listen",schemaPath:"#/properties/consensus/properties/forge/properties/listen/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.listen.type,parentSchema:schema35.properties.consensus.properties.forge.properties.listen,data:data52}];
+return false;
+}
+}
+var valid9 = _errs109 === errors;
+if(valid9){
+if(data48.data_dir !== undefined){
+let data53 = data48.data_dir;
+const _errs111 = errors;
+if(errors === _errs111){
+if(typeof data53 === "string"){
+if(data53.length > 4096){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.data_dir,data:data53}];
+return false;
+}
+else {
+if(data53.length < 1){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.data_dir,data:data53}];
+return false;
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/data_dir",schemaPath:"#/properties/consensus/properties/forge/properties/data_dir/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.data_dir.type,parentSchema:schema35.properties.consensus.properties.forge.properties.data_dir,data:data53}];
+return false;
+}
+}
+var valid9 = _errs111 === errors;
+}
+else {
+var valid9 = true;
+}
+if(valid9){
+if(data48.tls_cert !== undefined){
+let data54 = data48.tls_cert;
+const _errs113 = errors;
+if(errors === _errs113){
+if(typeof data54 === "string"){
+if(data54.length > 4096){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_cert,data:data54}];
+return false;
+}
+else {
+if(data54.length < 1){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_cert,data:data54}];
+return false;
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_cert",schemaPath:"#/properties/consensus/properties/forge/properties/tls_cert/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.tls_cert.type,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_cert,data:data54}];
+return false;
+}
+}
+var valid9 = _errs113 === errors;
+}
+else {
+var valid9 = true;
+}
+if(valid9){
+if(data48.tls_key !== undefined){
+let data55 = data48.tls_key;
+const _errs115 = errors;
+if(errors === _errs115){
+if(typeof data55 === "string"){
+if(data55.length > 4096){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_key,data:data55}];
+return false;
+}
+else {
+if(data55.length < 1){
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_key,data:data55}];
+return false;
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/forge/tls_key",schemaPath:"#/properties/consensus/properties/forge/properties/tls_key/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.forge.properties.tls_key.type,parentSchema:schema35.properties.consensus.properties.forge.properties.tls_key,data:data55}];
+return false;
+}
+}
+var valid9 = _errs115 === errors;
+}
+else {
+var valid9 = true;
+}
+}
+}
+}
+}
+}
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/forge",schemaPath:"#/properties/consensus/properties/forge/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.properties.forge.type,parentSchema:schema35.properties.consensus.properties.forge,data:data48}];
+return false;
+}
+}
+var valid1 = _errs100 === errors;
 if(valid1){
 if(data0.ledger_forward !== undefined){
-let data47 = data0.ledger_forward;
-const _errs99 = errors;
-if(typeof data47 !== "boolean"){
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger_forward",schemaPath:"#/properties/consensus/properties/ledger_forward/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema35.properties.consensus.properties.ledger_forward.type,parentSchema:schema35.properties.consensus.properties.ledger_forward,data:data47}];
+let data56 = data0.ledger_forward;
+const _errs117 = errors;
+if(typeof data56 !== "boolean"){
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger_forward",schemaPath:"#/properties/consensus/properties/ledger_forward/type",keyword:"type",params:{type: "boolean"},message:"must be boolean",schema:schema35.properties.consensus.properties.ledger_forward.type,parentSchema:schema35.properties.consensus.properties.ledger_forward,data:data56}];
 return false;
 }
-var valid1 = _errs99 === errors;
+var valid1 = _errs117 === errors;
 }
 else {
 var valid1 = true;
 }
 if(valid1){
-let data48 = data0.ledger;
-const _errs101 = errors;
-if(errors === _errs101){
-if(data48 && typeof data48 == "object" && !Array.isArray(data48)){
-const _errs103 = errors;
-for(const key6 in data48){
+let data57 = data0.ledger;
+const _errs119 = errors;
+if(errors === _errs119){
+if(data57 && typeof data57 == "object" && !Array.isArray(data57)){
+const _errs121 = errors;
+for(const key6 in data57){
 if(!(((key6 === "url") || (key6 === "token_file")) || (key6 === "ca"))){
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger",schemaPath:"#/properties/consensus/properties/ledger/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.ledger,data:data48}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger",schemaPath:"#/properties/consensus/properties/ledger/additionalProperties",keyword:"additionalProperties",params:{additionalProperty: key6},message:"must NOT have additional properties",schema:false,parentSchema:schema35.properties.consensus.properties.ledger,data:data57}];
 return false;
 break;
 }
 }
-if(_errs103 === errors){
-if(data48.url !== undefined){
-let data49 = data48.url;
-const _errs104 = errors;
-if(errors === _errs104){
-if(typeof data49 === "string"){
-if(data49.length > 512){
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/maxLength",keyword:"maxLength",params:{limit: 512},message:"must NOT have more than 512 characters",schema:512,parentSchema:schema35.properties.consensus.properties.ledger.properties.url,data:data49}];
+if(_errs121 === errors){
+if(data57.url !== undefined){
+let data58 = data57.url;
+const _errs122 = errors;
+if(errors === _errs122){
+if(typeof data58 === "string"){
+if(data58.length > 512){
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/maxLength",keyword:"maxLength",params:{limit: 512},message:"must NOT have more than 512 characters",schema:512,parentSchema:schema35.properties.consensus.properties.ledger.properties.url,data:data58}];
 return false;
 }
 else {
-if(!pattern73.test(data49)){
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/pattern",keyword:"pattern",params:{pattern: "^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$"},message:"must match pattern \""+"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$"+"\"",schema:"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$",parentSchema:schema35.properties.consensus.properties.ledger.properties.url,data:data49}];
-return false;
-}
-}
-}
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.ledger.properties.url.type,parentSchema:schema35.properties.consensus.properties.ledger.properties.url,data:data49}];
-return false;
-}
-}
-var valid7 = _errs104 === errors;
-}
-else {
-var valid7 = true;
-}
-if(valid7){
-if(data48.token_file !== undefined){
-let data50 = data48.token_file;
-const _errs106 = errors;
-if(errors === _errs106){
-if(typeof data50 === "string"){
-if(data50.length > 4096){
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.ledger.properties.token_file,data:data50}];
-return false;
-}
-else {
-if(data50.length < 1){
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.ledger.properties.token_file,data:data50}];
+if(!pattern88.test(data58)){
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/pattern",keyword:"pattern",params:{pattern: "^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$"},message:"must match pattern \""+"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$"+"\"",schema:"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$",parentSchema:schema35.properties.consensus.properties.ledger.properties.url,data:data58}];
 return false;
 }
 }
 }
 else {
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.ledger.properties.token_file.type,parentSchema:schema35.properties.consensus.properties.ledger.properties.token_file,data:data50}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/url",schemaPath:"#/properties/consensus/properties/ledger/properties/url/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.ledger.properties.url.type,parentSchema:schema35.properties.consensus.properties.ledger.properties.url,data:data58}];
 return false;
 }
 }
-var valid7 = _errs106 === errors;
+var valid10 = _errs122 === errors;
 }
 else {
-var valid7 = true;
+var valid10 = true;
 }
-if(valid7){
-if(data48.ca !== undefined){
-let data51 = data48.ca;
-const _errs108 = errors;
-if(errors === _errs108){
-if(typeof data51 === "string"){
-if(data51.length > 4096){
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.ledger.properties.ca,data:data51}];
+if(valid10){
+if(data57.token_file !== undefined){
+let data59 = data57.token_file;
+const _errs124 = errors;
+if(errors === _errs124){
+if(typeof data59 === "string"){
+if(data59.length > 4096){
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.ledger.properties.token_file,data:data59}];
 return false;
 }
 else {
-if(data51.length < 1){
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.ledger.properties.ca,data:data51}];
+if(data59.length < 1){
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.ledger.properties.token_file,data:data59}];
 return false;
-}
-}
-}
-else {
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.ledger.properties.ca.type,parentSchema:schema35.properties.consensus.properties.ledger.properties.ca,data:data51}];
-return false;
-}
-}
-var valid7 = _errs108 === errors;
-}
-else {
-var valid7 = true;
-}
-}
 }
 }
 }
 else {
-validate87.errors = [{instancePath:instancePath+"/consensus/ledger",schemaPath:"#/properties/consensus/properties/ledger/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.properties.ledger.type,parentSchema:schema35.properties.consensus.properties.ledger,data:data48}];
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/token_file",schemaPath:"#/properties/consensus/properties/ledger/properties/token_file/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.ledger.properties.token_file.type,parentSchema:schema35.properties.consensus.properties.ledger.properties.token_file,data:data59}];
 return false;
 }
 }
-var valid1 = _errs101 === errors;
+var valid10 = _errs124 === errors;
+}
+else {
+var valid10 = true;
+}
+if(valid10){
+if(data57.ca !== undefined){
+let data60 = data57.ca;
+const _errs126 = errors;
+if(errors === _errs126){
+if(typeof data60 === "string"){
+if(data60.length > 4096){
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/maxLength",keyword:"maxLength",params:{limit: 4096},message:"must NOT have more than 4096 characters",schema:4096,parentSchema:schema35.properties.consensus.properties.ledger.properties.ca,data:data60}];
+return false;
+}
+else {
+if(data60.length < 1){
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/minLength",keyword:"minLength",params:{limit: 1},message:"must NOT have fewer than 1 characters",schema:1,parentSchema:schema35.properties.consensus.properties.ledger.properties.ca,data:data60}];
+return false;
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger/ca",schemaPath:"#/properties/consensus/properties/ledger/properties/ca/type",keyword:"type",params:{type: "string"},message:"must be string",schema:schema35.properties.consensus.properties.ledger.properties.ca.type,parentSchema:schema35.properties.consensus.properties.ledger.properties.ca,data:data60}];
+return false;
+}
+}
+var valid10 = _errs126 === errors;
+}
+else {
+var valid10 = true;
+}
+}
+}
+}
+}
+else {
+validate87.errors = [{instancePath:instancePath+"/consensus/ledger",schemaPath:"#/properties/consensus/properties/ledger/type",keyword:"type",params:{type: "object"},message:"must be object",schema:schema35.properties.consensus.properties.ledger.type,parentSchema:schema35.properties.consensus.properties.ledger,data:data57}];
+return false;
+}
+}
+var valid1 = _errs119 === errors;
 }
 }
 }

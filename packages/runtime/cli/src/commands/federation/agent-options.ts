@@ -10,6 +10,7 @@ import { forgeOptionsOf, listenAddressOf, milliseconds, required, tlsOf } from '
 /** @throws HS-1007 (HS-1002 for a flag) for a missing or contradictory setting, and HS-1004 for an unreadable file. */
 export function agentOptionsOf(context: Context, settings: FederationSettings, secrets: Secrets): AgentOptions {
   const { values } = settings;
+  checkNothingIgnored(settings);
   const options: AgentOptions = {
     nodeId: required(settings, 'node_id', values.node_id),
     environment: required(settings, 'environment', values.environment),
@@ -49,7 +50,7 @@ export function clusterFlagsOf(settings: FederationSettings): NodeFlags {
 }
 
 /** Any setting of the cluster selects `consensus-lease`, so that a forgotten address cannot leave an agent alone. */
-function methodOf({ values }: FederationSettings): ElectionMethod {
+export function methodOf({ values }: FederationSettings): ElectionMethod {
   const named = values.election_method?.replace('_', '-') as ElectionMethod | undefined;
   return named ?? (Object.keys(values.cluster).length > 0 ? 'consensus-lease' : 'highest-epoch');
 }
@@ -64,7 +65,36 @@ function handoverOf({ environment }: Context, { values: { handover } }: Federati
     startupMs: milliseconds(handover.startup_wait),
     checkMs: milliseconds(handover.check_interval),
     network: handover.network,
+    bounds: {
+      hostPaths: handover.allowed_host_paths,
+      volumes: handover.allowed_volumes,
+      labels: handover.allowed_labels,
+      maxMemoryBytes: handover.max_memory,
+      maxCpus: handover.max_cpus,
+      maxPids: handover.max_pids,
+    },
   };
+}
+
+/** Refuses settings that would have no effect, above all those that show that the agent is not meant to be alone. */
+function checkNothingIgnored(settings: FederationSettings): void {
+  const { enabled, forge, cluster, node_id: nodeId, preferred_leader: preferred = nodeId } = settings.values;
+  const usesCluster = methodOf(settings) === 'consensus-lease';
+  const isAlone = enabled && !usesCluster && forge.url === undefined;
+  settings.refuseIgnored(isAlone);
+  if (!usesCluster && Object.keys(cluster).length > 0)
+    throw settings.errorAt(
+      'election_method',
+      'is highest-epoch, which would ignore the configured cluster.',
+      'Choose consensus-lease, or remove the settings of the cluster.',
+    );
+  if (!isAlone) return;
+  const fix = 'Set FORGE_DOMINION_ROOT or BRH_CLUSTER_CLIENTS. If the agent should lead alone, remove this setting.';
+  const forgeKey = ['forge.ca', 'forge.listen', 'forge.data_dir'].find((key) => settings.isGiven(key));
+  if (forgeKey !== undefined)
+    throw settings.errorAt(forgeKey, "is set, but the forge's URL is not, so the agent would lead alone.", fix);
+  if (preferred !== nodeId && nodeId !== undefined)
+    throw settings.errorAt('preferred_leader', 'names another agent, but this one would lead alone.', fix);
 }
 
 function checkIntervals(settings: FederationSettings): void {

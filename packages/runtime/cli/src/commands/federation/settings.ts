@@ -1,6 +1,6 @@
 /** @file Reads the settings that the federation commands share. */
 import { existsSync } from 'node:fs';
-import { LIMITS, readUserText } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import type { ForgeClientOptions } from '@hypersync/federation';
 import { FederationSettings } from '@hypersync/settings/federation-settings';
 import type { FederationSetting } from '@hypersync/settings/federation-setting-names';
@@ -20,6 +20,11 @@ export function readSettings(
   const named = flags.config ?? environment.env['BRH_CONFIG'] ?? '';
   const path = absolute(environment, named === '' ? 'bridge.runtime.yaml' : named);
   const found = named !== '' || existsSync(path) ? path : null;
+  const misnamed = absolute(environment, 'bridge.runtime.yml');
+  if (found === null && existsSync(misnamed))
+    throw new HyperSyncError(codes.invalidConfiguration, `${misnamed} would be ignored because of its extension.`, {
+      hint: 'Rename it to bridge.runtime.yaml, or name a file with --config.',
+    });
   return new FederationSettings(settingSources(environment, found, flags), table);
 }
 

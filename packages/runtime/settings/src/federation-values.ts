@@ -1,0 +1,66 @@
+/** @file Converts the spellings that people use for federation settings to the form that the schema checks. */
+import type { JsonValue } from '@hypersync/base';
+import type { FederationSetting } from './federation-setting-names.ts';
+import { READERS } from './layered-settings.ts';
+
+/** Returns text that it cannot convert unchanged, so that validation reports it. */
+type Reader = (text: string) => JsonValue;
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  ms: 1,
+  sec: 1000,
+  s: 1000,
+  min: 60_000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+const DURATION_PART = /(\d{1,9}(?:\.\d{1,9})?) ?(ms|sec|s|min|m|h|d) ?/gy;
+
+/** Reads a number of seconds, or a duration such as `500ms`, `3m` or `1h30m`, in any case. */
+export function readSeconds(text: string): number | string {
+  const parts = [...text.toLowerCase().matchAll(DURATION_PART)];
+  const isDuration = parts.length > 0 && parts.map(([part]) => part).join('').length === text.length;
+  if (!isDuration) return READERS.number(text);
+  const ms = parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_MS[unit] ?? 0), 0);
+  return Math.round(ms) / 1000;
+}
+
+/** Reads a size as Docker does, for which `2g`, `2GB` and `2GiB` are the same. */
+function readBytes(text: string): JsonValue {
+  const [, amount, prefix] = /^(\d{1,15}(?:\.\d{1,3})?) ?(?:([kmgt])i?)?b?$/.exec(text.toLowerCase()) ?? [];
+  if (amount === undefined) return text;
+  const power = prefix === undefined ? 0 : 'kmgt'.indexOf(prefix) + 1;
+  return Math.round(Number(amount) * 1024 ** power);
+}
+
+function readSwitch(text: string): JsonValue {
+  if (/^(true|yes|on|1)$/i.test(text)) return true;
+  return /^(false|no|off|0)$/i.test(text) ? false : text;
+}
+
+const lowerCase = (text: string): string => text.toLowerCase();
+const readList: Reader = (text) => text.split(',').flatMap((item) => item.trim() || []);
+
+const BY_KIND: Readonly<Record<FederationSetting['kind'], Reader>> = {
+  text: READERS.text,
+  file: READERS.text,
+  url: (text) => text.replace(/^[a-z]+:/i, lowerCase),
+  number: READERS.number,
+  seconds: readSeconds,
+  switch: readSwitch,
+};
+
+const BY_KEY: Readonly<Record<string, Reader>> = {
+  election_method: lowerCase,
+  log_level: (text) => lowerCase(text).replace(/^warning$/, 'warn'),
+  'handover.on_demotion': lowerCase,
+  'handover.allowed_host_paths': readList,
+  'handover.allowed_volumes': readList,
+  'handover.allowed_labels': readList,
+  'handover.max_memory': readBytes,
+};
+
+export function readerOf({ key, kind }: FederationSetting): Reader {
+  return BY_KEY[key] ?? BY_KIND[kind];
+}
