@@ -18,6 +18,11 @@ export interface LockOptions {
   readonly ttlSeconds?: number | undefined;
   /** Ends the wait, which leaves the queue and throws the signal's reason. It has no effect on a lock that is held. */
   readonly signal?: AbortSignal | undefined;
+  /**
+   * Called when this contender is first in the queue, but must wait for a former holder that may still be acting. It
+   * gets the expected wait in ms, and the lease whose revocation with `holderStopped` would end the wait.
+   */
+  readonly onDelay?: ((ms: number, lease: number) => void) | undefined;
 }
 
 export interface LockDeps {
