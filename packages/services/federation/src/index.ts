@@ -6,6 +6,14 @@ export { signedDeployTarget } from './containers/deploy-auth.ts';
 export type { DeployRequest, PublishedPort } from './containers/deploy-request.ts';
 export { engineAddressFrom, type EngineAddress } from './containers/engine-address.ts';
 export { openHandover, type Handover, type HandoverOptions, type HandoverStatus } from './containers/handover.ts';
+export { clusterDeploymentStore } from './election/cluster/deployment-store.ts';
+export {
+  readClusterHistory,
+  readClusterStatus,
+  type ClusterEnvironmentStatus,
+  type ClusterNodeStatus,
+} from './election/cluster/status.ts';
+export { switchOver, type SwitchoverResult } from './election/cluster/switchover.ts';
 export { ConsensusLeaseElection } from './election/consensus-lease.ts';
 export type {
   ConsensusLeaseOptions,
@@ -17,6 +25,7 @@ export type {
 export { HighestEpochElection } from './election/highest-epoch.ts';
 export { startForge, type Forge, type ForgeOptions, type LedgerOptions } from './forge/forge.ts';
 export { ForgeClient, type ForgeClientOptions } from './protocol/forge-client.ts';
+export { forgeDeploymentStore } from './protocol/forge-deployment-store.ts';
 export { verifyLeaseToken, type LeaseClaims, type LeaseExpectations } from './protocol/lease-token.ts';
 export type { Log, LogFields, LogLevel } from './protocol/log.ts';
 export type {
@@ -34,6 +43,7 @@ export type {
   LeaseKeys,
   NodeStatus,
   ReportAnswer,
+  SwitchoverRequest,
 } from './protocol/messages.ts';
 export { Seals, signRequest } from './protocol/seal.ts';
 export type { ContainerSummary, DeploymentStore, DeploySummary, EngineState, Workload } from './protocol/workload.ts';

@@ -1,7 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { freePort } from '../../../runtime/network/src/primitives/free-port.ts';
 import { clientOf, serveCluster, type ServedCluster } from '../../../runtime/client/test/served-cluster.ts';
+import {
+  clusterDeploymentStore,
+  readClusterHistory,
+  readClusterStatus,
+  switchOver,
+  type Workload,
+} from '../src/index.ts';
 import { ConsensusLeaseElection } from '../src/election/consensus-lease.ts';
 import type { ConsensusLeaseOptions, Peer } from '../src/election/election.ts';
 import { agreeOn, candidate, testForge, type TestCandidate } from './election-candidates.ts';
@@ -70,7 +77,7 @@ it('the leader does not resign for a better candidate that dies', async () => {
   const b = await lead('b');
   const [token, client, observer] = [b.role.fencingToken(), cluster.client(), cluster.client()];
   const queued = async () => (await observer.kv.count({ prefix: `federation/${environment()}/leader/` })).count;
-  await join('a', { client, leaseTtlSeconds: 2 });
+  await join('a', { client, leaseTtlSeconds: 2, priority: 1 });
   await expect.poll(queued).toBe(2);
   client.close();
   await expect.poll(queued).toBe(1);
@@ -146,4 +153,189 @@ it('the leader reports to a forge, which issues the lease token', async () => {
   expect(await told()).toMatchObject({ method: 'consensus-lease', leader: 'a', term: a.role.fencingToken() });
   await a.election.stop();
   expect(await told()).toMatchObject({ leader: null });
+});
+
+/** Waits until `nodeId` is next in the queue, and checks that the leader does not make way for it. */
+async function expectToStay(leader: TestCandidate, nodeId: string): Promise<void> {
+  const token = leader.role.fencingToken();
+  const client = cluster.client();
+  const queued = async () => {
+    const { entries } = await client.kv.list({ prefix: `federation/${environment()}/leader/` });
+    return entries.map(({ value }) => (value.json() as Peer).nodeId);
+  };
+  await expect.poll(queued).toContain(nodeId);
+  await sleep(300);
+  expect(leader.role.fencingToken() ?? 'a witness').toBe(token);
+}
+
+const EAGER = { takeoverDelayMs: 0 };
+const status = async () => (await readClusterStatus(cluster.client(), environment()))[0]!;
+const switchTo = (nodeId: string, signal?: AbortSignal) =>
+  switchOver(cluster.client(), { environment: environment(), nodeId }, signal);
+
+function withEngine(engine: Workload['engine']) {
+  const state: { -readonly [K in keyof Workload]: Workload[K] } = { engine, containers: [], deploys: [] };
+  return { ...EAGER, state, workload: () => state };
+}
+
+it('a healthy leader stays when an agent of equal priority and an earlier node ID joins', async () => {
+  const b = await lead('b', EAGER);
+  await join('a', EAGER);
+  await expectToStay(b, 'a');
+});
+
+it('each agent gets a turn if the applications resign, whatever their priorities', async () => {
+  const a = await lead('a', { ...EAGER, priority: 2 });
+  const b = await join('b', { ...EAGER, priority: 1 });
+  const c = await join('c', EAGER);
+  for (const [leader, next] of [
+    [a, b],
+    [b, c],
+    [c, a],
+  ] as const) {
+    await expectToStay(leader, next.role.nodeId);
+    leader.role.resign();
+    await agreeOn(next.role.nodeId, a, b, c);
+  }
+});
+
+it('a leader whose engine has died steps down only for an agent that has one', async () => {
+  const first = withEngine('available');
+  const third = withEngine('unavailable');
+  const a = await lead('a', { ...first, priority: 1 });
+  await join('b', EAGER);
+  const c = await join('c', third);
+  first.state.engine = 'unavailable';
+  await expect.poll(async () => (await status()).nodes[0]).toMatchObject({ nodeId: 'a', engine: 'unavailable' });
+  await expectToStay(a, 'b');
+
+  third.state.engine = 'available';
+  await agreeOn('c', a, c);
+  await expect
+    .poll(async () => (await status()).history[0])
+    .toMatchObject({ leader: 'c', reason: 'engine-unavailable' });
+  await expect(switchTo('a')).rejects.toThrow('engine of agent "a" is unavailable');
+  first.state.engine = 'available';
+  await agreeOn('a', a, c);
+});
+
+describe('a switchover', () => {
+  it('passes over better candidates, follows the demotion hooks, and lasts', async () => {
+    const a = await lead('a', { ...EAGER, preferredLeader: 'a' });
+    const b = await join('b', { ...EAGER, priority: 1 });
+    const c = await join('c', EAGER);
+    const events: string[] = [];
+    a.role.onDemote(() => sleep(200).then(() => events.push('a demoted')));
+    for (const { role } of [b, c]) role.onPromote(() => events.push(`${role.nodeId} promoted`));
+    const result = await switchTo('c');
+    expect(result).toEqual({ previous: 'a', leader: 'c', fencingToken: c.role.fencingToken() });
+    expect(events).toEqual(['a demoted', 'c promoted']);
+    await expectToStay(c, 'a');
+    expect(await switchTo('c')).toEqual({ ...result, previous: 'c' });
+  });
+
+  it('to a dead agent that is still queued leaves the leader alone, and blocks a second one until it is withdrawn', async () => {
+    const a = await lead('a');
+    const client = cluster.client();
+    await join('b', { client });
+    await expectToStay(a, 'b');
+    client.close();
+    const withdrawal = new AbortController();
+    const pending = switchTo('b', withdrawal.signal);
+    await expect.poll(() => cluster.client().kv.get(`federation/${environment()}/switchover`)).toBeDefined();
+    await expect(switchTo('a')).rejects.toThrow('Another switchover');
+    await expectToStay(a, 'b');
+    withdrawal.abort(new Error('withdrawn'));
+    await expect(pending).rejects.toThrow('withdrawn');
+    expect(await switchTo('a')).toMatchObject({ previous: 'a' });
+  });
+
+  it('is refused for an unknown agent, and beside one of version 0.2.0, whose ranking then applies', async () => {
+    await lead('a', withEngine('available'));
+    await join('b', withEngine('unavailable'));
+    await expect(switchTo('z')).rejects.toMatchObject({ code: 'HS-2523' });
+    const client = cluster.client();
+    const older = {
+      nodeId: 'z',
+      instanceId: '1',
+      address: null,
+      preferred: false,
+      priority: 0,
+      epoch: 1,
+      ttlSeconds: 9,
+    };
+    await client.kv.put(`federation/${environment()}/candidates/z`, older, { lease: await client.leases.grant(300) });
+    await expect(switchTo('a')).rejects.toThrow('"z" does not support switchovers');
+    expect((await status()).nodes.map(({ nodeId }) => nodeId)).toEqual(['a', 'b', 'z']);
+  });
+});
+
+describe('the cluster', () => {
+  const history = async (query = {}) =>
+    (await readClusterHistory(cluster.client(), { environment: environment(), ...query })).map(
+      ({ sequence, kind, leader, previous, reason }) => `${sequence} ${kind} ${leader} ${previous} ${reason}`,
+    );
+
+  it('keeps the leader changes with their reasons after the agents have gone', async () => {
+    const client = cluster.client();
+    await lead('a', { client, leaseTtlSeconds: 2 });
+    await expect.poll(history).toHaveLength(1);
+    client.close();
+    await (await lead('b')).election.stop();
+    const expected = [
+      '3 leader-lost null b leader-left',
+      '2 leader-elected b a leader-stale',
+      '1 leader-elected a null lease',
+    ];
+    expect(await history()).toEqual(expected);
+    expect(await history({ before: 3, limit: 1 })).toEqual([expected[1]]);
+    expect(await status()).toMatchObject({ leader: null, since: null });
+  });
+
+  it('drops the oldest history, and ignores keys that no agent wrote', async () => {
+    const client = cluster.client();
+    const prefix = `federation/${environment()}/terms/`;
+    for (const key of ['000000000001', '000000000002', '000000001000', 'other']) await client.kv.put(prefix + key, 'x');
+    await client.kv.put(`federation/${environment()}`, 'x');
+    await lead('a');
+    await expect.poll(history).toEqual(['1001 leader-elected a null lease']);
+    expect((await client.kv.list({ prefix })).entries[0]!.key.text()).toBe(`${prefix}000000000002`);
+    expect(await readClusterStatus(client)).toContainEqual(await status());
+  });
+
+  it('lists the containers of running agents, and each deploy once', async () => {
+    const engine = withEngine('available');
+    const a = await lead('a', engine);
+    const deploy = {
+      at: '',
+      node: 'a',
+      fencingToken: 1,
+      name: 'web',
+      image: 'web:1',
+      outcome: 'deployed',
+      code: null,
+    } as const;
+    engine.state.containers = [{ name: 'web', image: 'web:1', state: 'running' }];
+    engine.state.deploys = [{ ...deploy, id: '1' }];
+    await expect
+      .poll(status)
+      .toMatchObject({ nodes: [{ containers: engine.state.containers }], deploys: [{ id: '1' }] });
+    engine.state.deploys = [{ ...deploy, id: '2' }, ...engine.state.deploys];
+    await a.election.stop();
+    expect(await status()).toMatchObject({ nodes: [], deploys: engine.state.deploys });
+  });
+
+  it('accepts what the environment should run only from its leader', async () => {
+    const store = clusterDeploymentStore(cluster.client(), environment());
+    const a = await lead('a');
+    const token = a.role.fencingToken()!;
+    await store.put('web', 'one', token);
+    await a.election.stop();
+    const b = await lead('b');
+    await expect(store.put('web', 'two', token)).rejects.toMatchObject({ code: 'HS-2544' });
+    await expect(store.delete('web', token)).rejects.toMatchObject({ code: 'HS-2544' });
+    expect(await store.list()).toEqual(new Map([['web', 'one']]));
+    await store.delete('web', b.role.fencingToken()!);
+    expect((await store.list()).size).toBe(0);
+  });
 });

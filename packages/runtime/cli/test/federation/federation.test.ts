@@ -106,7 +106,7 @@ describe('an agent', () => {
     expect(await workspace.json(env, 'status')).toMatchObject({ environments: [] });
   });
 
-  it('uses consensus-lease with the credentials of a node or a client', async () => {
+  it('uses consensus-lease with the credentials of a node or a client, and is steered without a forge', async () => {
     const nodes = new Workspace(fixtureHost([await realMechanism('raft')]));
     await nodes.certify(['n1'], 'raft');
     await nodes.succeed({}, 'certs --clients agents=write --out cluster');
@@ -125,6 +125,26 @@ describe('an agent', () => {
     await a.stop();
     await expect.poll(async () => (await b.status()).fencingToken ?? 0, PATIENT).toBeGreaterThan(fencingToken!);
     expect(await workspace.json({}, `status --agent ${b.url}`)).toMatchObject({ role: 'leader' });
+
+    await workspace.start(env, `agent --node-id c --node-config ${config}`);
+    const cluster = `--clients ${address} ${credentials}`;
+    expect(await workspace.json(env, `switchover --to c ${cluster}`)).toMatchObject({ previous: 'b', leader: 'c' });
+    expect(await workspace.run(env, `switchover --to a ${cluster}`)).toMatchObject({ code: 65 });
+    const environments = [{ environment: 'production', leader: 'c', activePeers: 2 }];
+    expect(await workspace.json({}, `status ${cluster}`)).toMatchObject({ forge: null, environments });
+    expect((await workspace.run({}, `status ${cluster}`)).out).toMatch(/^c +leader +active.* unavailable$/m);
+    await expect
+      .poll(() => workspace.json({ BRH_CLUSTER_CONFIG: config }, 'history --limit 1'), PATIENT)
+      .toMatchObject({ entries: [{ leader: 'c', previous: 'b', reason: 'switchover' }] });
+
+    const ofAgent = { BRH_CLUSTER_CONFIG: config, BRH_LISTEN: new URL(b.url).host };
+    expect(await workspace.json(ofAgent, 'status')).toMatchObject({
+      kind: 'federation-agent',
+      nodeId: 'b',
+      environments,
+    });
+    await b.stop();
+    expect(await workspace.json(ofAgent, 'status')).toMatchObject({ kind: 'federation-status' });
   });
 });
 

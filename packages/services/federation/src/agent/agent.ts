@@ -1,13 +1,16 @@
 import { abortable } from '@hypersync/client/abort';
 import { addDeployRoute } from '../containers/deploy-route.ts';
 import { openHandover } from '../containers/handover.ts';
-import type { Peer } from '../election/election.ts';
+import { clusterDeploymentStore } from '../election/cluster/deployment-store.ts';
+import { peerOf } from '../election/election.ts';
 import { ForgeClient } from '../protocol/forge-client.ts';
+import { forgeDeploymentStore } from '../protocol/forge-deployment-store.ts';
 import { noLog } from '../protocol/log.ts';
+import type { DeploymentStore, Workload } from '../protocol/workload.ts';
 import { Role } from '../role/role.ts';
 import { agentMetrics } from './metrics.ts';
 import type { AgentOptions } from './options.ts';
-import { createElection, participationOf } from './participation.ts';
+import { createElection, participationOf, type Participation } from './participation.ts';
 import { createServer, listen } from './server.ts';
 import type { AgentStatus } from './status.ts';
 
@@ -17,7 +20,7 @@ export interface Agent {
   /** The URL of its HTTP server, with the port that was bound. */
   readonly url: string;
   status(): AgentStatus;
-  /** Gives up the leadership, waits for the demotion hooks and a drain, and closes the server. It is idempotent. */
+  /** Finishes its deploys, steps down, waits for the demotion hooks and a drain, and closes the server. It is idempotent. */
   stop(): Promise<void>;
 }
 
@@ -38,13 +41,16 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   let isJoined = false;
   const app = createServer(options, () => (isJoined ? status() : null), agentMetrics(role, environment));
   opened.defer(() => app.close());
-  const handover = await openHandover({ engine: null, ...options.handover, environment, nodeId, role, log });
+  const defaults = { engine: null, deployments: deploymentStoreOf(participation, options, forge), seals };
+  const handover = await openHandover({ ...defaults, ...options.handover, environment, nodeId, role, log });
   opened.defer(() => handover.close());
   addDeployRoute(app, { role, handover, environment, nodeId, log, deployTokens, seals: seals ?? null });
   const { url, address } = await listen(app, options);
   options.prepare?.(role);
-  const election = createElection(participation, options, { role, address, forge });
+  const workload = (): Workload => handover.workload();
+  const election = createElection(participation, options, { role, address, forge, workload });
   opened.defer(() => election.stop());
+  opened.defer(() => handover.finishDeploys());
   await abortable(election.start(), options.signal).catch((thrown: unknown) => {
     // Otherwise the election would stop only after its pending request had timed out.
     forge?.close();
@@ -61,7 +67,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
     url,
     address,
     ...roleStatus(role),
-    peers: election.peers().map(peerStatus),
+    peers: election.peers().map(peerOf),
     forge: forge === undefined ? null : { url: forge.url, reachable: election.forgeReachable() === true },
     handover: handover.status(),
   });
@@ -72,9 +78,14 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   return { role, url, status, stop: () => (stopped ??= running.disposeAsync()) };
 }
 
-/** Leaves out what only one of the methods knows about a peer. */
-function peerStatus({ nodeId, address, priority, epoch, preferred }: Peer): Peer {
-  return { nodeId, address, priority, epoch, preferred };
+/** The service that elects the leader also keeps what the environment should run, because it can fence the writes. */
+function deploymentStoreOf(
+  { method }: Participation,
+  { client, environment, nodeId }: AgentOptions,
+  forge: ForgeClient | undefined,
+): DeploymentStore | undefined {
+  if (method === 'consensus-lease') return client && clusterDeploymentStore(client, environment);
+  return forge && forgeDeploymentStore(forge, { environment, nodeId });
 }
 
 function roleStatus(role: Role): Pick<AgentStatus, 'role' | 'leader' | 'leaderAddress' | 'fencingToken'> {

@@ -8,7 +8,10 @@ import type { Role } from '../role/role.ts';
 
 export const DEFAULT_AGENT_LISTEN = { host: '127.0.0.1', port: 7878 } as const;
 
-type ElectionSettings = Omit<HighestEpochOptions & ConsensusLeaseOptions, 'role' | 'address' | 'forge' | 'client'>;
+type ElectionSettings = Omit<
+  HighestEpochOptions & ConsensusLeaseOptions,
+  'role' | 'address' | 'forge' | 'client' | 'workload'
+>;
 
 export interface AgentOptions extends ElectionSettings {
   /** Unique in the environment. */

@@ -34,7 +34,7 @@ export function participationOf(options: AgentOptions): Participation {
 export function createElection(
   { method, mode }: Participation,
   options: AgentOptions,
-  deps: Pick<ElectionOptions, 'role' | 'address'> & { readonly forge: ElectionOptions['forge'] },
+  deps: Pick<ElectionOptions, 'role' | 'address' | 'workload'> & { readonly forge: ElectionOptions['forge'] },
 ): Election {
   const settings = { ...options, ...deps };
   if (mode === 'observer') {

@@ -1,51 +1,33 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import { compare, op, type Client, type Entry, type Lease, type Lock } from '@hypersync/client';
+import { compare, op, type Client, type Lease, type Lock } from '@hypersync/client';
 import { abortable } from '@hypersync/client/abort';
 import { isTransient } from '@hypersync/client/retry';
-import type { Peer } from './election.ts';
+import {
+  readElection,
+  registrationIn,
+  type CandidateState,
+  type ElectionView,
+  type Registration,
+  type Switchover,
+} from './cluster/election-view.ts';
+import { keysOf, type EnvironmentKeys } from './cluster/keys.ts';
 import type { Settings } from './settings.ts';
 import { pause } from './waiting.ts';
 
 const onWatchFailed = bestEffortErrorHandler('Watching the election');
-
-/** What an agent publishes about itself, both as a candidate and in the queue of the lock. */
-export interface Registration extends Peer {
-  readonly instanceId: string;
-  readonly ttlSeconds: number;
-}
-
-/** A place in the queue of the lock. */
-export interface Contender {
-  readonly fencingToken: number;
-  /** Undefined if the value was not written by an agent. */
-  readonly agent: Registration | undefined;
-}
-
-/** The keys of an environment at one revision. */
-export interface ElectionView {
-  readonly revision: number;
-  readonly candidates: readonly Registration[];
-  /** The leader, followed by those that wait for the lock. */
-  readonly queue: readonly Contender[];
-  /** Whether another process is asking for this agent's node ID. */
-  readonly isChallenged: boolean;
-}
 
 /** The pause after a failed read or watch. */
 const RETRY_MS = 200;
 /** How long a watch is trusted before the keys are read again. */
 const RECHECK_MS = 10_000;
 
-/**
- * The keys of one environment under `federation/<environment>/`, each attached to a lease of its agent:
- * `candidates/<node ID>`, the lock `leader/<lease ID>`, and `claims/<node ID>/<instance ID>` for a node ID in use.
- */
+/** One agent's access to the keys of the election. Each key that it writes is attached to one of its leases. */
 export class CandidateRegister {
   readonly self: Registration;
   readonly #client: Client;
   readonly #settings: Settings;
-  readonly #prefix: string;
+  readonly #keys: EnvironmentKeys;
   readonly #key: string;
   readonly #claims: string;
 
@@ -53,9 +35,9 @@ export class CandidateRegister {
     this.self = { ...settings.self, instanceId: settings.instanceId, ttlSeconds };
     this.#client = client;
     this.#settings = settings;
-    this.#prefix = `federation/${encodeURIComponent(settings.environment)}/`;
-    this.#key = `${this.#prefix}candidates/${encodeURIComponent(this.self.nodeId)}`;
-    this.#claims = `${this.#prefix}claims/${encodeURIComponent(this.self.nodeId)}/`;
+    this.#keys = keysOf(settings.environment);
+    this.#key = this.#keys.candidates + encodeURIComponent(this.self.nodeId);
+    this.#claims = `${this.#keys.claims}${encodeURIComponent(this.self.nodeId)}/`;
   }
 
   /**
@@ -63,12 +45,12 @@ export class CandidateRegister {
    * the claim, and the registration of a dead one expires, so a duplicate is told from a restart without a timeout.
    * @throws HS-2521 if a running agent has the node ID.
    */
-  async join(lease: Lease, signal: AbortSignal): Promise<void> {
+  async join(state: CandidateState, lease: Lease, signal: AbortSignal): Promise<void> {
     const claim = this.#claims + this.self.instanceId;
     const register = this.#client.kv
       .txn()
       .if(compare.createRevision(this.#key, '=', 0))
-      .success(op.put(this.#key, this.self, { lease }), op.delete(claim));
+      .success(op.put(this.#key, { ...this.self, ...state }, { lease }), op.delete(claim));
     for (let hasClaimed = false; ; hasClaimed = true) {
       const attempt = register.failure(op.get(this.#key), hasClaimed ? op.get(claim) : op.put(claim, '', { lease }));
       const { succeeded, results, revision } = await abortable(attempt.commit(), signal);
@@ -86,32 +68,53 @@ export class CandidateRegister {
     }
   }
 
-  /** Tells the processes that ask for this agent's node ID that it is in use. */
-  async refuseClaims(signal: AbortSignal): Promise<void> {
+  /** Replaces the state in this agent's registration, unless the registration has ended. */
+  async publish(state: CandidateState, lease: Lease, signal: AbortSignal): Promise<void> {
+    const update = this.#client.kv
+      .txn()
+      .if(compare.lease(this.#key, '=', lease.id))
+      .success(op.put(this.#key, { ...this.self, ...state }, { lease }));
+    const { succeeded } = await this.#persist(() => update.commit(), signal);
+    if (!succeeded) throw this.#deleted();
+  }
+
+  /** @throws HS-2403 if this agent is no longer registered. */
+  registrationIn({ candidates }: ElectionView): Registration {
+    const own = candidates.find(({ instanceId }) => instanceId === this.self.instanceId);
+    if (own === undefined) throw this.#deleted();
+    return own;
+  }
+
+  /** Tells the operator who asked for a switchover that this agent now leads. */
+  async completeSwitchover(switchover: Switchover, signal: AbortSignal): Promise<void> {
+    const key = this.#keys.switchover;
+    const removal = this.#client.kv
+      .txn()
+      .if(compare.value(key, '=', switchover))
+      .success(op.delete(key));
+    await this.#persist(() => removal.commit(), signal);
+  }
+
+  /** Tells the processes that ask for this agent's node ID, if there are any, that it is in use. */
+  async refuseClaims({ claims }: ElectionView, signal: AbortSignal): Promise<void> {
+    if (!claims.some((key) => key.startsWith(this.#claims))) return;
     this.#settings.log('warn', 'Refused another process with this node ID.');
     await this.#persist(() => this.#client.kv.delete({ prefix: this.#claims }), signal);
   }
 
   /** Waits for the lock. Aborting `signal` leaves the queue. */
-  campaign(signal: AbortSignal): Promise<Lock> {
+  campaign(signal: AbortSignal, onDelay: (ms: number) => void): Promise<Lock> {
     const { ttlSeconds } = this.self;
-    return this.#client.election(`${this.#prefix}leader`).campaign(this.self, { ttlSeconds, signal });
+    return this.#client.election(this.#keys.lock).campaign(this.self, { ttlSeconds, signal, onDelay });
   }
 
-  async read(signal: AbortSignal): Promise<ElectionView> {
-    const { entries, revision } = await this.#persist(() => this.#client.kv.list({ prefix: this.#prefix }), signal);
-    const under = (prefix: string): Entry[] =>
-      entries.filter(({ key, lease }) => lease !== 0 && key.text().startsWith(prefix));
-    const queue = under(`${this.#prefix}leader/`)
-      .map((entry) => ({ fencingToken: entry.createRevision, agent: registrationIn(entry) }))
-      .sort((a, b) => a.fencingToken - b.fencingToken);
-    const candidates = under(`${this.#prefix}candidates/`).flatMap((entry) => registrationIn(entry) ?? []);
-    return { revision, candidates, queue, isChallenged: under(this.#claims).length > 0 };
+  read(signal: AbortSignal): Promise<ElectionView> {
+    return this.#persist(() => readElection(this.#client, this.#keys), signal);
   }
 
   /** Resolves when a key may have changed after `revision`, `waitMs` has passed, or `signal` aborts. */
   async changed(revision: number, signal: AbortSignal, waitMs = RECHECK_MS): Promise<void> {
-    const watch = this.#client.kv.watch({ prefix: this.#prefix }, { revision: revision + 1, signal });
+    const watch = this.#client.kv.watch(this.#keys.election, { revision: revision + 1, signal });
     const timer = setTimeout(() => void watch.return?.(), Math.min(waitMs, RECHECK_MS));
     try {
       for await (const { changes } of watch) if (changes.length > 0) return;
@@ -136,6 +139,10 @@ export class CandidateRegister {
     }
   }
 
+  #deleted(): HyperSyncError {
+    return new HyperSyncError(codes.leaseNotFound, `The registration of agent "${this.self.nodeId}" was deleted.`);
+  }
+
   #duplicate(): HyperSyncError {
     const { environment } = this.#settings;
     const message = `Another running agent of environment "${environment}" has the node ID "${this.self.nodeId}".`;
@@ -145,18 +152,4 @@ export class CandidateRegister {
 
 function ignoreExpired(error: unknown): void {
   if (errorFrom(error).code !== codes.leaseNotFound) throw error;
-}
-
-/** Decodes an agent's value. Any client of the cluster can write these keys, so anything else is ignored. */
-function registrationIn({ value }: Entry): Registration | undefined {
-  try {
-    const { nodeId, instanceId, address, preferred, priority, epoch, ttlSeconds } = value.json() as Registration;
-    const isValid =
-      [nodeId, instanceId, address ?? ''].every((text) => typeof text === 'string') &&
-      [priority, epoch, ttlSeconds].every(Number.isFinite) &&
-      typeof preferred === 'boolean';
-    return isValid ? { nodeId, instanceId, address, preferred, priority, epoch, ttlSeconds } : undefined;
-  } catch {
-    return undefined;
-  }
 }

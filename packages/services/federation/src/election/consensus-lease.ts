@@ -1,31 +1,42 @@
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import type { Client } from '@hypersync/client';
+import type { Client, Lease } from '@hypersync/client';
 import { abortable } from '@hypersync/client/abort';
 import { isTransient } from '@hypersync/client/retry';
-import { compareCandidates } from '../protocol/ranking.ts';
 import { Campaign, RELEASE_TIMEOUT_MS } from './campaign.ts';
-import { CandidateRegister, type Contender, type ElectionView, type Registration } from './candidate-register.ts';
-import type { ConsensusLeaseOptions, Election, Peer } from './election.ts';
+import { CandidateRegister } from './candidate-register.ts';
+import { leaderIn, type CandidateState, type ElectionView, type Registration } from './cluster/election-view.ts';
+import { LeaderHistory } from './cluster/leader-history.ts';
+import { causeToResign, rankCandidates, type ResignationCause } from './cluster/succession.ts';
+import { peerOf, type ConsensusLeaseOptions, type Election, type Peer } from './election.ts';
 import { ForgeSession } from './forge-session.ts';
 import { settingsOf, type Settings } from './settings.ts';
-import { pause } from './waiting.ts';
+import { pause, waitAtMost } from './waiting.ts';
+import { WorkloadReporter } from './workload-reporter.ts';
 
 const onRevokeFailed = bestEffortErrorHandler('Revoking the lease of a candidate');
 
 const DEFAULT_TTL_SECONDS = 10;
 /** The pause before joining again after an outage. After a refusal, the agent waits for one TTL. */
 const REJOIN_MS = 250;
+/** How often the state of the engine is compared with the registration. */
+const ENGINE_POLL_MS = 250;
+/** How long a leader without an engine waits, so that an agent with the same engine notices the failure too. */
+const ENGINE_DELAY_MS = 5000;
+/** How long an agent whose application has resigned ranks below the others, and unseats no leader. */
+const RESIGNED_MS = 300_000;
 
 /**
  * Elects the holder of a lock in the cluster. Only the best-ranked witness queues for the lock, so it takes over as
- * soon as the leader's lease ends. If it outranks the leader and stays in the queue for a while, the leader resigns.
+ * soon as the leader's lease ends. The leader resigns for it if `causeToResign` finds a cause that lasts.
  */
 export class ConsensusLeaseElection implements Election {
   readonly method = 'consensus-lease';
   readonly #settings: Settings;
   readonly #client: Client;
   readonly #register: CandidateRegister;
+  readonly #history: LeaderHistory;
+  readonly #reporter: WorkloadReporter;
   readonly #session: ForgeSession | undefined;
   readonly #takeoverDelayMs: number | undefined;
   readonly #stopping = new AbortController();
@@ -35,14 +46,18 @@ export class ConsensusLeaseElection implements Election {
   #campaign: Campaign | undefined;
   /** Aborts when the keys must be read again although none has changed. */
   #wake = new AbortController();
-  /** The better candidate that is next in the queue, and since when it has been there. */
-  #challenger: { readonly fencingToken: number; readonly since: number } | undefined;
+  /** The next in the queue, if there is a cause to resign for it, and since when. */
+  #challenger: { readonly fencingToken: number; readonly cause: ResignationCause; readonly since: number } | undefined;
+  /** The leadership that the application last gave up. */
+  #resigned: { readonly term: number; readonly until: number } | undefined;
 
   constructor(options: ConsensusLeaseOptions) {
     const settings = settingsOf(options);
     this.#settings = settings;
     this.#client = options.client;
     this.#register = new CandidateRegister(options.client, settings, options.leaseTtlSeconds ?? DEFAULT_TTL_SECONDS);
+    this.#history = new LeaderHistory(options.client, settings.environment);
+    this.#reporter = new WorkloadReporter(options.client, settings);
     this.#takeoverDelayMs = options.takeoverDelayMs;
     this.#session =
       options.forge &&
@@ -70,7 +85,7 @@ export class ConsensusLeaseElection implements Election {
   }
 
   peers(): readonly Peer[] {
-    const peers = this.#candidates.map(({ instanceId: _instanceId, ttlSeconds: _ttlSeconds, ...peer }) => peer);
+    const peers = this.#candidates.map(peerOf);
     return peers.length > 0 ? peers : [this.#settings.self];
   }
 
@@ -122,67 +137,130 @@ export class ConsensusLeaseElection implements Election {
       void revoke();
       throw error;
     });
+    const leaving = new AbortController();
+    const ended = AbortSignal.any([lease.signal, this.#stopping.signal, leaving.signal]);
+    let reported = Promise.resolve();
     try {
-      const ended = AbortSignal.any([lease.signal, this.#stopping.signal]);
-      await this.#register.join(lease, ended);
+      await this.#register.join(this.#state(), lease, ended);
       this.#settings.log('info', 'Registered as a candidate in the cluster.', { ttlSeconds });
-      for (;;) {
-        this.#wake = new AbortController();
-        const view = await this.#register.read(ended);
-        ended.throwIfAborted();
-        const waitMs = this.#decide(view);
-        onJoined();
-        if (view.isChallenged) await this.#register.refuseClaims(ended);
-        await this.#register.changed(view.revision, AbortSignal.any([ended, this.#wake.signal]), waitMs);
-      }
+      reported = this.#reporter.run(lease, ended);
+      for (;;) await this.#step(lease, ended, onJoined);
     } finally {
+      leaving.abort();
       this.#campaign?.end('expired');
       this.#settings.role.setLeader(null);
       this.#candidates = [];
-      await Promise.all([this.#campaign?.done, revoke()]);
+      await Promise.all([this.#campaign?.done, waitAtMost(RELEASE_TIMEOUT_MS, reported).then(revoke)]);
     }
   }
 
+  /** Reads the election, acts on it, and waits until something may have changed. */
+  async #step(lease: Lease, ended: AbortSignal, onDecided: () => void): Promise<void> {
+    const register = this.#register;
+    this.#wake = new AbortController();
+    const view = await register.read(ended);
+    ended.throwIfAborted();
+    const published = register.registrationIn(view);
+    const state = this.#state(view);
+    if (view.switchover !== undefined && state.acceptedSwitchover !== undefined && this.#campaign?.isLeading === true) {
+      this.#campaign.isChosen = true;
+      // The operator is told only after the registration has ceased to say that this agent waits.
+      if (published.isWaiting !== true) await register.completeSwitchover(view.switchover, ended);
+    }
+    const waitMs = this.#decide(view);
+    onDecided();
+    await register.refuseClaims(view, ended);
+    if (!isSameState(state, published)) await this.#publish(state, lease, ended);
+    const poll = setInterval(() => {
+      if (this.#settings.workload().engine !== state.engine) this.#wake.abort();
+    }, ENGINE_POLL_MS);
+    await register
+      .changed(view.revision, AbortSignal.any([ended, this.#wake.signal]), waitMs)
+      .finally(() => clearInterval(poll));
+  }
+
+  /** A cluster that refuses writes, as when it is full, still renews leases. The leadership then goes on. */
+  async #publish(state: CandidateState, lease: Lease, ended: AbortSignal): Promise<void> {
+    try {
+      await this.#register.publish(state, lease, ended);
+    } catch (thrown) {
+      const { code, message } = errorFrom(thrown);
+      if (ended.aborted || code === codes.leaseNotFound) throw thrown;
+      this.#settings.log('warn', 'Could not update the registration.', { code, error: message });
+    }
+  }
+
+  #state(view?: ElectionView): CandidateState {
+    const { workload, instanceId } = this.#settings;
+    const resigned = this.#resigned;
+    return {
+      engine: workload().engine,
+      isWaiting: this.#campaign?.isWaiting ?? false,
+      resignedTerm: resigned !== undefined && performance.now() < resigned.until ? resigned.term : undefined,
+      acceptedSwitchover: view?.switchover?.instanceId === instanceId ? view.switchover.id : undefined,
+    };
+  }
+
   /** Acts on the state of the election. Returns the time until it must be looked at again, if there is one. */
-  #decide({ candidates, queue }: ElectionView): number | undefined {
+  #decide(view: ElectionView): number | undefined {
     const { self } = this.#register;
     const isSelf = (agent: Registration | undefined): boolean => agent?.instanceId === self.instanceId;
-    if (!candidates.some(isSelf))
-      throw new HyperSyncError(codes.leaseNotFound, `The registration of agent "${self.nodeId}" was deleted.`);
-    this.#candidates = candidates.toSorted((a, b) => compareCandidates(a, b, this.method));
-    const [head, next] = queue;
-    if (this.#campaign?.isLeading === true) return this.#considerResigning(isSelf(head?.agent) ? next : undefined);
+    this.#candidates = rankCandidates(view);
+    const holder = view.queue[0]?.agent;
+    if (this.#campaign?.isLeading === true)
+      return isSelf(holder) ? this.#considerResigning(this.#campaign, view) : undefined;
 
     // Only a campaign promotes this agent. A key with its node ID may be left from an earlier lease or process.
-    const leader = head?.agent?.nodeId === self.nodeId ? undefined : head?.agent;
-    this.#settings.role.setLeader(leader?.nodeId ?? null, {
-      address: leader?.address,
-      fencingToken: head?.fencingToken,
+    const leader = holder?.nodeId === self.nodeId ? undefined : leaderIn(view);
+    this.#settings.role.setLeader(leader?.agent?.nodeId ?? null, {
+      address: leader?.agent?.address,
+      fencingToken: leader?.fencingToken,
     });
-    const standby = this.#candidates.find(({ instanceId }) => instanceId !== head?.agent?.instanceId);
-    if (isSelf(standby) || isSelf(head?.agent)) this.#campaign ??= this.#startCampaign();
+    const standby = this.#candidates.find(({ instanceId }) => instanceId !== holder?.instanceId);
+    if (isSelf(standby) || isSelf(holder)) this.#campaign ??= this.#startCampaign();
     else this.#campaign?.end('resigned');
     return undefined;
   }
 
-  /** The default delay exceeds the challenger's TTL, so a challenger that has died leaves the queue before it ends. */
-  #considerResigning(next: Contender | undefined): number | undefined {
-    if (next?.agent === undefined || compareCandidates(next.agent, this.#register.self, this.method) >= 0)
-      return undefined;
-    const { agent, fencingToken } = next;
-    if (this.#challenger?.fencingToken !== fencingToken) this.#challenger = { fencingToken, since: performance.now() };
-    const ttlMs = agent.ttlSeconds * 1000;
-    const waitMs = this.#challenger.since + (this.#takeoverDelayMs ?? 2 * ttlMs) - performance.now();
+  #considerResigning(campaign: Campaign, view: ElectionView): number | undefined {
+    const { log } = this.#settings;
+    const cause = causeToResign(view, campaign.isChosen);
+    const next = view.queue[1];
+    if (this.#challenger?.fencingToken !== next?.fencingToken || this.#challenger?.cause !== cause)
+      this.#challenger = undefined;
+    if (cause === undefined || next?.agent === undefined) return undefined;
+    this.#challenger ??= { fencingToken: next.fencingToken, cause, since: performance.now() };
+    const waitMs = this.#challenger.since + this.#delayMs(cause, next.agent) - performance.now();
     if (waitMs > 0) return waitMs;
-    this.#settings.log('info', 'Resigning in favor of a better candidate.', { candidate: agent.nodeId });
-    this.#campaign?.end('resigned');
+    const fields = { candidate: next.agent.nodeId };
+    if (cause === 'switchover') log('info', 'Resigning for a switchover.', fields);
+    else if (cause === 'engine-unavailable') log('warn', 'Resigning because the engine is unavailable.', fields);
+    else log('info', 'Resigning in favor of a better candidate.', fields);
+    campaign.end('resigned', cause);
     return undefined;
   }
 
+  /** The default delay exceeds the challenger's TTL, so a challenger that has died leaves the queue before it ends. */
+  #delayMs(cause: ResignationCause, challenger: Registration): number {
+    if (cause === 'switchover') return 0;
+    const ttlMs = challenger.ttlSeconds * 1000;
+    const takeoverMs = this.#takeoverDelayMs ?? 2 * ttlMs;
+    return cause === 'engine-unavailable' ? Math.min(takeoverMs, ENGINE_DELAY_MS) : takeoverMs;
+  }
+
   #startCampaign(): Campaign {
-    const campaign = new Campaign(this.#register, this.#settings, () => {
-      this.#wake.abort();
-      this.#session?.announceRole();
+    const campaign = new Campaign({
+      register: this.#register,
+      history: this.#history,
+      settings: this.#settings,
+      onChange: () => {
+        this.#wake.abort();
+        this.#session?.announceRole();
+      },
+      onResigned: (term) => {
+        this.#resigned = { term, until: performance.now() + RESIGNED_MS };
+        this.#wake.abort();
+      },
     });
     void campaign.done.then(() => {
       this.#campaign = undefined;
@@ -190,6 +268,11 @@ export class ConsensusLeaseElection implements Election {
     });
     return campaign;
   }
+}
+
+function isSameState(a: CandidateState, b: CandidateState): boolean {
+  const fields = ['engine', 'isWaiting', 'resignedTerm', 'acceptedSwitchover'] as const;
+  return fields.every((field) => a[field] === b[field]);
 }
 
 /** Whether an error is expected while the cluster cannot be reached or has no quorum. */

@@ -11,6 +11,11 @@ export interface Peer extends Candidate {
   readonly address: string | null;
 }
 
+/** Leaves out what only one of the methods knows about a peer. */
+export function peerOf({ nodeId, address, priority, epoch, preferred }: Peer): Peer {
+  return { nodeId, address, priority, epoch, preferred };
+}
+
 /** Decides who leads an environment, and keeps a `Role` up to date. */
 export interface Election {
   readonly method: ElectionMethod;

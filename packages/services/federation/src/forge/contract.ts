@@ -83,22 +83,32 @@ const entries = list(
     nodes: list(name),
   }),
 );
-const nodeStatus = object<m.NodeStatus>({
-  ...peer,
-  health: { type: 'string', enum: ['active', 'stale'] },
-  role: { type: 'string', enum: ['leader', 'witness'] },
-  claimsLeadership: flag,
-  lastSeen: time,
- engine, containers: list(container), omittedContainers: about(count, 'The containers that were left out to bound the size of the answer.')}, ['engine','containers','omittedContainers']);
-const environmentStatus = object<m.EnvironmentStatus>({
-  environment: name,
-  method,
-  ...summary,
-  ...counts,
-  nodes: list(nodeStatus),
-  splitBrain: nullable(object<m.SplitBrain>({ since: time, nodes: list(name) })),
-  history: entries,
- deploys: about(list(deploy), 'The latest deploys, newest first.')}, ['deploys']);
+const nodeStatus = object<m.NodeStatus>(
+  {
+    ...peer,
+    health: { type: 'string', enum: ['active', 'stale'] },
+    role: { type: 'string', enum: ['leader', 'witness'] },
+    claimsLeadership: flag,
+    lastSeen: time,
+    engine,
+    containers: list(container),
+    omittedContainers: about(count, 'The containers that were left out to bound the size of the answer.'),
+  },
+  ['engine', 'containers', 'omittedContainers'],
+);
+const environmentStatus = object<m.EnvironmentStatus>(
+  {
+    environment: name,
+    method,
+    ...summary,
+    ...counts,
+    nodes: list(nodeStatus),
+    splitBrain: nullable(object<m.SplitBrain>({ since: time, nodes: list(name) })),
+    history: entries,
+    deploys: about(list(deploy), 'The latest deploys, newest first.'),
+  },
+  ['deploys'],
+);
 
 export const PROBLEM = object<Problem>({
   type: text,

@@ -132,7 +132,9 @@ export class ForgeClient {
     const json = parseObject(answer.body);
     // An older forge does not sign the answer for a route that it lacks.
     if (json['code'] === codes.routeNotFound && Object.values<string>(NEWER_ROUTES).includes(target)) {
-      throw new HyperSyncError(codes.routeNotFound, `The forge at ${this.url} has no route ${target}.`, { hint: UPGRADE_HINT });
+      throw new HyperSyncError(codes.routeNotFound, `The forge at ${this.url} has no route ${target}.`, {
+        hint: UPGRADE_HINT,
+      });
     }
     if (answer.status !== 200) throw this.#refusal(answer.status, json, authentic);
     if (!authentic) throw this.#invalid('has no valid signature');

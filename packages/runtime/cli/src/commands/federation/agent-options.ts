@@ -50,7 +50,7 @@ export function clusterFlagsOf(settings: FederationSettings): NodeFlags {
 }
 
 /** Any setting of the cluster selects `consensus-lease`, so that a forgotten address cannot leave an agent alone. */
-export function methodOf({ values }: FederationSettings): ElectionMethod {
+function methodOf({ values }: FederationSettings): ElectionMethod {
   const named = values.election_method?.replace('_', '-') as ElectionMethod | undefined;
   return named ?? (Object.keys(values.cluster).length > 0 ? 'consensus-lease' : 'highest-epoch');
 }

@@ -1,6 +1,17 @@
 /** @file The text output of the federation commands. Callers pass what a server sent through `plain`. */
-import type { AgentStatus, EnvironmentStatus, FederationStatus, HistoryEntry } from '@hypersync/federation';
+import type {
+  AgentStatus,
+  ClusterEnvironmentStatus,
+  EnvironmentStatus,
+  FederationStatus,
+  HistoryEntry,
+} from '@hypersync/federation';
 import { quotedList, table } from '../../report.ts';
+
+type Environment = EnvironmentStatus | ClusterEnvironmentStatus;
+
+/** The text lists this many of the latest deploys. The JSON output has more. */
+const DEPLOYS_SHOWN = 5;
 
 export function agentSummary({ nodeId, environment, method, mode, url, role, leader }: AgentStatus): string {
   const agent = `Agent "${nodeId}" of environment "${environment}" at ${url}`;
@@ -23,31 +34,65 @@ export function agentText(status: AgentStatus): string {
 }
 
 export function federationText({ environments, ledger }: FederationStatus, wanted: string | undefined): string {
-  const none = `The forge knows no agents${wanted === undefined ? '' : ` of environment "${wanted}"`}.`;
-  const parts = environments.length === 0 ? [none] : environments.map(environmentText);
+  const parts = [environmentsText('forge', environments, wanted)];
   if (ledger !== null)
     parts.push(`Entries waiting for the ledger: ${ledger.pending}. ${ledger.lastError ?? ''}`.trim());
   return parts.join('\n\n');
 }
 
-function environmentText({ environment, method, leader, term, since, nodes, splitBrain }: EnvironmentStatus): string {
-  const state = leader === null ? 'has no leader' : `is led by "${leader}" in term ${term}, since ${since}`;
-  const rows = nodes.map(({ nodeId, role, health, preferred, priority, epoch, silentMs, address }) => [
+export function environmentsText(
+  source: 'forge' | 'cluster',
+  environments: readonly Environment[],
+  wanted: string | undefined,
+): string {
+  if (environments.length > 0) return environments.map(environmentText).join('\n\n');
+  return `The ${source} knows no agents${wanted === undefined ? '' : ` of environment "${wanted}"`}.`;
+}
+
+function environmentText(status: Environment): string {
+  const { environment, method, leader, term, since, splitBrain } = status;
+  const start = since === null ? '' : `, since ${since}`;
+  const state = leader === null ? 'has no leader' : `is led by "${leader}" in term ${term}${start}`;
+  const tables = [nodeRows(status), containerRows(status), deployRows(status)].filter((rows) => rows.length > 1);
+  const lines = [`Environment "${environment}" (${method}) ${state}.`];
+  if (splitBrain !== null) lines.push(`Split brain since ${splitBrain.since}: ${quotedList(splitBrain.nodes)}.`);
+  if (tables.length > 0) lines.push(tables.map((rows) => table(rows)).join('\n\n'));
+  return lines.join('\n');
+}
+
+function nodeRows({ nodes }: Environment): string[][] {
+  const rows = nodes.map(({ nodeId, role, health, preferred, priority, epoch, silentMs, address, engine }) => [
     nodeId,
     role,
     health,
     `${priority}${preferred ? ' (preferred)' : ''}`,
     String(epoch),
-    `${Math.round(silentMs / 1000)} s ago`,
+    silentMs === null ? '-' : `${Math.round(silentMs / 1000)} s ago`,
     address ?? '-',
+    engine ?? '-',
   ]);
-  return [
-    `Environment "${environment}" (${method}) ${state}.`,
-    ...(splitBrain === null ? [] : [`Split brain since ${splitBrain.since}: ${quotedList(splitBrain.nodes)}.`]),
-    ...(rows.length === 0
-      ? []
-      : [table([['NODE', 'ROLE', 'HEALTH', 'PRIORITY', 'EPOCH', 'HEARD', 'ADDRESS'], ...rows])]),
-  ].join('\n');
+  return [['NODE', 'ROLE', 'HEALTH', 'PRIORITY', 'EPOCH', 'HEARD', 'ADDRESS', 'ENGINE'], ...rows];
+}
+
+function containerRows({ nodes }: Environment): string[][] {
+  const rows = nodes.flatMap(({ nodeId, containers = [], omittedContainers = 0 }) => [
+    ...containers.map(({ name, image, state }) => [name, nodeId, image, state]),
+    ...(omittedContainers > 0 ? [[`(${omittedContainers} more)`, nodeId, '-', '-']] : []),
+  ]);
+  return [['CONTAINER', 'NODE', 'IMAGE', 'STATE'], ...rows];
+}
+
+function deployRows({ deploys = [] }: Environment): string[][] {
+  const rows = deploys
+    .slice(0, DEPLOYS_SHOWN)
+    .map(({ name, node, image, at, outcome, code }) => [
+      name,
+      node,
+      image,
+      at,
+      code === null ? outcome : `${outcome} (${code})`,
+    ]);
+  return [['DEPLOY', 'NODE', 'IMAGE', 'TIME', 'OUTCOME'], ...rows];
 }
 
 export function historyText(entries: readonly HistoryEntry[]): string {

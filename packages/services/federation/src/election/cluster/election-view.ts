@@ -1,0 +1,92 @@
+import type { Client, Entry } from '@hypersync/client';
+import type { Candidate } from '../../protocol/messages.ts';
+import { ENGINE_STATES, type EngineState } from '../../protocol/workload.ts';
+import { decode, is, type EnvironmentKeys, type Shape } from './keys.ts';
+
+/** The part of a registration that changes while the agent runs. An agent of version 0.2.0 publishes none of it. */
+export interface CandidateState {
+  readonly engine?: EngineState | undefined;
+  /** Whether it is first in the queue, but waits until a leader whose key was removed must have stopped. */
+  readonly isWaiting?: boolean | undefined;
+  /** The fencing token of the leadership that its application has recently given up. */
+  readonly resignedTerm?: number | undefined;
+  /** The ID of the pending switchover to this agent. It shows that the agent was running after the request. */
+  readonly acceptedSwitchover?: string | undefined;
+}
+
+/** What an agent publishes about itself, both as a candidate and in the queue of the lock. */
+export interface Registration extends Candidate, CandidateState {
+  readonly address: string | null;
+  readonly instanceId: string;
+  readonly ttlSeconds: number;
+}
+
+/** A place in the queue of the lock. */
+export interface Contender {
+  readonly key: string;
+  readonly fencingToken: number;
+  /** Undefined if the value was not written by an agent. */
+  readonly agent: Registration | undefined;
+}
+
+/** A request that one agent should lead. That agent deletes it once it does. */
+export interface Switchover {
+  readonly id: string;
+  readonly instanceId: string;
+}
+
+/** The election of an environment at one revision. */
+export interface ElectionView {
+  readonly revision: number;
+  readonly candidates: readonly Registration[];
+  /** The holder of the lock, followed by those that wait for it. */
+  readonly queue: readonly Contender[];
+  /** The keys of the processes that ask for a node ID in use. */
+  readonly claims: readonly string[];
+  readonly switchover: Switchover | undefined;
+}
+
+const REGISTRATION: Shape<Registration> = {
+  nodeId: is.text,
+  instanceId: is.text,
+  address: is.textOrNull,
+  preferred: is.boolean,
+  priority: is.number,
+  epoch: is.number,
+  ttlSeconds: is.number,
+  engine: is.optional(is.oneOf(ENGINE_STATES)),
+  isWaiting: is.optional(is.boolean),
+  resignedTerm: is.optional(is.number),
+  acceptedSwitchover: is.optional(is.text),
+};
+const SWITCHOVER: Shape<Switchover> = { id: is.text, instanceId: is.text };
+
+export function registrationIn(entry: Entry): Registration | undefined {
+  return decode<Registration>(entry, REGISTRATION);
+}
+
+export async function readElection(client: Client, keys: EnvironmentKeys): Promise<ElectionView> {
+  const { entries, revision } = await client.kv.list(keys.election);
+  const leased = entries.filter(({ lease }) => lease !== 0);
+  const under = (prefix: string): Entry[] => leased.filter(({ key }) => key.text().startsWith(prefix));
+  const candidates = under(keys.candidates).flatMap((entry) => registrationIn(entry) ?? []);
+  const queue = under(`${keys.lock}/`).map((entry): Contender => {
+    const queued = registrationIn(entry);
+    // Only the candidate's own key is kept up to date.
+    const current = candidates.find(({ instanceId }) => instanceId === queued?.instanceId);
+    return { key: entry.key.text(), fencingToken: entry.createRevision, agent: current ?? queued };
+  });
+  const request = leased.find(({ key }) => key.text() === keys.switchover);
+  return {
+    revision,
+    candidates,
+    queue: queue.sort((a, b) => a.fencingToken - b.fencingToken),
+    claims: under(keys.claims).map(({ key }) => key.text()),
+    switchover: request && decode<Switchover>(request, SWITCHOVER),
+  };
+}
+
+/** Returns the holder of the lock, unless it may not act yet. */
+export function leaderIn({ queue: [head] }: ElectionView): Contender | undefined {
+  return head?.agent?.isWaiting === true ? undefined : head;
+}

@@ -1,0 +1,50 @@
+import type { Client, Lock } from '@hypersync/client';
+import { HISTORY_KINDS, HISTORY_REASONS, type HistoryEntry } from '../../protocol/messages.ts';
+import { Journal } from './journal.ts';
+import { is, keysOf, type Shape } from './keys.ts';
+
+type Event = Omit<HistoryEntry, 'sequence' | 'environment' | 'nodes'>;
+
+const EVENT: Shape<Event> = {
+  at: is.text,
+  kind: is.oneOf(HISTORY_KINDS),
+  reason: is.oneOf(HISTORY_REASONS),
+  leader: is.textOrNull,
+  term: is.number,
+  previous: is.textOrNull,
+};
+
+/** The leader changes of an environment. Each leader records its own while it holds the lock, by its own clock. */
+export class LeaderHistory {
+  readonly #environment: string;
+  readonly #journal: Journal<Event>;
+
+  constructor(client: Client, environment: string) {
+    this.#environment = environment;
+    this.#journal = new Journal(client, keysOf(environment).terms, EVENT);
+  }
+
+  /** Returns the latest entries below a sequence number, newest first. */
+  async read(limit: number, before?: number): Promise<HistoryEntry[]> {
+    const events = await this.#journal.read(limit, before);
+    return events.map(({ sequence, record }) => ({ sequence, environment: this.#environment, ...record, nodes: [] }));
+  }
+
+  /** Records the start of a leadership, with the reason why the one before it ended. */
+  recordStart(lock: Lock, leader: string): Promise<void> {
+    const at = new Date().toISOString();
+    const term = lock.fencingToken;
+    return this.#journal.append(([last]) => {
+      const event = { at, kind: 'leader-elected', leader, term } as const;
+      if (last === undefined) return { ...event, reason: 'lease', previous: null };
+      if (last.kind === 'leader-lost') return { ...event, reason: last.reason, previous: last.previous };
+      return { ...event, reason: 'leader-stale', previous: last.leader };
+    }, lock);
+  }
+
+  recordEnd(lock: Lock, previous: string, reason: Event['reason']): Promise<void> {
+    const at = new Date().toISOString();
+    const event = { at, kind: 'leader-lost', reason, leader: null, term: lock.fencingToken, previous } as const;
+    return this.#journal.append(() => event, lock);
+  }
+}

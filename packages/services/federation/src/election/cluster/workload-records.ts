@@ -1,0 +1,59 @@
+import { LIMITS } from '@hypersync/base';
+import type { Client, Lease } from '@hypersync/client';
+import { DEPLOY_OUTCOMES, type ContainerSummary, type DeploySummary, type Workload } from '../../protocol/workload.ts';
+import { Journal } from './journal.ts';
+import { decodeList, is, keysOf, type Shape } from './keys.ts';
+
+const CONTAINER: Shape<ContainerSummary> = { name: is.text, image: is.text, state: is.text };
+const DEPLOY: Shape<DeploySummary> = {
+  id: is.text,
+  at: is.text,
+  node: is.text,
+  fencingToken: is.number,
+  name: is.text,
+  image: is.text,
+  outcome: is.oneOf(DEPLOY_OUTCOMES),
+  code: is.textOrNull,
+};
+
+/** The containers of each agent and the deploys of an environment, as `federation status` shows them. */
+export class WorkloadRecords {
+  readonly #client: Client;
+  readonly #prefix: string;
+  readonly #deploys: Journal<DeploySummary>;
+  /** The list of containers that was last written under each lease. */
+  readonly #published = new WeakMap<Lease, string>();
+  #lastDeployId: string | undefined;
+
+  constructor(client: Client, environment: string) {
+    const { containers, deploys } = keysOf(environment);
+    this.#client = client;
+    this.#prefix = containers;
+    this.#deploys = new Journal(client, deploys, DEPLOY);
+  }
+
+  /** Writes what has changed since the last call. The containers are listed for as long as `lease` lasts. */
+  async publish(nodeId: string, { containers, deploys }: Workload, lease: Lease): Promise<void> {
+    const list = JSON.stringify(containers);
+    if (list !== (this.#published.get(lease) ?? '[]')) {
+      await this.#client.kv.put(this.#prefix + encodeURIComponent(nodeId), list, { lease });
+      this.#published.set(lease, list);
+    }
+    const oldestFirst = deploys.toReversed();
+    const written = oldestFirst.findIndex(({ id }) => id === this.#lastDeployId) + 1;
+    for (const deploy of oldestFirst.slice(written)) {
+      await this.#deploys.append((recent) => (recent.some(({ id }) => id === deploy.id) ? undefined : deploy));
+      this.#lastDeployId = deploy.id;
+    }
+  }
+
+  async containersOf(nodeId: string): Promise<ContainerSummary[]> {
+    const entry = await this.#client.kv.get(this.#prefix + encodeURIComponent(nodeId));
+    return entry === undefined ? [] : decodeList(entry, CONTAINER);
+  }
+
+  /** Returns the latest deploys, newest first. */
+  async deploys(): Promise<DeploySummary[]> {
+    return (await this.#deploys.read(LIMITS.federationDeploys)).map(({ record }) => record);
+  }
+}
