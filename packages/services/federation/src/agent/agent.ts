@@ -20,7 +20,7 @@ export interface Agent {
   /** The URL of its HTTP server, with the port that was bound. */
   readonly url: string;
   status(): AgentStatus;
-  /** Finishes its deploys, steps down, waits for the demotion hooks and a drain, and closes the server. It is idempotent. */
+  /** Finishes its deploys, steps down, waits for hooks and a drain, and closes the server. It is idempotent. */
   stop(): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** @file Decides who waits for the lock, and when a leader makes way. All agents reach the same result from one view. */
+/** @file Decides who waits for the lock, and when a leader makes way. It depends on the view alone. */
 import { compareCandidates } from '../../protocol/ranking.ts';
 import type { ElectionView, Registration } from './election-view.ts';
 
