@@ -31,7 +31,7 @@ const AFTER_SLASH = '0';
 /** Returns the status of one environment or of all, in alphabetical order, except those that no agent has joined. */
 export async function readClusterStatus(client: Client, environment?: string): Promise<ClusterEnvironmentStatus[]> {
   const names = environment === undefined ? await listEnvironments(client) : [environment];
-  const all = await Array.fromAsync(names, (name) => readEnvironment(client, name));
+  const all = await mapInOrder(names, (name) => readEnvironment(client, name));
   return all.filter(({ nodes, history }) => nodes.length > 0 || history.length > 0);
 }
 
@@ -46,7 +46,7 @@ export async function readClusterHistory(client: Client, query: HistoryQuery = {
     throw new HyperSyncError(codes.invalidUsage, 'In a cluster, each environment has its own sequence numbers.', {
       hint: 'Pass --env together with --before.',
     });
-  const histories = await Array.fromAsync(names, (name) => new LeaderHistory(client, name).read(limit, before));
+  const histories = await mapInOrder(names, (name) => new LeaderHistory(client, name).read(limit, before));
   const entries = histories.flat();
   if (names.length > 1) entries.sort((a, b) => b.at.localeCompare(a.at));
   return entries.slice(0, limit);
@@ -71,7 +71,7 @@ async function readEnvironment(client: Client, environment: string): Promise<Clu
   const history = await new LeaderHistory(client, environment).read(RECENT_HISTORY);
   const leader = leaderIn(view);
   const elected = history.find(({ kind, term }) => kind === 'leader-elected' && term === leader?.fencingToken);
-  const nodes = await Array.fromAsync(rankCandidates(view), async (agent) => ({
+  const nodes = await mapInOrder(rankCandidates(view), async (agent) => ({
     ...nodeStatus(agent, agent.instanceId === leader?.agent?.instanceId),
     ...(agent.engine && { engine: agent.engine, containers: await workload.containersOf(agent.nodeId) }),
   }));
@@ -94,4 +94,11 @@ async function readEnvironment(client: Client, environment: string): Promise<Clu
 function nodeStatus({ nodeId, address, priority, epoch, preferred }: Registration, leads: boolean): ClusterNodeStatus {
   const peer = { nodeId, address, priority, epoch, preferred, silentMs: null, lastSeen: null };
   return { ...peer, health: 'active', role: leads ? 'leader' : 'witness', claimsLeadership: leads };
+}
+
+/** Makes one request at a time, so that a large federation stays within the limits of a client. */
+async function mapInOrder<T, R>(items: readonly T[], read: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  for (const item of items) results.push(await read(item));
+  return results;
 }
