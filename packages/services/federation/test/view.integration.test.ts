@@ -8,6 +8,7 @@ import { startForge } from '../src/forge/forge.ts';
 import { ForgeClient } from '../src/protocol/forge-client.ts';
 import type { Heartbeat } from '../src/protocol/messages.ts';
 import { Seals } from '../src/protocol/seal.ts';
+import { deploySummary, WEB } from './forge/fixture.ts';
 
 const beat = (nodeId: string, more: Partial<Heartbeat> = {}): Heartbeat => ({
   environment: 'production',
@@ -110,6 +111,24 @@ describe('the federation view', () => {
     await headline(page).toBe('Node "test-1" leads.');
     expect(await page.textContent('main')).toContain(address);
     expect(await page.locator('img').count()).toBe(0);
+  });
+
+  it('shows engines, containers and deploys as text, and marks the containers of a dead engine', async () => {
+    const { page, faults, client, elect } = await open({ viewport: { width: 390, height: 900 } });
+    const image = '<img src=x>';
+    await elect('web-1', { engine: 'available' });
+    const deploys = [deploySummary(1, { image, outcome: 'failed', code: 'HS-2544' })];
+    await client.reportWorkload({ ...beat('web-1'), containers: [{ ...WEB, image }], deploys });
+    const cells = (title: string) =>
+      expect.poll(() => page.locator(`section:has(h2:text("${title}")) td`).allTextContents());
+    await cells('Containers').toEqual(['web-1', 'running', image]);
+    await cells('Deploys').toEqual(['web', 'failed (HS-2544)', image, 'a', '1']);
+    await elect('web-1', { engine: 'unavailable' });
+    await cells('Nodes').toContain('unavailable');
+    await cells('Containers').toContain('unknown, was running');
+    await reason(page).toBe('One node has no working container engine.');
+    expect(await accessibilityProblems(page)).toEqual([]);
+    expect(faults).toEqual([]);
   });
 
   it('never shows old data as current', async () => {

@@ -27,7 +27,7 @@ export const FORGE_ERRORS = {
     title: 'Clock differs from that of the forge',
     cause:
       "The request's timestamp is more than five minutes from the forge's clock. One of the clocks is wrong, or the request is an old one.",
-    hint: 'Synchronize the clocks of both hosts, for example with NTP.',
+    hint: 'Synchronize the clocks of both hosts, for example with NTP. An agent keeps trying, and joins once they agree.',
     exit: 78,
     http: 401,
   },
@@ -114,7 +114,7 @@ export const FORGE_ERRORS = {
   },
   'HS-2515': {
     title: 'Forge is at capacity',
-    cause: 'The forge has reached its limit of environments, of agents or of remembered nonces.',
+    cause: 'The forge has reached its limit of environments, of agents, of remembered nonces or of deployment records.',
     hint: 'Stop unused agents, lengthen their intervals, or move some environments to another forge.',
     exit: 75,
     http: 503,

@@ -1,4 +1,6 @@
-import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
+import { isDeepStrictEqual } from 'node:util';
+import { codes, errorFrom, systemRandom, type HyperSyncError } from '@hypersync/base';
+import { equalJitter } from '@hypersync/base/backoff';
 import type { ForgeClient } from '../protocol/forge-client.ts';
 import type {
   AgentIdentity,
@@ -10,11 +12,23 @@ import type {
 } from '../protocol/messages.ts';
 import type { Settings } from './settings.ts';
 import { pause } from './waiting.ts';
+import { ForgeWorkloadReporter } from './forge-workload.ts';
+import { isClockError } from './wrong-clock.ts';
+
+/** How often the agent's state is compared with what the forge was told. */
+const CHANGE_CHECK_MS = 500;
+/** The longest delay before a failed request is repeated. */
+const RETRY_MS = 2000;
+/** The longest silence with `consensus-lease`. The polls reveal a restarted forge, and show it that a leader lives. */
+const LEASE_POLL_MS = { leader: 2000, witness: 10_000 };
+
+/** The part of a heartbeat that changes while an agent runs. The forge is told of a change at once. */
+type AgentState = Pick<Heartbeat, 'leadingTerm' | 'engine' | 'epoch' | 'stopping' | 'resignedTerm'>;
 
 /** The part of an election method that decides what to tell the forge, and what to do with its answers. */
 export interface ForgeHandler {
   readonly method: ElectionMethod;
-  /** The time between two requests. Those that are neither a heartbeat nor a report ask who leads. */
+  /** The longest time between two requests. Those that are neither a heartbeat nor a report ask who leads. */
   readonly contactIntervalMs: number;
   /** Returns the winner to report, given the active peers. */
   winner(peers: HeartbeatAnswer['peers']): string | null;
@@ -22,6 +36,7 @@ export interface ForgeHandler {
   onLeader?(answer: LeaderAnswer): void;
   onFailure?(error: HyperSyncError): void;
   ledOffline?(): OfflineLeadership | undefined;
+  state?(): Pick<AgentState, 'epoch' | 'stopping' | 'resignedTerm'>;
 }
 
 /** Sends an agent's heartbeats, reports and polls. It sends one request at a time, so answers arrive in order. */
@@ -30,11 +45,13 @@ export class ForgeSession {
   readonly #settings: Settings;
   readonly #handler: ForgeHandler;
   readonly #identity: AgentIdentity;
+  readonly #workload: ForgeWorkloadReporter;
   #wake = new AbortController();
   #heartbeatAt = 0;
   #electionAt = 0;
-  /** The term in the last heartbeat that the forge accepted. */
-  #claimedTerm: number | null = null;
+  /** The state in the last heartbeat that the forge accepted. */
+  #announced: AgentState | undefined;
+  #mustRejoin = false;
   #leaseExpiresAt = 0;
   #hasJoined = false;
   #failure: HyperSyncError | undefined;
@@ -46,6 +63,7 @@ export class ForgeSession {
     this.#handler = handler;
     const { environment, self, instanceId } = settings;
     this.#identity = { environment, nodeId: self.nodeId, instanceId };
+    this.#workload = new ForgeWorkloadReporter(forge, this.#identity, settings);
   }
 
   /** Whether the forge answered the last request, if only to refuse it. */
@@ -60,6 +78,7 @@ export class ForgeSession {
       if (this.#failure !== undefined) this.#settings.log('info', 'The forge accepts requests again.');
       this.#failure = undefined;
       this.#reachable = true;
+      await this.#workload.flush();
     } catch (error) {
       this.#fail(errorFrom(error));
     }
@@ -68,9 +87,9 @@ export class ForgeSession {
 
   /** Calls `exchange` whenever a request is due, until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
+    signal.addEventListener('abort', () => this.#wake.abort(), { once: true });
     for (;;) {
-      this.#wake = new AbortController();
-      await pause(this.#delayMs(), AbortSignal.any([signal, this.#wake.signal]));
+      await this.#untilDue(signal);
       if (signal.aborted) return;
       await this.exchange();
     }
@@ -78,13 +97,19 @@ export class ForgeSession {
 
   /** Sends a heartbeat now if the role has changed since the last one. */
   announceRole(): void {
-    if (this.#hasRoleChanged()) this.#wake.abort();
+    this.#wake.abort();
+  }
+
+  /** Leaves and joins again at the next exchange, which ends this agent's term at a forge of any version. */
+  rejoin(): void {
+    this.#mustRejoin = true;
   }
 
   /** Tells the forge that this agent is gone. If that fails, the agent becomes stale instead. */
   async leave(): Promise<void> {
     if (!this.#hasJoined) return;
     this.#hasJoined = false;
+    if (this.#failure === undefined) await this.#workload.flush();
     try {
       await this.#forge.leave(this.#identity);
     } catch (error) {
@@ -92,23 +117,60 @@ export class ForgeSession {
     }
   }
 
-  #hasRoleChanged(): boolean {
-    return this.#settings.role.fencingToken() !== this.#claimedTerm;
+  #state(): AgentState {
+    const { role, self, workload } = this.#settings;
+    return {
+      leadingTerm: role.fencingToken(),
+      engine: workload().engine,
+      epoch: self.epoch,
+      ...this.#handler.state?.(),
+    };
   }
 
-  #delayMs(): number {
-    const { contactIntervalMs } = this.#handler;
-    if (this.#failure !== undefined) return Math.min(contactIntervalMs, this.#settings.heartbeatIntervalMs);
-    if (this.#hasRoleChanged()) return 0;
-    return Math.min(contactIntervalMs, Math.min(this.#heartbeatAt, this.#electionAt) - performance.now());
+  #hasStateChanged(): boolean {
+    return !isDeepStrictEqual(this.#state(), this.#announced);
+  }
+
+  #contactIntervalMs(): number {
+    const { method, contactIntervalMs } = this.#handler;
+    if (method === 'highest-epoch') return contactIntervalMs;
+    return Math.min(contactIntervalMs, LEASE_POLL_MS[this.#settings.role.amLeader() ? 'leader' : 'witness']);
+  }
+
+  /** Waits until a request is due, or there is something new to tell a forge that accepts requests. */
+  async #untilDue(signal: AbortSignal): Promise<void> {
+    if (this.#failure !== undefined) {
+      const retryMs = equalJitter(RETRY_MS, systemRandom);
+      return pause(Math.min(retryMs, this.#contactIntervalMs(), this.#settings.heartbeatIntervalMs), signal);
+    }
+    const dueAt = Math.min(performance.now() + this.#contactIntervalMs(), this.#heartbeatAt, this.#electionAt);
+    while (!signal.aborted && performance.now() < dueAt) {
+      if (this.#mustRejoin || this.#hasStateChanged() || this.#workload.hasChanged()) return;
+      this.#wake = new AbortController();
+      await pause(Math.min(CHANGE_CHECK_MS, dueAt - performance.now()), this.#wake.signal);
+    }
+  }
+
+  /** Whether the answer to a poll shows that the forge has lost or not accepted this agent's last heartbeat. */
+  #needsHeartbeat({ needsHeartbeat, instanceId, term }: LeaderAnswer): boolean {
+    if (needsHeartbeat === true) return true;
+    const recordedTerm = instanceId === this.#identity.instanceId ? term : null;
+    return this.#handler.method === 'consensus-lease' && recordedTerm !== this.#settings.role.fencingToken();
   }
 
   async #send(): Promise<void> {
+    if (this.#mustRejoin) {
+      await this.#forge.leave(this.#identity);
+      this.#mustRejoin = false;
+      this.#announced = undefined;
+    }
     const now = performance.now();
     const isDue = now >= Math.min(this.#heartbeatAt, this.#electionAt);
     // After a failure, the forge must hear what this agent has been doing before the agent acts on a new answer.
-    if (!isDue && this.#failure === undefined && !this.#hasRoleChanged())
-      return this.#acceptLeader(await this.#forge.leader(this.#identity));
+    if (!isDue && this.#failure === undefined && !this.#hasStateChanged()) {
+      const answer = await this.#forge.leader(this.#identity);
+      if (!this.#needsHeartbeat(answer)) return this.#acceptLeader(answer);
+    }
     const { peers } = await this.#beat((heartbeat) => this.#forge.heartbeat(heartbeat));
     if (now < this.#electionAt) return;
     const leader = this.#handler.winner(peers);
@@ -117,14 +179,21 @@ export class ForgeSession {
   }
 
   async #beat(send: (heartbeat: Heartbeat) => Promise<HeartbeatAnswer>): Promise<HeartbeatAnswer> {
-    const { role, self, staleAfterMs, heartbeatIntervalMs } = this.#settings;
-    const { method, contactIntervalMs } = this.#handler;
-    const [sentAt, leadingTerm] = [performance.now(), role.fencingToken()];
-    const ledOffline = this.#handler.ledOffline?.();
-    const state = { method, staleAfterMs, contactIntervalMs, leadingTerm, ledOffline };
-    const answer = await send({ ...this.#identity, ...self, ...state });
+    const { self, staleAfterMs, heartbeatIntervalMs } = this.#settings;
+    const sentAt = performance.now();
+    const state = this.#state();
+    const answer = await send({
+      ...this.#identity,
+      ...self,
+      ...state,
+      method: this.#handler.method,
+      staleAfterMs,
+      contactIntervalMs: this.#contactIntervalMs(),
+      ledOffline: this.#handler.ledOffline?.(),
+    });
     this.#hasJoined = true;
-    this.#claimedTerm = leadingTerm;
+    this.#announced = state;
+    this.#workload.onAnswer(answer);
     this.#heartbeatAt = sentAt + heartbeatIntervalMs;
     this.#handler.onPeers?.(answer.peers);
     this.#acceptLeader(answer.leader);
@@ -140,9 +209,10 @@ export class ForgeSession {
   #fail(error: HyperSyncError): void {
     const { role, log } = this.#settings;
     this.#reachable = error.code !== codes.forgeUnreachable;
-    if (error.code !== this.#failure?.code) {
+    if (error.code !== this.#failure?.code || isClockError(error) !== isClockError(this.#failure)) {
       const fields = { code: error.code, error: error.message, hint: error.hint };
-      if (this.#reachable) log('error', 'The forge refused a request.', fields);
+      if (isClockError(error)) log('warn', 'The clock disagrees with the forge or its certificate. Retrying.', fields);
+      else if (this.#reachable) log('error', 'The forge refused a request.', fields);
       else log('warn', 'The forge is unreachable.', fields);
     }
     this.#failure = error;

@@ -3,8 +3,10 @@ import type { HeartbeatAnswer, LeaderAnswer, OfflineLeadership } from '../protoc
 import { compareCandidates } from '../protocol/ranking.ts';
 import type { Election, HighestEpochOptions, Peer } from './election.ts';
 import { ForgeSession } from './forge-session.ts';
+import { RoleDriver } from './role-driver.ts';
 import { settingsOf, type Settings } from './settings.ts';
 import { pause } from './waiting.ts';
+import { isClockError, StartTime } from './wrong-clock.ts';
 
 const DEFAULT_POLL_INTERVAL_MS = 10_000;
 /** Added to the time after which the forge frees a node ID, so that the second attempt does not come too early. */
@@ -18,6 +20,9 @@ export class HighestEpochElection implements Election {
   readonly method = 'highest-epoch';
   readonly #settings: Settings;
   readonly #session: ForgeSession | undefined;
+  readonly #driver: RoleDriver;
+  /** The source of the epoch, unless one is configured. */
+  readonly #startTime: StartTime | undefined;
   readonly #stopping = new AbortController();
   #running: Promise<unknown> = Promise.resolve();
   #stopped: Promise<void> | undefined;
@@ -32,6 +37,8 @@ export class HighestEpochElection implements Election {
 
   constructor(options: HighestEpochOptions) {
     this.#settings = settingsOf(options);
+    this.#driver = new RoleDriver(this.#settings, this.#stopping.signal, () => this.#onDemotionProgress());
+    this.#startTime = options.epoch === undefined ? new StartTime() : undefined;
     this.#session =
       options.forge &&
       new ForgeSession(options.forge, this.#settings, {
@@ -42,6 +49,11 @@ export class HighestEpochElection implements Election {
         onLeader: (answer) => this.#follow(answer),
         onFailure: (error) => this.#onFailure(error),
         ledOffline: () => this.#ledOffline(),
+        state: () => ({
+          epoch: this.#epoch(),
+          stopping: this.#driver.isStopping,
+          resignedTerm: this.#driver.resignedTerm,
+        }),
       });
   }
 
@@ -49,7 +61,7 @@ export class HighestEpochElection implements Election {
     const session = this.#session;
     if (session === undefined) {
       this.#settings.log('warn', 'No forge is configured, so this agent runs alone and leads.');
-      this.#lead(this.#term);
+      this.#driver.lead(this.#term);
       return;
     }
     this.#heardAt = performance.now();
@@ -85,24 +97,30 @@ export class HighestEpochElection implements Election {
       if (signal.aborted) return;
       error = await session.exchange();
     }
-    if (error !== undefined && error.code !== codes.forgeUnreachable) throw error;
+    if (error !== undefined && error.code !== codes.forgeUnreachable && !isClockError(error)) throw error;
   }
 
   async #stop(): Promise<void> {
     const { role } = this.#settings;
     this.#stopping.abort();
-    role.setLeader(null, { reason: 'stopped' });
+    this.#driver.follow(null, { reason: 'stopped' });
     await Promise.all([role.settled(), this.#running]);
     await this.#session?.leave();
   }
 
+  #epoch(): number {
+    return this.#startTime?.update() ?? this.#settings.self.epoch;
+  }
+
+  /** Keeps the order of the forge, which also knows of engines and switchovers, if its list has this agent. */
   #ranked(peers: readonly Peer[]): Peer[] {
-    const { self } = this.#settings;
-    const others = peers.filter(({ nodeId }) => nodeId !== self.nodeId);
-    return [self, ...others].sort((a, b) => compareCandidates(a, b, this.method));
+    const self = { ...this.#settings.self, epoch: this.#epoch() };
+    const place = peers.findIndex(({ nodeId }) => nodeId === self.nodeId);
+    return place >= 0 ? peers.with(place, self) : [self, ...peers].sort((a, b) => compareCandidates(a, b, this.method));
   }
 
   #onPeers(peers: HeartbeatAnswer['peers']): void {
+    this.#startTime?.confirm();
     this.#peers = peers;
     this.#heardAt = performance.now();
     this.#isRefused = false;
@@ -112,16 +130,24 @@ export class HighestEpochElection implements Election {
   #follow({ leader, instanceId, address, term }: LeaderAnswer): void {
     const { role } = this.#settings;
     if (this.#stopping.signal.aborted) return;
+    const driver = this.#driver;
     this.#term = term;
-    if (leader !== role.nodeId) role.setLeader(leader, { address, fencingToken: term });
-    else if (instanceId === this.#settings.instanceId) this.#lead(term);
-    else role.setLeader(null);
+    // The forge names no leader while it waits for this agent to step down.
+    if (leader === null) driver.follow(null, { reason: 'resigned' });
+    else if (leader !== role.nodeId) driver.follow(leader, { address, fencingToken: term });
+    else if (instanceId !== this.#settings.instanceId) driver.follow(null);
+    else if (term !== driver.resignedTerm) driver.lead(term);
+    // A forge of version 0.2.0 ignores a resignation.
+    else if (!driver.isStopping) this.#session?.rejoin();
   }
 
-  #lead(fencingToken: number): void {
-    const { role, self, staleAfterMs } = this.#settings;
-    // Leadership has no deadline, but guarded commands stop if the agent is unresponsive for long enough to be stale.
-    role.setLeader(self.nodeId, { address: self.address, fencingToken, remainingMs: () => staleAfterMs });
+  /** Tells the forge that a leadership has ended or stopped. An agent that runs alone leads again once it has. */
+  #onDemotionProgress(): void {
+    const { role } = this.#settings;
+    if (this.#stopping.signal.aborted) return;
+    if (this.#offline !== undefined && !role.amLeader()) this.#offline = { to: performance.now(), ...this.#offline };
+    if (this.#session !== undefined) this.#session.announceRole();
+    else if (!this.#driver.isStopping) this.#driver.lead(this.#term);
   }
 
   #onFailure(error: HyperSyncError): void {
@@ -130,15 +156,14 @@ export class HighestEpochElection implements Election {
     const now = performance.now();
     const isStale = now - this.#heardAt >= staleAfterMs;
     // A forge that refuses this agent is running, and appoints another one. That holds until it accepts a heartbeat.
-    this.#isRefused ||= error.code !== codes.forgeUnreachable;
+    this.#isRefused ||= error.code !== codes.forgeUnreachable || isClockError(error);
     if (this.#isRefused && (isStale || error.code === codes.duplicateNodeId)) {
-      role.setLeader(null, { reason: 'expired' });
-      if (this.#offline !== undefined) this.#offline = { to: now, ...this.#offline };
-    } else if (isStale && !role.amLeader()) {
+      this.#driver.follow(null, { reason: 'expired' });
+    } else if (isStale && !role.amLeader() && !this.#driver.isStopping) {
       log('warn', 'All peers are stale without the forge, so this agent elects itself.', { term: this.#term });
-      this.#lead(this.#term);
+      this.#driver.lead(this.#term);
     }
-    if (role.amLeader()) this.#offline ??= { from: now };
+    if (role.amLeader()) this.#offline = { from: this.#offline?.from ?? now };
   }
 
   #ledOffline(): OfflineLeadership | undefined {

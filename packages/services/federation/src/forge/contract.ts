@@ -1,6 +1,15 @@
 /** @file The forge's operations. Requests are validated against the same schemas that the OpenAPI document shows. */
+import { LIMITS } from '@hypersync/base';
+import { FORGE_LIMITS } from '../protocol/limits.ts';
 import type * as m from '../protocol/messages.ts';
-import { ELECTION_METHODS, HISTORY_KINDS, HISTORY_REASONS, NAME_PATTERN, ROUTES } from '../protocol/messages.ts';
+import {
+  ELECTION_METHODS,
+  HISTORY_KINDS,
+  HISTORY_REASONS,
+  NAME_PATTERN,
+  NEWER_ROUTES,
+  ROUTES,
+} from '../protocol/messages.ts';
 import type { Problem } from '../protocol/problem.ts';
 import { DEPLOY_OUTCOMES, ENGINE_STATES, type ContainerSummary, type DeploySummary } from '../protocol/workload.ts';
 import { list, nullable, object, type Schema } from './schema.ts';
@@ -8,6 +17,7 @@ import { DEFAULT_HISTORY_LIMIT } from './store.ts';
 
 /** Leaves room to count upwards without losing precision. */
 const LARGEST = 2 ** 52;
+const UTC_TIME = /^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])T([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d{1,9})?Z$/;
 
 const about = (schema: Schema, description: string): Schema => ({ ...schema, description });
 const text: Schema = { type: 'string' };
@@ -21,17 +31,20 @@ const method: Schema = { type: 'string', enum: ELECTION_METHODS };
 const address = about(nullable({ type: 'string', pattern: '^[!-~]{1,512}$' }), "The URL of the agent's API.");
 const term = about(count, 'The fencing token of the current or last leader.');
 
+/** Has no control characters, because terminals display it. */
+const printable: Schema = { type: 'string', pattern: `^[ -~]{0,${FORGE_LIMITS.forgeWorkloadText}}$` };
+const containerName: Schema = { type: 'string', pattern: '^[A-Za-z0-9][A-Za-z0-9._-]{0,254}$' };
 const engine: Schema = { type: 'string', enum: ENGINE_STATES };
-const container = object<ContainerSummary>({ name: text, image: text, state: text });
+const container = object<ContainerSummary>({ name: printable, image: printable, state: printable });
 const deploy = object<DeploySummary>({
-  id: text,
-  at: about(text, "An ISO 8601 time by the agent's clock."),
+  id: printable,
+  at: about({ type: 'string', pattern: UTC_TIME.source }, "An ISO 8601 time by the agent's clock."),
   node: name,
   fencingToken: count,
-  name: text,
-  image: text,
+  name: printable,
+  image: printable,
   outcome: { type: 'string', enum: DEPLOY_OUTCOMES },
-  code: nullable(text),
+  code: nullable(printable),
 });
 
 const identity = { environment: name, nodeId: name, instanceId: about(name, 'Random for each agent process.') };
@@ -53,22 +66,32 @@ const heartbeat = {
     object<m.OfflineLeadership>({ startedMsAgo: duration, endedMsAgo: duration }),
     'A period during which the agent led without reaching the forge.',
   ),
+  engine,
+  stopping: about(flag, 'True while the hooks or commands of an ended leadership still run.'),
+  resignedTerm: about(count, 'The term from which the agent resigned, until it leads again.'),
 };
+const optionalInHeartbeat = ['ledOffline', 'engine', 'stopping', 'resignedTerm'] as const;
+const acknowledgement = object<m.Acknowledgement>({ accepted: flag });
 
 const summary = { leader: nullable(name), address, term, since: nullable(time) };
-const leaderAnswer = object<m.LeaderAnswer>({
-  environment: nullable(name),
-  method: nullable(method),
-  ...summary,
-  instanceId: nullable(name),
-  lease: about(nullable(object<m.Lease>({ token: text, expiresInMs: count })), 'Sent only to the leader itself.'),
-});
+const leaderAnswer = object<m.LeaderAnswer>(
+  {
+    environment: nullable(name),
+    method: nullable(method),
+    ...summary,
+    instanceId: nullable(name),
+    lease: about(nullable(object<m.Lease>({ token: text, expiresInMs: count })), 'Sent only to the leader itself.'),
+    needsHeartbeat: about(flag, 'True if the forge has no current heartbeat of the agent that asks.'),
+  },
+  ['needsHeartbeat'],
+);
 const peer = { ...candidate, address, silentMs: count };
 const counts = { activePeers: count, stalePeers: count };
 const heartbeatAnswer = {
   peers: about(list(object<m.Peer>(peer)), 'The best-ranked active nodes, best first.'),
   ...counts,
   leader: leaderAnswer,
+  needsWorkload: about(flag, "Whether the forge lacks the sender's workload."),
 };
 const entries = list(
   object<m.HistoryEntry>({
@@ -125,6 +148,8 @@ export interface Operation {
   readonly path: string;
   readonly summary: string;
   readonly body?: Schema;
+  /** @default LIMITS.federationMessageBytes */
+  readonly maxBodyBytes?: number;
   readonly query?: Readonly<Record<string, Schema>>;
   readonly answer: Schema;
 }
@@ -133,13 +158,13 @@ export const OPERATIONS = {
   heartbeat: {
     path: ROUTES.heartbeat,
     summary: 'Announce an agent and list its best-ranked peers',
-    body: object<m.Heartbeat>(heartbeat, ['ledOffline']),
+    body: object<m.Heartbeat>(heartbeat, optionalInHeartbeat),
     answer: object<m.HeartbeatAnswer>(heartbeatAnswer),
   },
   report: {
     path: ROUTES.consensus,
     summary: 'Report the result of an election',
-    body: object<m.ConsensusReport>({ ...heartbeat, leader: nullable(name) }, ['ledOffline']),
+    body: object<m.ConsensusReport>({ ...heartbeat, leader: nullable(name) }, optionalInHeartbeat),
     answer: object<m.ReportAnswer>({ accepted: flag, ...heartbeatAnswer }),
   },
   leave: {
@@ -147,6 +172,45 @@ export const OPERATIONS = {
     summary: 'Remove an agent that is stopping',
     body: object<m.AgentIdentity>(identity),
     answer: leaderAnswer,
+  },
+  switchover: {
+    path: NEWER_ROUTES.switchover,
+    summary: 'Hand the leadership of a highest-epoch environment to an agent',
+    body: object<m.SwitchoverRequest>({ environment: name, nodeId: name }),
+    answer: leaderAnswer,
+  },
+  workload: {
+    path: NEWER_ROUTES.workload,
+    summary: "Report an agent's containers and latest deploys",
+    body: object<m.WorkloadReport>({
+      ...identity,
+      containers: { ...list(container), maxItems: LIMITS.federationContainers },
+      deploys: { ...list(deploy), maxItems: LIMITS.federationDeploys },
+    }),
+    maxBodyBytes: FORGE_LIMITS.forgeUploadBytes,
+    answer: acknowledgement,
+  },
+  listDeployments: {
+    path: NEWER_ROUTES.listDeployments,
+    summary: 'List the records of what an environment should run',
+    body: object<m.DeploymentQuery>({ environment: name, after: containerName }, ['after']),
+    answer: object<m.DeploymentPage>({
+      records: list(object({ name: containerName, record: text })),
+      next: about(nullable(containerName), 'The value of "after" for the next page, or null.'),
+    }),
+  },
+  writeDeployment: {
+    path: NEWER_ROUTES.writeDeployment,
+    summary: "Store or delete a container's record as the leader",
+    body: object<m.DeploymentWrite>({
+      environment: name,
+      nodeId: name,
+      fencingToken: count,
+      name: containerName,
+      record: about(nullable(text), 'Null deletes the record.'),
+    }),
+    maxBodyBytes: FORGE_LIMITS.forgeUploadBytes,
+    answer: acknowledgement,
   },
   leader: {
     path: ROUTES.leader,

@@ -18,7 +18,7 @@ export interface ForgeOptions {
   readonly host: string;
   /** Zero picks a free port. */
   readonly port: number;
-  /** Holds the history, the terms, the nonces and the lease key. It is created if it does not exist. */
+  /** Holds the forge's database, including the lease key. It is created if it does not exist. */
   readonly dataDir: string;
   /** Call `seals.replace()` to rotate the seal while the forge runs. */
   readonly seals: Seals;
@@ -78,11 +78,12 @@ async function assemble(store: ForgeStore, options: ForgeOptions): Promise<Serve
   const metrics = new ForgeMetrics();
   const ledgerDeps = { store, seals, forgeId: issuer.keyId, clock, log };
   const ledger = options.ledger === undefined ? null : new LedgerForwarder(options.ledger, ledgerDeps);
-  const resolver = new Resolver(store.environments(), issuer, {
+  const resolver = new Resolver(store, issuer, {
     clock,
     monotonic: options.clock ?? performance,
     log,
     history: (environment) => store.walkHistory(environment),
+    save: (record) => store.save(record),
     append: (event, record) => {
       const dropped = store.append(event, record);
       if (dropped > 0) log('error', 'The ledger outbox is full; its oldest entry was dropped.');

@@ -1,17 +1,22 @@
 import { Counter, Gauge, Registry } from '@prometheus-io/client';
 import type { Environment } from './environment.ts';
-import { countsOf } from './resolver.ts';
+import { countPeers } from './status.ts';
 import type { HistoryEvent } from './store.ts';
 
 const PREFIX = 'hypersync_federation_';
 
 const GAUGES: readonly (readonly [name: string, help: string, read: (environment: Environment) => number])[] = [
-  ['has_leader', 'Whether the environment has a leader.', ({ leader }) => Number(leader !== null)],
-  ['term', 'The term of the current or last leader.', ({ term }) => term],
-  ['active_peers', 'Nodes with a recent heartbeat.', (environment) => countsOf(environment).activePeers],
-  ['stale_peers', 'Nodes that fell silent without leaving.', (environment) => countsOf(environment).stalePeers],
-  ['split_brain', 'Whether several nodes claim to lead.', ({ splitBrain }) => Number(splitBrain !== null)],
+  ['has_leader', 'Whether the environment has a leader.', ({ leadership }) => Number(leadership.leader !== null)],
+  ['term', 'The term of the current or last leader.', ({ leadership }) => leadership.term],
+  ['active_peers', 'Nodes with a recent heartbeat.', (environment) => countPeers(environment).activePeers],
+  ['stale_peers', 'Nodes that fell silent without leaving.', (environment) => countPeers(environment).stalePeers],
+  ['split_brain', 'Whether several nodes claim to lead.', ({ leadership }) => Number(leadership.splitBrain !== null)],
+  ['unavailable_engines', 'Active nodes whose container engine is unavailable.', countUnavailableEngines],
 ];
+
+function countUnavailableEngines({ roster }: Environment): number {
+  return roster.active.filter(({ heartbeat }) => heartbeat.engine === 'unavailable').length;
+}
 
 /** The forge's Prometheus metrics. */
 export class ForgeMetrics {

@@ -1,20 +1,27 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { FORGE_LIMITS } from '../protocol/limits.ts';
 import type {
+  Acknowledgement,
   AgentIdentity,
   ConsensusReport,
+  DeploymentWrite,
   EnvironmentStatus,
   Heartbeat,
   HeartbeatAnswer,
   LeaderAnswer,
   Lease,
-  NodeStatus,
-  Peer,
   ReportAnswer,
+  SwitchoverRequest,
+  WorkloadReport,
 } from '../protocol/messages.ts';
+import { SIGNATURE_WINDOW_MS } from '../protocol/seal.ts';
+import { ByteBudget } from './byte-budget.ts';
+import type { DeploymentTables } from './deployment-tables.ts';
 import { Environment, type EnvironmentDeps } from './environment.ts';
 import type { LeaseIssuer } from './lease-issuer.ts';
 import { staleAt, type Member } from './roster.ts';
-import type { EnvironmentRecord } from './store.ts';
+import { countPeers, describeNodes, describePeer, summarize } from './status.ts';
+import type { ForgeStore } from './store.ts';
 
 const RECENT_ENTRIES = 20;
 const UNKNOWN = { method: null, leader: null, instanceId: null, address: null, term: 0, since: null, lease: null };
@@ -23,14 +30,17 @@ const UNKNOWN = { method: null, leader: null, instanceId: null, address: null, t
 export class Resolver {
   readonly #environments = new Map<string, Environment>();
   readonly #deps: EnvironmentDeps;
+  readonly #deployments: DeploymentTables;
   readonly #issuer: LeaseIssuer;
   /** The token for each heartbeat of a leader, so that its polls in between cost no signature. */
   readonly #tokens = new WeakMap<Heartbeat, { readonly term: number; readonly token: Promise<string> }>();
 
-  constructor(records: readonly EnvironmentRecord[], issuer: LeaseIssuer, deps: EnvironmentDeps) {
+  constructor(store: ForgeStore, issuer: LeaseIssuer, deps: EnvironmentDeps) {
     this.#deps = deps;
     this.#issuer = issuer;
-    for (const record of records) this.#environments.set(record.environment, new Environment(record, deps));
+    this.#deployments = store.deployments;
+    for (const record of store.environments())
+      this.#environments.set(record.environment, new Environment(record, deps));
   }
 
   /** Returns all environments, after expiring their silent nodes. */
@@ -54,6 +64,41 @@ export class Resolver {
     return this.leader({ environment: identity.environment });
   }
 
+  /** @throws HS-2523 if the agent cannot take over. */
+  switchover({ environment: name, nodeId }: SwitchoverRequest): Promise<LeaderAnswer> {
+    const environment = this.#get(name);
+    if (environment === undefined) {
+      throw new HyperSyncError(codes.switchoverRefused, `The forge knows no agent of environment "${name}".`);
+    }
+    environment.switchover(nodeId);
+    return this.#leaderOf(environment, {});
+  }
+
+  recordWorkload({ containers, deploys, ...identity }: WorkloadReport): Acknowledgement {
+    const member = this.#get(identity.environment)?.find(identity);
+    if (!member) return { accepted: false };
+    const kept = new ByteBudget(FORGE_LIMITS.forgeAgentContainerBytes).take(containers);
+    member.containers = { kept, total: containers.length };
+    // A deploy that a wrong clock has dated in the future would otherwise stay the newest.
+    const now = this.#deps.clock.now();
+    const dated = deploys.map((deploy) =>
+      Date.parse(deploy.at) > now + SIGNATURE_WINDOW_MS ? { ...deploy, at: new Date(now).toISOString() } : deploy,
+    );
+    this.#deployments.addDeploys(identity.environment, dated);
+    return { accepted: true };
+  }
+
+  /** @throws HS-2544 unless the sender leads under its fencing token. */
+  writeDeployment({ environment, nodeId, fencingToken, name, record }: DeploymentWrite): Acknowledgement {
+    if (this.#get(environment)?.holdsTerm(nodeId, fencingToken) !== true) {
+      const message = `Agent "${nodeId}" does not lead environment "${environment}" with fencing token ${fencingToken}.`;
+      throw new HyperSyncError(codes.staleFencingToken, message, { hint: 'Send the request to the current leader.' });
+    }
+    if (record === null) this.#deployments.delete(environment, name);
+    else this.#deployments.put(environment, name, record);
+    return { accepted: true };
+  }
+
   /**
    * @param asker May have a node ID and an instance ID only if the request was signed.
    * @throws HS-2509 if it names no environment and there are several.
@@ -65,21 +110,27 @@ export class Resolver {
     }
     const name = asker.environment ?? this.#environments.keys().next().value;
     const environment = name === undefined ? undefined : this.#get(name);
-    if (environment === undefined) return { environment: name ?? null, ...UNKNOWN };
+    const member = environment?.find(asker);
+    const isCurrent = member && !member.isStale && !member.isRestored;
+    const request = asker.instanceId === undefined || isCurrent ? {} : { needsHeartbeat: true };
+    if (environment === undefined) return { environment: name ?? null, ...UNKNOWN, ...request };
     environment.touch(asker);
-    return this.#leaderOf(environment, asker);
+    return { ...(await this.#leaderOf(environment, asker)), ...request };
   }
 
+  /** The environments get equal shares of the room for containers and deploys. */
   status(only: string | undefined): EnvironmentStatus[] {
-    return this.current()
-      .filter(({ name }) => only === undefined || name === only)
+    const listed = this.current().filter(({ name }) => only === undefined || name === only);
+    const shareBytes = FORGE_LIMITS.forgeStatusListBytes / listed.length;
+    return listed
       .sort((a, b) => (a.name < b.name ? -1 : 1))
       .map((environment) => ({
-        ...summaryOf(environment),
-        ...countsOf(environment),
-        nodes: environment.roster.all().map((member) => this.#nodeStatus(member, environment)),
-        splitBrain: environment.splitBrain,
+        ...summarize(environment),
+        ...countPeers(environment),
+        nodes: describeNodes(environment, new ByteBudget(shareBytes), this.#deps),
+        splitBrain: environment.leadership.splitBrain,
         history: this.#deps.history(environment.name).take(RECENT_ENTRIES).toArray(),
+        deploys: new ByteBudget(shareBytes).take(this.#deployments.recentDeploys(environment.name)),
       }));
   }
 
@@ -91,12 +142,18 @@ export class Resolver {
 
   async #recordHeartbeat(heartbeat: Heartbeat, isReport: boolean): Promise<HeartbeatAnswer> {
     const known = this.#get(heartbeat.environment);
-    if (known?.roster.get(heartbeat.nodeId) === undefined) this.#checkCapacity(known === undefined);
+    if (!known?.roster.get(heartbeat.nodeId)) this.#checkCapacity(known === undefined);
     const environment = known ?? Environment.create(heartbeat, this.#deps);
     this.#environments.set(environment.name, environment);
-    environment.hear(heartbeat, isReport);
-    const peers = environment.roster.active.slice(0, LIMITS.federationPeers).map((member) => this.#peer(member));
-    return { peers, ...countsOf(environment), leader: await this.#leaderOf(environment, heartbeat) };
+    const sender = environment.recordHeartbeat(heartbeat, isReport);
+    const now = this.#deps.monotonic.now();
+    const best = environment.roster.ranked(now).take(LIMITS.federationPeers);
+    return {
+      peers: best.map((member) => describePeer(member, now)).toArray(),
+      ...countPeers(environment),
+      needsWorkload: sender.containers === undefined,
+      leader: await this.#leaderOf(environment, heartbeat),
+    };
   }
 
   #checkCapacity(isNewEnvironment: boolean): void {
@@ -109,8 +166,8 @@ export class Resolver {
   }
 
   async #leaderOf(environment: Environment, asker: Partial<AgentIdentity>): Promise<LeaderAnswer> {
-    const { leader, term } = environment;
-    const answer = { ...summaryOf(environment), instanceId: leader?.heartbeat.instanceId ?? null };
+    const { leader, term } = environment.leadership;
+    const answer = { ...summarize(environment), instanceId: leader?.heartbeat.instanceId ?? null };
     const asksItself = leader !== null && leader === environment.find(asker);
     return { ...answer, lease: asksItself ? await this.#issueLease(leader, term) : null };
   }
@@ -126,32 +183,4 @@ export class Resolver {
     }
     return { token: await issued.token, expiresInMs };
   }
-
-  #peer({ heartbeat, heartbeatAt }: Member): Peer {
-    const { nodeId, epoch, priority, preferred, address } = heartbeat;
-    const silentMs = Math.floor(this.#deps.monotonic.now() - heartbeatAt);
-    return { nodeId, epoch, priority, preferred, address, silentMs };
-  }
-
-  #nodeStatus(member: Member, { leader }: Environment): NodeStatus {
-    const peer = this.#peer(member);
-    return {
-      ...peer,
-      health: member.isStale ? 'stale' : 'active',
-      role: member === leader ? 'leader' : 'witness',
-      claimsLeadership: member.heartbeat.leadingTerm !== null,
-      lastSeen: new Date(this.#deps.clock.now() - peer.silentMs).toISOString(),
-    };
-  }
-}
-
-type Summary = Pick<EnvironmentStatus, 'environment' | 'method' | 'leader' | 'address' | 'term' | 'since'>;
-
-function summaryOf({ name, method, leader, term, since }: Environment): Summary {
-  const { nodeId = null, address = null } = leader?.heartbeat ?? {};
-  return { environment: name, method, leader: nodeId, address, term, since };
-}
-
-export function countsOf({ roster }: Environment): Pick<HeartbeatAnswer, 'activePeers' | 'stalePeers'> {
-  return { activePeers: roster.active.length, stalePeers: roster.size - roster.active.length };
 }

@@ -7,9 +7,13 @@ import type { Log } from '../protocol/log.ts';
 import type {
   AgentIdentity,
   ConsensusReport,
+  DeploymentQuery,
+  DeploymentWrite,
   FederationStatus,
   Heartbeat,
   HistoryQuery,
+  SwitchoverRequest,
+  WorkloadReport,
 } from '../protocol/messages.ts';
 import { PROBLEM_TYPE, problemOf } from '../protocol/problem.ts';
 import { answerContent, HEADERS } from '../protocol/seal.ts';
@@ -41,7 +45,7 @@ type Handler = (input: never, isSigned: boolean) => object | Promise<object>;
 const REQUEST_TIMEOUT_MS = 10_000;
 /** Anyone can cause a refusal, so each error code is logged at most this often. The metric counts them all. */
 const REFUSAL_LOG_INTERVAL_MS = 10_000;
-const BODY_LIMITS = { maxBytes: LIMITS.federationMessageBytes, maxDepth: 8, source: 'Request body' };
+const BODY_LIMITS = { maxDepth: 8, source: 'Request body' };
 
 /** Creates the forge's HTTP server. */
 export function createServer(deps: ServerDeps): FastifyInstance {
@@ -49,7 +53,7 @@ export function createServer(deps: ServerDeps): FastifyInstance {
   const senders = new WeakMap<FastifyRequest, Sender>();
   const noteRefusal = refusalLog(deps);
   const refuse = (thrown: unknown, request: FastifyRequest, reply: FastifyReply): void => {
-    const error = errorOf(thrown);
+    const error = errorOf(thrown, request);
     noteRefusal(error, request.ip);
     send(reply, error.httpStatus, problemOf(error), senders.get(request));
   };
@@ -71,7 +75,8 @@ export function createServer(deps: ServerDeps): FastifyInstance {
 
   for (const [id, handle] of Object.entries(handlers(deps))) {
     const operation: Operation = OPERATIONS[id as keyof typeof OPERATIONS];
-    app[operation.body === undefined ? 'get' : 'post'](operation.path, async (request, reply) => {
+    const bodyLimit = operation.maxBodyBytes ?? LIMITS.federationMessageBytes;
+    app[operation.body === undefined ? 'get' : 'post'](operation.path, { bodyLimit }, async (request, reply) => {
       const body = (request.body as Buffer | undefined) ?? Buffer.alloc(0);
       const isSigned = operation.body !== undefined || HEADERS.signature in request.headers;
       if (isSigned) {
@@ -99,6 +104,10 @@ function handlers({ resolver, store, issuer, ledger, clock }: ServerDeps): Recor
     heartbeat: (heartbeat: Heartbeat) => resolver.heartbeat(heartbeat),
     report: (report: ConsensusReport) => resolver.report(report),
     leave: (identity: AgentIdentity) => resolver.leave(identity),
+    switchover: (request: SwitchoverRequest) => resolver.switchover(request),
+    workload: (report: WorkloadReport) => resolver.recordWorkload(report),
+    listDeployments: (query: DeploymentQuery) => store.deployments.list(query),
+    writeDeployment: (write: DeploymentWrite) => resolver.writeDeployment(write),
     leader: ({ nodeId, instanceId, ...rest }: AgentIdentity, isSigned) =>
       resolver.leader(isSigned ? { ...rest, nodeId, instanceId } : rest),
     status: ({ environment }: { environment?: string }): FederationStatus => ({
@@ -123,8 +132,8 @@ const QUERY_SCHEMAS = new Map(
 );
 
 function inputOf(operation: Operation, request: FastifyRequest, body: Buffer): unknown {
-  const { body: schema, query: properties = {} } = operation;
-  if (schema !== undefined) return conform(parseJson(body, BODY_LIMITS), schema, 'body');
+  const { body: schema, query: properties = {}, maxBodyBytes: maxBytes = LIMITS.federationMessageBytes } = operation;
+  if (schema !== undefined) return conform(parseJson(body, { ...BODY_LIMITS, maxBytes }), schema, 'body');
   const parameters = Object.entries(request.query as Record<string, string | string[]>).map(([name, value]) => {
     const isNumber = properties[name]?.type === 'integer' && /^\d+$/.test(String(value));
     return [name, isNumber ? Number(value) : value];
@@ -144,11 +153,11 @@ function send(reply: FastifyReply, status: number, answer: object, sender?: Send
 }
 
 /** Also converts the errors that Fastify raises before a handler runs. */
-function errorOf(thrown: unknown): HyperSyncError {
+function errorOf(thrown: unknown, request: FastifyRequest): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const { statusCode = 500 } = thrown as { statusCode?: number };
   if (statusCode === 413) {
-    const message = `The request body exceeds the limit of ${LIMITS.federationMessageBytes} bytes.`;
+    const message = `The request body exceeds the limit of ${request.routeOptions.bodyLimit} bytes.`;
     return new HyperSyncError(codes.messageTooLarge, message);
   }
   if (statusCode >= 500) return errorFrom(thrown);

@@ -1,6 +1,7 @@
 import { LIMITS, type HyperSyncError } from '@hypersync/base';
 import type { ElectionMethod, Heartbeat, HistoryEntry, HistoryQuery, SplitBrain } from '../protocol/messages.ts';
 import { Database } from './database.ts';
+import { DEPLOYMENT_SCHEMA, DeploymentTables } from './deployment-tables.ts';
 
 /** What survives a restart of an environment's state. The other nodes return with their next heartbeat. */
 export interface EnvironmentRecord {
@@ -11,7 +12,11 @@ export interface EnvironmentRecord {
   readonly highestTerm: number;
   readonly since: string | null;
   readonly splitBrain: SplitBrain | null;
-  /** The last heartbeats of the leader and of the other nodes that claim to lead. */
+  /** The node that a switchover chose. */
+  readonly chosen?: string;
+  /** The old leader for which a planned change of leader is waiting. */
+  readonly stepDown?: { readonly nodeId: string; readonly reason: HistoryEntry['reason'] };
+  /** The last heartbeats of the nodes named above, of a waiting successor and of the nodes in a split brain. */
   readonly nodes: readonly Heartbeat[];
 }
 
@@ -38,6 +43,7 @@ const SCHEMA = `
 
 /** The forge's durable state. Nothing that depends on a write may be sent before `durable()` has resolved. */
 export class ForgeStore {
+  readonly deployments: DeploymentTables;
   readonly #database: Database;
   readonly #options: StoreOptions;
   #sequence: number;
@@ -45,7 +51,8 @@ export class ForgeStore {
   #pending: number;
 
   constructor(options: StoreOptions) {
-    this.#database = new Database(options.directory, SCHEMA, options.onFailure);
+    this.#database = new Database(options.directory, SCHEMA + DEPLOYMENT_SCHEMA, options.onFailure);
+    this.deployments = new DeploymentTables(this.#database);
     this.#options = options;
     this.#sequence = this.#number('SELECT coalesce(max(sequence), 0) AS n FROM history');
     this.#nonces = this.#number('SELECT count(*) AS n FROM nonces');
@@ -74,6 +81,11 @@ export class ForgeStore {
     return this.#documents('SELECT json FROM environments');
   }
 
+  save(record: EnvironmentRecord): void {
+    const json = JSON.stringify(record);
+    this.#database.write('INSERT OR REPLACE INTO environments VALUES (?, ?)', record.environment, json);
+  }
+
   /**
    * Stores an event, its outbox entry and the state after it, in one transaction.
    * @returns The number of entries that a full outbox dropped.
@@ -83,7 +95,7 @@ export class ForgeStore {
     const database = this.#database;
     const sequence = ++this.#sequence;
     const json = JSON.stringify({ sequence, ...event });
-    database.write('INSERT OR REPLACE INTO environments VALUES (?, ?)', record.environment, JSON.stringify(record));
+    this.save(record);
     database.write('INSERT INTO history VALUES (?, ?, ?)', sequence, event.environment, json);
     database.write('DELETE FROM history WHERE sequence <= ?', sequence - limits.forgeHistoryEntries);
     if (!forwards) return 0;

@@ -19,6 +19,7 @@ import {
   type LeaseKeys,
   type ReportAnswer,
   type SwitchoverRequest,
+  type WorkloadReport,
 } from './messages.ts';
 import { answerContent, HEADERS, signRequest, type Seals } from './seal.ts';
 
@@ -99,6 +100,11 @@ export class ForgeClient {
       const message = `The forge at ${this.url} does not support switchovers.`;
       throw new HyperSyncError(codes.switchoverRefused, message, { cause, hint: UPGRADE_HINT });
     }
+  }
+
+  /** Reports an agent's containers and deploys. The forge accepts them only from a process that it has heard. */
+  reportWorkload(report: WorkloadReport): Promise<Acknowledgement> {
+    return this.#call(NEWER_ROUTES.workload, 'accepted', report);
   }
 
   /** Returns one page of the records of what an environment should run. */

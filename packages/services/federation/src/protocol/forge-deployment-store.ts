@@ -1,4 +1,4 @@
-import { codes, errorFrom } from '@hypersync/base';
+import { LIMITS } from '@hypersync/base';
 import type { ForgeClient } from './forge-client.ts';
 import type { AgentIdentity } from './messages.ts';
 import type { DeploymentStore } from './workload.ts';
@@ -20,13 +20,11 @@ export function forgeDeploymentStore(
   }
 
   async function write(name: string, record: string | null, fencingToken: number): Promise<void> {
-    try {
-      await forge.writeDeployment({ environment, nodeId, fencingToken, name, record });
-    } catch (thrown) {
-      // An older forge refuses a large body before it looks for the route. A small request throws the real reason.
-      if (errorFrom(thrown).code === codes.messageTooLarge) await forge.listDeployments({ environment });
-      throw thrown;
-    }
+    const request = { environment, nodeId, fencingToken, name, record };
+    // An older forge drops a large request before it looks for the route. A small one throws the real reason.
+    const isLarge = Buffer.byteLength(JSON.stringify(request)) > LIMITS.federationMessageBytes;
+    if (isLarge) await forge.listDeployments({ environment });
+    await forge.writeDeployment(request);
   }
 
   return { list, put: write, delete: (name, fencingToken) => write(name, null, fencingToken) };

@@ -63,6 +63,11 @@ export interface Heartbeat extends AgentIdentity, Candidate {
   readonly leadingTerm: number | null;
   /** Sent until one heartbeat or report has been answered. */
   readonly ledOffline?: OfflineLeadership | undefined;
+  readonly engine?: EngineState | undefined;
+  /** True while the hooks or commands of an ended leadership still run. A planned change of leader waits for them. */
+  readonly stopping?: boolean | undefined;
+  /** The term from which the agent resigned, until it leads again. The latest to resign ranks last. */
+  readonly resignedTerm?: number | undefined;
 }
 
 /** The body of `POST /federation/consensus`: the result of an agent's election. It also counts as a heartbeat. */
@@ -86,6 +91,8 @@ export interface LeaderAnswer {
   readonly since: string | null;
   /** Only in the answer to a signed request of the leader itself. */
   readonly lease: Lease | null;
+  /** True in the answer to a signed poll if the forge has no current heartbeat of that agent, as after its restart. */
+  readonly needsHeartbeat?: boolean;
 }
 
 /** A signed lease token. Each heartbeat of the leader renews it. */
@@ -107,12 +114,20 @@ export interface HeartbeatAnswer {
   readonly activePeers: number;
   readonly stalePeers: number;
   readonly leader: LeaderAnswer;
+  /** Whether the forge lacks the sender's workload. It is absent if the forge takes no workloads. */
+  readonly needsWorkload?: boolean;
 }
 
 /** The answer to a report. The agent follows `leader`, whatever it reported. */
 export interface ReportAnswer extends HeartbeatAnswer {
   /** Whether the reported winner is the forge's leader. */
   readonly accepted: boolean;
+}
+
+/** The body of `POST /federation/workload`. */
+export interface WorkloadReport extends AgentIdentity {
+  readonly containers: readonly ContainerSummary[];
+  readonly deploys: readonly DeploySummary[];
 }
 
 /** The body of `POST /federation/switchover`. */
@@ -157,7 +172,7 @@ export type NodeHealth = 'active' | 'stale';
 export interface NodeStatus extends Peer {
   readonly health: NodeHealth;
   readonly role: 'leader' | 'witness';
-  /** Whether the node's last heartbeat said that it leads. */
+  /** Whether the node's last heartbeat said that it leads, unless the node is stale or known to have lost the lease. */
   readonly claimsLeadership: boolean;
   readonly lastSeen: string;
   /** Absent if the agent does not report it. */

@@ -3,12 +3,13 @@ import { h, type Child } from '@hypersync/web/dom';
 import { ago, clock, day, figure, quoted } from '@hypersync/web/format';
 import { leaderTimeline, type LeaderTerm } from '@hypersync/web/timeline';
 import type { EnvironmentStatus, FederationStatus, HistoryEntry, NodeStatus } from '../protocol/messages.ts';
+import { containerTable, deployTable } from './workload.ts';
 
 const MAX_NODE_ROWS = 100;
 
-/** Draws the leader, the health of the nodes and the leader history of one environment. */
+/** Draws the leader, the nodes, the containers, the deploys and the leader history of one environment. */
 export function environmentPage(status: EnvironmentStatus, { now, ledger }: FederationStatus): Child {
-  const { method, term, since, address, nodes, history } = status;
+  const { method, term, since, address, nodes, history, deploys = [] } = status;
   return [
     facts([
       ['Election method', method],
@@ -18,6 +19,8 @@ export function environmentPage(status: EnvironmentStatus, { now, ledger }: Fede
       ...(ledger === null ? [] : [['Waiting for the ledger', figure(ledger.pending)] as const]),
     ]),
     section('Nodes', nodeTable(nodes)),
+    section('Containers', containerTable(nodes)),
+    section('Deploys', deployTable(deploys)),
     section(
       'Leader history',
       history.length === 0
@@ -39,11 +42,12 @@ function nodeTable(nodes: readonly NodeStatus[]): HTMLElement {
   const caption = isCut
     ? `${MAX_NODE_ROWS} of ${figure(nodes.length)} nodes. The command hypersync federation status lists all of them.`
     : 'The nodes, in the order in which an election ranks them.';
-  return table(caption, ['Node', 'Health', '>Last heard', '>Priority', '>Epoch', 'Address'], shown.map(nodeRow));
+  const heads = ['Node', 'Health', 'Engine', '>Last heard', '>Priority', '>Epoch', 'Address'];
+  return table(caption, heads, shown.map(nodeRow));
 }
 
 function nodeRow(node: NodeStatus): readonly Child[] {
-  const { nodeId, role, claimsLeadership, preferred, health, silentMs, priority, epoch, address } = node;
+  const { nodeId, role, claimsLeadership, preferred, health, engine = '–', silentMs, priority, epoch, address } = node;
   const tags = [
     role === 'leader' && 'leader',
     role !== 'leader' && claimsLeadership && health === 'active' && 'claims to lead',
@@ -52,6 +56,7 @@ function nodeRow(node: NodeStatus): readonly Child[] {
   return [
     [nodeId, tags.map((tag) => (tag === false ? null : h('em', { class: 'tag' }, tag)))],
     health === 'stale' ? h('strong', { class: 'bad' }, health) : health,
+    engine === 'unavailable' ? h('strong', { class: 'bad' }, engine) : engine,
     `${ago(silentMs)} ago`,
     priority,
     epoch,

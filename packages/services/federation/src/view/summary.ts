@@ -22,5 +22,10 @@ export function summarize(status: EnvironmentStatus | undefined, isCurrent: bool
   const headline = `Node "${leader}" leads.`;
   if (stalePeers > 0)
     return { state: 'degraded', headline, reason: sentence(`${plural(stalePeers, 'node is', 'nodes are')} stale.`) };
+  const withoutEngine = status.nodes.filter(({ engine }) => engine === 'unavailable').length;
+  if (withoutEngine > 0) {
+    const reason = sentence(`${plural(withoutEngine, 'node has', 'nodes have')} no working container engine.`);
+    return { state: 'degraded', headline, reason };
+  }
   return { state: 'healthy', headline, reason: sentence(`${plural(activePeers, 'node is', 'nodes are')} active.`) };
 }

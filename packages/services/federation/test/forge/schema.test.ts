@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { conform, list, nullable, object } from '../src/forge/schema.ts';
+import { conform, list, nullable, object } from '../../src/forge/schema.ts';
 
 const SCHEMA = object<{ id: unknown; nodes: unknown }>(
   {

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { codes } from '@hypersync/base';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Database } from '../src/forge/database.ts';
-import { ForgeStore } from '../src/forge/store.ts';
-import type { HistoryEntry } from '../src/protocol/messages.ts';
-import { HEADERS, requestContent, Seals } from '../src/protocol/seal.ts';
-import { beat, SEAL, temporaryDirectory, testForge, vote } from './forge-fixture.ts';
+import { Database } from '../../src/forge/database.ts';
+import { ForgeStore } from '../../src/forge/store.ts';
+import type { HistoryEntry } from '../../src/protocol/messages.ts';
+import { HEADERS, requestContent, Seals } from '../../src/protocol/seal.ts';
+import { beat, SEAL, temporaryDirectory, testForge, vote } from './fixture.ts';
 
 const PATIENTLY = { timeout: 20_000 };
 

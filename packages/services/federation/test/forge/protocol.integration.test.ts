@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { SEAL, testForge } from './forge-fixture.ts';
+import { SEAL, testForge } from './fixture.ts';
 
-const MANUAL = readFileSync(new URL('../../../docs/federation/forge.md', import.meta.url), 'utf8');
+const MANUAL = readFileSync(new URL('../../../../docs/federation/forge.md', import.meta.url), 'utf8');
 
 it("the manual's curl and openssl example elects a leader", async () => {
   const { url, client, clock } = await testForge();

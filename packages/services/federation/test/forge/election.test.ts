@@ -1,7 +1,7 @@
 import { codes, LIMITS } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
-import { verifyLeaseToken } from '../src/protocol/lease-token.ts';
-import { beat, testForge, vote } from './forge-fixture.ts';
+import { verifyLeaseToken } from '../../src/protocol/lease-token.ts';
+import { beat, testForge, vote } from './fixture.ts';
 
 describe('highest-epoch at the forge', () => {
   it('ranks by preference, priority, epoch and ID, and a poll sees each change at once', async () => {

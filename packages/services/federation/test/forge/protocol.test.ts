@@ -6,13 +6,13 @@ import { codes, fixedClock, LIMITS } from '@hypersync/base';
 import { issueCertificates } from '@hypersync/network';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { conform, type Schema } from '../src/forge/schema.ts';
-import { forgeUrl } from '../src/protocol/forge-address.ts';
-import { ROUTES } from '../src/protocol/messages.ts';
-import { HEADERS, requestContent, Seals, signRequest } from '../src/protocol/seal.ts';
-import { beat, clientOf, SEAL, testForge, vote } from './forge-fixture.ts';
+import { conform, type Schema } from '../../src/forge/schema.ts';
+import { forgeUrl } from '../../src/protocol/forge-address.ts';
+import { NEWER_ROUTES, ROUTES } from '../../src/protocol/messages.ts';
+import { HEADERS, requestContent, Seals, signRequest } from '../../src/protocol/seal.ts';
+import { beat, clientOf, deploySummary, SEAL, testForge, vote, WEB } from './fixture.ts';
 
-const MANUAL = readFileSync(new URL('../../../docs/federation/forge.md', import.meta.url), 'utf8');
+const MANUAL = readFileSync(new URL('../../../../docs/federation/forge.md', import.meta.url), 'utf8');
 
 function signed(body: string, now: number, seal = SEAL) {
   const request = { method: 'POST', target: ROUTES.consensus, body: Buffer.from(body) };
@@ -102,15 +102,19 @@ describe('the forge', () => {
     const answers = {
       consensus: await client.report(vote('a')),
       heartbeat: await client.heartbeat(beat('b', { leadingTerm: 1 })),
+      workload: await client.reportWorkload({ ...beat('a'), containers: [WEB], deploys: [deploySummary(1)] }),
+      writeDeployment: await client.writeDeployment({ ...beat('a'), fencingToken: 2, name: 'web', record: 'x' }),
+      listDeployments: await client.listDeployments({ environment: 'prod' }),
+      switchover: await client.switchover(beat('a')),
       leader: await client.leader(beat('a')),
       status: await client.status(),
       history: await client.history(),
       keys: await client.keys(),
       leave: await client.leave(beat('b')),
     };
-    for (const [name, path] of Object.entries(ROUTES)) {
+    for (const [name, path] of Object.entries({ ...ROUTES, ...NEWER_ROUTES })) {
       const { schema } = Object.values(document.paths[path]!)[0]!.responses[200].content['application/json']!;
-      const answer = answers[name as keyof typeof ROUTES];
+      const answer = answers[name as keyof typeof answers];
       expect(conform(answer, schema, name)).toEqual(answer);
     }
     for (const [path, { get }] of Object.entries(document.paths)) {
@@ -177,6 +181,15 @@ describe('the client', () => {
     expect(proxied.leader).toBe('http://forge.localhost/federation/leader');
     expect((await clientOf({ address: (await testForge()).url, env }).leader()).leader).toBeNull();
   });
+});
+
+it('derives a key for each seal and purpose, with that of the signing seal first', () => {
+  const seals = new Seals(['old']);
+  const [old] = seals.deriveKeys('records');
+  expect(old).toHaveLength(32);
+  expect(seals.deriveKeys('other')).not.toContainEqual(old);
+  seals.replace(['new', 'old']);
+  expect(seals.deriveKeys('records').map((key) => key.equals(old!))).toEqual([false, true]);
 });
 
 describe('the manual', () => {

@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fixedClock } from '@hypersync/base';
 import { onTestFinished } from 'vitest';
-import { startForge, type ForgeOptions } from '../src/forge/forge.ts';
-import { ForgeClient, type ForgeClientOptions } from '../src/protocol/forge-client.ts';
-import type { ConsensusReport, Heartbeat } from '../src/protocol/messages.ts';
-import { Seals } from '../src/protocol/seal.ts';
+import { startForge, type ForgeOptions } from '../../src/forge/forge.ts';
+import { ForgeClient, type ForgeClientOptions } from '../../src/protocol/forge-client.ts';
+import type { ConsensusReport, Heartbeat } from '../../src/protocol/messages.ts';
+import { Seals } from '../../src/protocol/seal.ts';
+import type { ContainerSummary, DeploySummary } from '../../src/protocol/workload.ts';
 
 export const SEAL = 'the-seal-of-this-test';
 
@@ -40,6 +41,15 @@ export const vote = (nodeId: string, changes: Partial<ConsensusReport> = {}): Co
   ...beat(nodeId, changes),
 });
 
+export const WEB: ContainerSummary = { name: 'web', image: 'example/web:1', state: 'running' };
+
+/** A deploy in the past. One with a higher number is newer. */
+export function deploySummary(number: number, changes: Partial<DeploySummary> = {}): DeploySummary {
+  const at = new Date(Date.UTC(2020, 0, 1, 0, number)).toISOString();
+  const { name, image } = WEB;
+  return { id: `${number}`, at, node: 'a', fencingToken: 1, name, image, outcome: 'deployed', code: null, ...changes };
+}
+
 export function clientOf(options: ForgeClientOptions): ForgeClient {
   const client = new ForgeClient({ timeoutMs: 30_000, ...options });
   onTestFinished(() => client.close());
@@ -64,6 +74,8 @@ export async function testForge(options: Partial<ForgeOptions> = {}) {
     logs,
     client,
     advance: (ms: number): void => clock.set(clock.now() + ms),
+    /** The status of the first environment. */
+    status: async () => (await client.status()).environments[0]!,
     metrics: async (): Promise<string> => (await fetch(`${forge.url}/metrics`)).text(),
     /** The history as one line for each entry, oldest first. */
     events: async (): Promise<string[]> =>

@@ -1,0 +1,179 @@
+import type { Clock } from '@hypersync/base';
+import type { HistoryEntry, OfflineLeadership } from '../protocol/messages.ts';
+import type { Leadership, Reason } from './leadership.ts';
+import { idOf, isResponsive, MISSED_CONTACTS, type Member, type Roster } from './roster.ts';
+import type { EnvironmentRecord } from './store.ts';
+
+/** How long a successor waits for an old leader that stays in contact but does not stop. */
+const STEP_DOWN_TIMEOUT_MS = 300_000;
+
+interface ArbiterDeps {
+  readonly roster: Roster;
+  readonly leadership: Leadership;
+  readonly clock: Clock;
+  readonly monotonic: Clock;
+  /** Reads the environment's history as far as needed, newest first. */
+  readonly history: () => Iterable<HistoryEntry>;
+  /** Stores a change that is not an event of the history. */
+  readonly save: () => void;
+}
+
+/** A planned change of leader. The environment has no leader until the old one has stopped. */
+interface StepDown {
+  readonly member: Member;
+  readonly reason: Reason;
+  readonly deadline: number;
+}
+
+/** Decides who leads a `highest-epoch` environment. The forge can, because it hears every node that an agent knows. */
+export class Arbiter {
+  readonly #deps: ArbiterDeps;
+  /** The nodes that have been without their engine since they last led. */
+  readonly #lostEngine = new WeakSet<Member>();
+  #stepDown: StepDown | null = null;
+
+  constructor({ stepDown }: EnvironmentRecord, deps: ArbiterDeps) {
+    this.#deps = deps;
+    const member = stepDown && deps.roster.get(stepDown.nodeId);
+    if (member) this.#awaitStepDown(member, stepDown.reason);
+  }
+
+  get stepDown(): StepDown | null {
+    return this.#stepDown;
+  }
+
+  /** Returns the node that an election would choose now. One that seems to have crashed is the last resort. */
+  best(): Member | undefined {
+    const { roster, leadership, monotonic } = this.#deps;
+    const now = monotonic.now();
+    const canLead = (member: Member): boolean => member === leadership.leader || isResponsive(member, now);
+    return roster.ranked(now).find(canLead) ?? roster.ranked(now).next().value;
+  }
+
+  /** With `isReport`, it also holds an election. */
+  onHeartbeat(member: Member, ledOffline: OfflineLeadership | undefined, isReport: boolean): void {
+    const { leadingTerm, stopping = false, engine } = member.heartbeat;
+    if (engine === 'unavailable') this.#lostEngine.add(member);
+    if (ledOffline !== undefined) this.#checkOfflineLeadership(member, ledOffline);
+    this.#checkClaim(member);
+    this.#demoteUnfitLeader();
+    if (this.#stepDown === null) this.#elect(member, isReport);
+    // An agent sends one request at a time, so no earlier answer can still promote it.
+    if (member === this.#stepDown?.member && leadingTerm === null && !stopping) this.#finishStepDown(this.#stepDown);
+  }
+
+  /** Replaces a node that is no longer active, if it leads or is stepping down. */
+  onGone(member: Member, reason: Reason): void {
+    const { leadership } = this.#deps;
+    if (member === this.#stepDown?.member) return this.#finishStepDown(this.#stepDown);
+    if (member !== leadership.leader) return;
+    const successor = this.best();
+    if (successor === undefined) leadership.vacate(reason);
+    else this.#appoint(successor, reason);
+  }
+
+  /** Stops waiting for an old leader that has fallen silent or takes too long. */
+  expire(): void {
+    if (this.#stepDown === null) return;
+    const { member, deadline } = this.#stepDown;
+    const now = this.#deps.monotonic.now();
+    if (now > deadline || !isResponsive(member, now)) this.#finishStepDown(this.#stepDown);
+  }
+
+  /** Ranks an active node first, and makes it the leader once the current one has stopped. */
+  switchTo(member: Member): void {
+    const { roster, leadership, save } = this.#deps;
+    const { leader } = leadership;
+    roster.chosen = member;
+    if (this.#stepDown !== null) this.#stepDown = { ...this.#stepDown, reason: 'switchover' };
+    else if (leader === null) this.#appoint(member, 'switchover');
+    else if (leader !== member) this.#beginStepDown(leader, 'switchover');
+    save();
+    this.expire();
+  }
+
+  #demoteUnfitLeader(): void {
+    const { roster, leadership, monotonic, save } = this.#deps;
+    const { leader, term } = leadership;
+    const now = monotonic.now();
+    if (roster.chosen !== null && roster.lacksEngine(roster.chosen, now)) {
+      roster.chosen = null;
+      save();
+    }
+    if (leader === null) return;
+    if (leader.heartbeat.resignedTerm === term) {
+      if (roster.chosen === leader) roster.chosen = null;
+      this.#beginStepDown(leader, 'leader-resigned');
+    } else if (roster.lacksEngine(leader, now)) {
+      this.#beginStepDown(leader, 'engine-unavailable');
+    }
+  }
+
+  #elect(sender: Member, isReport: boolean): void {
+    const { leader, term, highestTerm, splitBrain } = this.#deps.leadership;
+    const isVacant = leader === null && highestTerm > 0;
+    const winner = isReport || isVacant ? this.best() : leader;
+    if (!winner) return;
+    if (winner === leader) {
+      // The leader's term must fence every other claim, including those from before the loss of a data directory.
+      const claim = sender.heartbeat.leadingTerm;
+      const isOutbid = claim !== null && (sender === leader ? claim > term : claim >= term);
+      if (isOutbid) this.#appoint(winner, 'reconciled');
+      return;
+    }
+    if (leader !== null) {
+      const hasRecovered = this.#lostEngine.has(winner) && winner.heartbeat.engine === 'available';
+      if (hasRecovered) return this.#beginStepDown(leader, 'election');
+      leader.handoverUntil = this.#deps.monotonic.now() + MISSED_CONTACTS * leader.heartbeat.contactIntervalMs;
+    }
+    this.#appoint(winner, splitBrain === null ? 'election' : 'reconciled');
+  }
+
+  #beginStepDown(leader: Member, reason: Reason): void {
+    this.#awaitStepDown(leader, reason);
+    this.#deps.leadership.vacate(reason);
+  }
+
+  #awaitStepDown(member: Member, reason: Reason): void {
+    this.#stepDown = { member, reason, deadline: this.#deps.monotonic.now() + STEP_DOWN_TIMEOUT_MS };
+  }
+
+  #finishStepDown({ member, reason }: StepDown): void {
+    this.#stepDown = null;
+    this.#deps.leadership.claimants.delete(member);
+    const successor = this.best();
+    if (successor === undefined) this.#deps.save();
+    else this.#appoint(successor, reason, member);
+  }
+
+  #appoint(member: Member, reason: Reason, previous?: Member): void {
+    const { leadership } = this.#deps;
+    member.handoverUntil = -Infinity;
+    this.#lostEngine.delete(member);
+    leadership.appoint(member, leadership.highestTerm + 1, reason, previous);
+  }
+
+  /** Raises a split brain if a node other than the leader claims to lead and has had time to step down. */
+  #checkClaim(member: Member): void {
+    const { leadership, monotonic } = this.#deps;
+    const { leader } = leadership;
+    const isRival = member.heartbeat.leadingTerm !== null && leader !== null && member !== leader;
+    if (isRival && monotonic.now() > member.handoverUntil) {
+      leadership.raiseSplitBrain('concurrent-claims', [idOf(member), idOf(leader)]);
+    }
+  }
+
+  /** Raises a split brain if the history shows another leader during the time that a node led on its own. */
+  #checkOfflineLeadership(member: Member, { startedMsAgo, endedMsAgo }: OfflineLeadership): void {
+    const { leadership, clock, monotonic, history } = this.#deps;
+    // An agent repeats its report if the answer was lost.
+    if (monotonic.now() - startedMsAgo < member.offlineReportedAt) return;
+    member.offlineReportedAt = monotonic.now();
+    for (const { at, leader } of history()) {
+      const msAgo = clock.now() - Date.parse(at);
+      const isOverlap = msAgo >= endedMsAgo && leader !== null && leader !== idOf(member);
+      if (isOverlap) return leadership.raiseSplitBrain('led-during-partition', [idOf(member), leader]);
+      if (msAgo >= startedMsAgo) return;
+    }
+  }
+}
