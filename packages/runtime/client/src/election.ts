@@ -24,7 +24,7 @@ export class Election {
     return Lock.acquire(this.#deps, value, options);
   }
 
-  /** Returns the current leader, or undefined if there is no candidate. */
+  /** Returns the current leader, or undefined if there is no candidate. It may still be waiting for a former one. */
   async leader(options: RequestOptions = {}): Promise<Leader | undefined> {
     return leaderOf((await this.#deps.queue.read(options)).entries[0]);
   }

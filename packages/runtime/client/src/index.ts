@@ -20,7 +20,7 @@ export type {
 } from './key-value-store.ts';
 export { compare, op, type PutOptions, type Transaction, type TransactionResult } from './transaction.ts';
 export { LEASE_MARGIN, type Lease } from './lease.ts';
-export type { LeaseDetails, Leases } from './leases.ts';
+export type { LeaseDetails, RevokeOptions, Leases } from './leases.ts';
 export type {
   PersonalAddress,
   PersonalData,

@@ -7,14 +7,29 @@ export const LEASE_MARGIN = 0.1;
 /** The longest delay that `setTimeout` accepts. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** A lease as the cluster has confirmed it. */
-export interface Renewal {
-  readonly id: number;
-  readonly ttlSeconds: number;
+export interface SendTime {
   /** When the confirmed request was first sent, by `performance.now()`. No node starts the TTL before then. */
   readonly sentAt: number;
   /** The same moment by `Date.now()`. */
   readonly sentAtWall: number;
+}
+
+export const sentNow = (): SendTime => ({ sentAt: performance.now(), sentAtWall: Date.now() });
+
+/** A lease as the cluster has confirmed it. */
+export interface Renewal extends SendTime {
+  readonly id: number;
+  readonly ttlSeconds: number;
+}
+
+/** The requests that maintain a lease. Both throw HS-2403 if it has ended. */
+export interface LeaseRequests {
+  renew(options: CommandOptions): Promise<unknown>;
+  revoke(options: CommandOptions): Promise<unknown>;
+}
+
+export function ignoreMissingLease(error: unknown): void {
+  if (errorFrom(error).code !== codes.leaseNotFound) throw error;
 }
 
 /**
@@ -24,8 +39,8 @@ export interface Renewal {
 export class Lease implements AsyncDisposable {
   readonly id: number;
   readonly ttlSeconds: number;
-  readonly #store: StoreAccess;
   readonly #ended = new AbortController();
+  #requests: LeaseRequests;
   #validUntil: number;
   #validUntilWall: number;
   #renewAt: number;
@@ -36,7 +51,10 @@ export class Lease implements AsyncDisposable {
   constructor(store: StoreAccess, { id, ttlSeconds, sentAt, sentAtWall }: Renewal) {
     this.id = id;
     this.ttlSeconds = ttlSeconds;
-    this.#store = store;
+    this.#requests = {
+      renew: (options) => store.execute({ type: 'keep-alive', lease: id }, options),
+      revoke: (options) => store.execute({ type: 'revoke', lease: id }, options),
+    };
     this.#validUntil = sentAt + this.#validMs;
     this.#validUntilWall = sentAtWall + this.#validMs;
     this.#renewAt = sentAt + this.#intervalMs;
@@ -68,11 +86,22 @@ export class Lease implements AsyncDisposable {
   /** Ends the lease now and deletes its keys. It is not an error if the lease has already ended. */
   async revoke(options: CommandOptions = {}): Promise<void> {
     this.#end('revoked', 'was revoked');
-    try {
-      await this.#store.execute({ type: 'revoke', lease: this.id }, options);
-    } catch (error) {
-      if (errorFrom(error).code !== codes.leaseNotFound) throw error;
-    }
+    await this.#requests.revoke(options).catch(ignoreMissingLease);
+  }
+
+  /** @internal Goes on with other requests, of which one has been confirmed. Other renewals no longer count. */
+  continueWith(requests: LeaseRequests, { sentAt, sentAtWall }: SendTime): void {
+    this.#requests = requests;
+    this.#validUntil = sentAt + this.#validMs;
+    this.#validUntilWall = sentAtWall + this.#validMs;
+    this.#renewAt = sentAt + this.#intervalMs;
+    clearTimeout(this.#timer);
+    this.#tick();
+  }
+
+  /** @internal Ends the lease if either clock says that its time is over. */
+  endIfOverdue(): void {
+    if (this.remainingMs === 0) this.#end('not-renewed', 'could not be renewed in time');
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -101,10 +130,11 @@ export class Lease implements AsyncDisposable {
 
   async #renew(sentAt: number): Promise<void> {
     const sentAtWall = Date.now();
+    const requests = this.#requests;
     try {
       const timeoutMs = Math.min(this.#validMs, MAX_TIMER_MS / 2);
-      await this.#store.execute({ type: 'keep-alive', lease: this.id }, { timeoutMs });
-      if (sentAt + this.#validMs > this.#validUntil) {
+      await requests.renew({ timeoutMs });
+      if (requests === this.#requests && sentAt + this.#validMs > this.#validUntil) {
         this.#validUntil = sentAt + this.#validMs;
         this.#validUntilWall = sentAtWall + this.#validMs;
       }

@@ -1,6 +1,6 @@
 import { codes, errorFrom, type Random } from '@hypersync/base';
 import type { LeaseInfo } from '@hypersync/kv-model';
-import { Lease, type Renewal } from './lease.ts';
+import { Lease, sentNow, type Renewal } from './lease.ts';
 import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
 import { Value } from './value.ts';
 
@@ -9,6 +9,14 @@ export interface LeaseDetails extends LeaseInfo {
   readonly keys: readonly Value[];
   /** Whether the lease has more keys than fit in a response. */
   readonly more: boolean;
+}
+
+export interface RevokeOptions extends CommandOptions {
+  /**
+   * States that the holder of a lock on this lease has stopped, so that its successor need not wait for it. That also
+   * works if the lease is already gone. It has no effect below feature version 3.
+   */
+  readonly holderStopped?: boolean | undefined;
 }
 
 /** How many random IDs a grant tries. */
@@ -38,7 +46,7 @@ export class Leases {
 
   /** Renews an existing lease, and from then on keeps it alive like `grant`. */
   async keepAlive(id: number, options: CommandOptions = {}): Promise<Lease> {
-    const sent = { sentAt: performance.now(), sentAtWall: Date.now() };
+    const sent = sentNow();
     return this.#keep({ id, ttlSeconds: await this.renew(id, options), ...sent });
   }
 
@@ -50,9 +58,9 @@ export class Leases {
   /** Ends a lease and deletes its keys. */
   async revoke(
     id: number,
-    options: CommandOptions = {},
+    { holderStopped, ...options }: RevokeOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
-    const { deleted, revision } = await this.#store.execute({ type: 'revoke', lease: id }, options);
+    const { deleted, revision } = await this.#store.execute({ type: 'revoke', lease: id, holderStopped }, options);
     return { deleted, revision };
   }
 
@@ -75,7 +83,7 @@ export class Leases {
     for (let attempt = 1; ; attempt++) {
       // 48 bits have at most 15 decimal digits, which every JSON parser and shell represents exactly.
       const id = Buffer.from(this.#random.bytes(6)).readUIntBE(0, 6) + 1;
-      const sent = { sentAt: performance.now(), sentAtWall: Date.now() };
+      const sent = sentNow();
       try {
         await this.#store.execute({ type: 'grant', lease: id, ttlSeconds }, options);
         return { id, ttlSeconds, ...sent };

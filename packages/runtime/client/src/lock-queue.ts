@@ -55,16 +55,8 @@ export class LockQueue {
   }
 
   /** Reads the keys of the queue, and retries until it succeeds, fails for good or `signal` aborts. */
-  async readKeys(signal: AbortSignal): Promise<Contenders> {
-    for (;;) {
-      signal.throwIfAborted();
-      try {
-        return await abortable(this.read({ keysOnly: true }), signal);
-      } catch (error) {
-        if (signal.aborted || !mayPass(error)) throw error;
-        await abortable(sleep(PAUSE_MS), signal);
-      }
-    }
+  readKeys(signal: AbortSignal): Promise<Contenders> {
+    return persist(() => this.read({ keysOnly: true }), signal);
   }
 
   /**
@@ -85,7 +77,21 @@ export class LockQueue {
   }
 }
 
-/** Whether reading the queue again may succeed. A read of several pages can be overtaken by a compaction. */
+/** Repeats an idempotent call until it succeeds, fails for good or `signal` aborts. */
+export async function persist<T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  for (;;) {
+    signal.throwIfAborted();
+    try {
+      return await abortable(call(), signal);
+    } catch (error) {
+      if (signal.aborted || !mayPass(error)) throw error;
+      await abortable(sleep(PAUSE_MS), signal);
+    }
+  }
+}
+
+/** Whether another attempt may succeed. A read of several pages can be overtaken by a compaction. */
 function mayPass(error: unknown): boolean {
-  return isTransient(error) || errorFrom(error).code === codes.revisionCompacted;
+  const { code } = errorFrom(error);
+  return isTransient(error) || code === codes.revisionCompacted || code === codes.writeOutcomeUnknown;
 }

@@ -1,13 +1,15 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import type { Comparison } from '@hypersync/kv-model';
+import type { ClaimResult, Comparison } from '@hypersync/kv-model';
 import { abortable } from './abort.ts';
 import type { KeyValueStore } from './key-value-store.ts';
-import type { Entry } from './keys.ts';
-import type { Lease } from './lease.ts';
+import { keyBytes, type Entry } from './keys.ts';
+import { sentNow, type Lease, type SendTime } from './lease.ts';
 import type { Leases } from './leases.ts';
-import type { LockQueue } from './lock-queue.ts';
-import type { CommandOptions } from './store-access.ts';
+import { LockClaim } from './lock-claim.ts';
+import { persist, type LockQueue } from './lock-queue.ts';
+import type { CommandOptions, StoreAccess } from './store-access.ts';
 import { compare, op } from './transaction.ts';
 import type { Writable } from './value.ts';
 
@@ -26,6 +28,7 @@ export interface LockOptions {
 }
 
 export interface LockDeps {
+  readonly store: StoreAccess;
   readonly kv: KeyValueStore;
   readonly leases: Leases;
   readonly queue: LockQueue;
@@ -35,6 +38,9 @@ export interface LockDeps {
 const DEFAULT_TTL_SECONDS = 60;
 /** How long a failed wait tries to leave the queue. Otherwise its lease expires. */
 const LEAVE_TIMEOUT_MS = 2000;
+/** The pause between requests for a claim that a former holder has. It doubles from the first value to the second. */
+const MIN_CLAIM_PAUSE_MS = 25;
+const MAX_CLAIM_PAUSE_MS = 400;
 
 /** A lock that this client has acquired. */
 export class Lock implements AsyncDisposable {
@@ -45,9 +51,11 @@ export class Lock implements AsyncDisposable {
   /** The lease of the lock. Keys that are attached to it are deleted when the lock ends. */
   readonly lease: Lease;
   readonly #deps: LockDeps;
+  readonly #claim: LockClaim;
   readonly #lost = new AbortController();
 
-  private constructor(deps: LockDeps, lease: Lease, fencingToken: number) {
+  private constructor(deps: LockDeps, lease: Lease, claim: LockClaim, fencingToken: number) {
+    this.#claim = claim;
     this.#deps = deps;
     this.key = deps.queue.keyFor(lease.id);
     this.lease = lease;
@@ -55,42 +63,51 @@ export class Lock implements AsyncDisposable {
     lease.signal.addEventListener('abort', () => this.#lost.abort(lease.signal.reason), { once: true });
   }
 
-  /** @internal Joins the queue with `value`, and resolves at its head. */
+  /** @internal Joins the queue with `value`, and resolves at its head once no former holder can be acting. */
   static async acquire(deps: LockDeps, value: Writable, options: LockOptions): Promise<Lock> {
     const { ttlSeconds = DEFAULT_TTL_SECONDS, signal } = options;
     signal?.throwIfAborted();
     const granted = deps.leases.grant(ttlSeconds);
-    let lease: Lease | undefined;
-    try {
-      lease = await abortable(granted, signal);
-      const ended = AbortSignal.any([lease.signal, ...(signal === undefined ? [] : [signal])]);
-      const { revision } = await abortable(deps.kv.put(deps.queue.keyFor(lease.id), value, { lease }), ended);
-      const lock = new Lock(deps, lease, revision);
-      const heldAt = await lock.#awaitTurn(ended);
-      lock.signal.throwIfAborted();
-      void lock.#monitor(heldAt);
-      return lock;
-    } catch (error) {
+    const lease = await abortable(granted, signal).catch((error: unknown) => {
       // A failed grant leaves nothing to revoke, and a lease that cannot be revoked expires.
-      const left = granted.then(
+      granted.then(
         (late) => late.revoke({ timeoutMs: LEAVE_TIMEOUT_MS }).catch(onLeaveFailed),
         () => {},
       );
-      if (lease !== undefined) await left;
+      throw error;
+    });
+    const claim = new LockClaim(deps.store, deps.queue.name, lease);
+    const key = deps.queue.keyFor(lease.id);
+    const ended = AbortSignal.any([lease.signal, ...(signal === undefined ? [] : [signal])]);
+    try {
+      for (;;) {
+        const { revision } = await abortable(deps.kv.put(key, value, { lease }), ended);
+        const lock = new Lock(deps, lease, claim, revision);
+        if (await lock.#awaitClaim(ended, options.onDelay)) return lock;
+        await abortable(deps.kv.delete(key), ended);
+      }
+    } catch (error) {
+      lease.stop();
+      await claim.release({ timeoutMs: LEAVE_TIMEOUT_MS }).catch(onLeaveFailed);
       throw error;
     }
   }
 
   /** Aborts, with an HS-2403 error, when the lock is released or may have been lost. Stop the protected work then. */
   get signal(): AbortSignal {
+    this.lease.endIfOverdue();
     const { aborted, reason } = this.lease.signal;
     if (aborted) this.#lost.abort(reason);
     return this.#lost.signal;
   }
 
-  /** How much longer this holder may act without another confirmation, in ms; 0 once the lock has ended. */
+  /**
+   * How much longer this holder may act without another confirmation of its key, in ms. No successor starts before
+   * then, unless the lock is released. It is 0 exactly if `signal` has aborted.
+   */
   get remainingMs(): number {
-    return this.signal.aborted ? 0 : this.lease.remainingMs;
+    const { remainingMs } = this.lease;
+    return this.signal.aborted ? 0 : remainingMs;
   }
 
   /** A condition for a transaction that holds only while this lock does. */
@@ -108,7 +125,10 @@ export class Lock implements AsyncDisposable {
     if (!succeeded) throw this.#keyDeleted();
   }
 
-  /** Passes the lock to the next in the queue. If that fails, it passes when the lease expires. */
+  /**
+   * States that the protected work has stopped, and lets the next in the queue start at once, also if the lock has been
+   * lost. If that fails, the lock passes on after the TTL.
+   */
   release(options: CommandOptions = {}): Promise<void> {
     return this.lease.revoke(options);
   }
@@ -117,7 +137,52 @@ export class Lock implements AsyncDisposable {
     return this.release();
   }
 
-  /** Watches only the predecessor, so a release wakes one waiter. Returns a revision at which the lock was held. */
+  /** Waits until the lock is held. Returns false if the key comes from a backup and needs a new fencing token. */
+  async #awaitClaim(signal: AbortSignal, onDelay: LockOptions['onDelay']): Promise<boolean> {
+    let reportedLease = 0;
+    for (let pauseMs = MIN_CLAIM_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_CLAIM_PAUSE_MS)) {
+      const revision = await this.#awaitTurn(signal);
+      const { sent, result } = await persist(
+        async () => ({ sent: sentNow(), result: await this.#takeClaim(false) }),
+        signal,
+      );
+      switch (result.state) {
+        case 'held':
+          this.#hold(sent, revision);
+          return true;
+        case 'restored':
+          return false;
+        case 'lost':
+          throw this.#keyDeleted();
+        case 'blocked':
+          if (result.lease !== reportedLease) onDelay?.(result.remainingMs, result.lease);
+          reportedLease = result.lease;
+          await abortable(sleep(pauseMs), signal);
+      }
+    }
+  }
+
+  #takeClaim(isHolder: boolean, options?: CommandOptions): Promise<ClaimResult> {
+    return this.#claim.take({ key: keyBytes(this.key), fencingToken: this.fencingToken, isHolder }, options);
+  }
+
+  /** From now on, a renewal counts only if it also confirms the key and the claim. */
+  #hold(claimed: SendTime, revision: number): void {
+    const renew = async (options: CommandOptions): Promise<void> => {
+      const { state } = await this.#takeClaim(true, options);
+      if (state !== 'held') this.#lose(state === 'lost' ? this.#keyDeleted() : this.#displaced());
+    };
+    this.lease.continueWith({ renew, revoke: (options) => this.#claim.release(options) }, claimed);
+    this.signal.throwIfAborted();
+    void this.#monitor(revision);
+  }
+
+  #lose(reason: unknown): void {
+    this.#lost.abort(reason);
+    this.lease.stop();
+  }
+
+  /** Watches only the predecessor, so a release wakes one waiter. Returns a revision at which this key was first. */
   async #awaitTurn(signal: AbortSignal): Promise<number> {
     const { queue } = this.#deps;
     for (;;) {
@@ -133,14 +198,13 @@ export class Lock implements AsyncDisposable {
     const { queue } = this.#deps;
     try {
       for (let revision = heldAt; ;) {
-        await queue.changed(this.key, revision, this.signal);
-        const current = await queue.readKeys(this.signal);
-        this.#placeIn(current.entries);
+        await queue.changed(this.key, revision, this.#lost.signal);
+        const current = await queue.readKeys(this.#lost.signal);
+        if (this.#placeIn(current.entries) > 0) throw this.#displaced();
         revision = current.revision;
       }
     } catch (error) {
-      this.#lost.abort(error);
-      this.lease.stop();
+      this.#lose(error);
     }
   }
 
@@ -151,6 +215,11 @@ export class Lock implements AsyncDisposable {
     );
     if (place < 0) throw this.#keyDeleted();
     return place;
+  }
+
+  #displaced(): HyperSyncError {
+    const message = `Another contender is now ahead in lock ${JSON.stringify(this.#deps.queue.name)}, as after a restore.`;
+    return new HyperSyncError(codes.leaseNotFound, message, { details: { reason: 'displaced', lease: this.lease.id } });
   }
 
   #keyDeleted(): HyperSyncError {

@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, seededRandom } from '@hypersync/base';
 import type { StoreRequest } from '@hypersync/network';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { sentNow } from '../src/lease.ts';
 import { Leases } from '../src/leases.ts';
 import type { StoreAccess } from '../src/store-access.ts';
 
@@ -65,4 +66,13 @@ it('a grant chooses another ID if its first is taken', async () => {
     (request) => request.type === 'grant' && ids.push(request.lease) === 1 && Promise.reject(taken),
   ).create(20);
   expect([new Set(ids).size, id]).toEqual([2, ids[1]]);
+});
+
+it("the deadline of a lock's lease counts from its claim, and not from later plain renewals", async () => {
+  const lease = await leasesWith(({ type }) => type === 'keep-alive' && after(2000)).grant(20);
+  const claimed = sentNow();
+  await vi.advanceTimersByTimeAsync(11_000);
+  lease.continueWith({ renew: never, revoke: never }, claimed);
+  await vi.advanceTimersByTimeAsync(7100);
+  expect(lease.signal.aborted).toBe(true);
 });

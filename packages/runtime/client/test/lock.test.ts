@@ -4,6 +4,7 @@ import { clientHandler } from '@hypersync/host';
 import type { ClientHandler } from '@hypersync/network';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { op, type Client } from '../src/index.ts';
+import { delayedContender } from './delayed-contender.ts';
 import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
 
 let cluster: ServedCluster;
@@ -39,6 +40,12 @@ it('a lock has one holder at a time, also within one client, and its fencing tok
 it('a lock works for clients that tolerate a Byzantine node', { tags: ['slow'] }, async () => {
   await using byzantine = await serveCluster('pbft', 4);
   await contend([1, 2, 3].map(() => byzantine.client({ faulty: 1 })));
+  const client = byzantine.client({ faulty: 1 });
+  const holder = await client.lock('revoked');
+  await client.leases.revoke(holder.lease.id);
+  const { acquired } = await delayedContender(client, 'revoked');
+  await holder.release();
+  await (await acquired).release();
 });
 
 it('the lock of a dead holder passes on when its lease expires, and its writes are fenced off', async () => {

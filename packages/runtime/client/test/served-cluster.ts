@@ -1,4 +1,4 @@
-import { clientHandler, type Node } from '@hypersync/host';
+import { clientHandler, type CreateNodeOptions, type Node } from '@hypersync/host';
 import { openClientService, type ClientHandler, type ClientServiceOptions } from '@hypersync/network';
 import { onTestFinished } from 'vitest';
 import { hostWith } from '../../api/test/running.ts';
@@ -13,8 +13,12 @@ export interface ServedCluster extends AsyncDisposable {
   client(options?: Partial<ConnectOptions>): Client;
 }
 
-export async function serveCluster(mechanism: string, size: number): Promise<ServedCluster> {
-  const cluster = await startNodes({ host: await hostWith(mechanism), mechanism, nodes: size });
+export async function serveCluster(
+  mechanism: string,
+  size: number,
+  options: Partial<CreateNodeOptions> = {},
+): Promise<ServedCluster> {
+  const cluster = await startNodes({ host: await hostWith(mechanism), mechanism, nodes: size, each: () => options });
   const services = await Promise.all(cluster.nodes.map((node) => open(clientHandler(node))));
   const addresses = services.map(({ address }) => address);
   return {

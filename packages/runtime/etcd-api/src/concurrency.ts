@@ -2,6 +2,7 @@
  * @file The Lock and Election services. They use the keys of etcd's `concurrency` package, so they work together with
  * clients that implement it themselves: each contender puts `<name>/<lease in hex>`, and the oldest key wins.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { codes } from '@hypersync/base';
 import {
@@ -23,6 +24,7 @@ import { readAll } from './pages.ts';
 
 /** The TTL of the lease that etcd grants to a contender without one. */
 const DEFAULT_TTL_SECONDS = 60n;
+const CLAIM_POLL_MS = 100;
 
 const contendersOf = (name: Uint8Array): KeyRange => prefixRange(Buffer.concat([name, Buffer.from('/')]));
 
@@ -106,8 +108,10 @@ async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: 
       const { predecessor, revision } = await predecessorOf(exchange, range, key, rev);
       mayBeHeld &&= predecessor === undefined;
       if (exchange.isOver) throw etcdError('timeout');
-      if (predecessor === undefined)
+      if (predecessor === undefined) {
+        if (await waitForFormerHolder(exchange, key)) continue;
         return { contender: { name, key, lease, rev: BigInt(rev) }, joinedAt, wonAt: revision };
+      }
       // Waiting for one predecessor at a time lets a release wake only the next contender.
       for await (const { type } of changesAfter(exchange, { key: predecessor.key }, revision))
         if (type === 'delete') break;
@@ -118,6 +122,14 @@ async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: 
       await ifCreatedAt(exchange, key, rev, { type: 'delete', key }).catch(() => {});
     throw thrown;
   }
+}
+
+/** Waits while a holder of the client library has lost its key but may still be acting. Returns whether it had to. */
+async function waitForFormerHolder(exchange: Exchange, key: Uint8Array): Promise<boolean> {
+  const { store } = exchange.backend.node;
+  if (!store.isBlockedByClaim(key)) return false;
+  while (!exchange.isOver && store.isBlockedByClaim(key)) await sleep(CLAIM_POLL_MS);
+  return true;
 }
 
 /** Returns the contender before the one with this key, if any, and the revision at which that was so. */

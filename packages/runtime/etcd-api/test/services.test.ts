@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startRunning, type Running } from '../../api/test/running.ts';
 import * as etcd from '../src/generated/rpc_pb.ts';
@@ -84,6 +85,20 @@ it('waits for a future start revision', async () => {
   const { keys } = await client.watch({ ...under('f'), startRevision: revision + 3n });
   for (const key of ['f/1', 'f/2', 'f/3']) await put(key);
   await expect.poll(keys).toEqual(['f/3']);
+});
+
+it('grants a lock only after a former holder has given up its claim', async () => {
+  const { store } = running.nodes[0]!;
+  const key = bytes('claimed/9');
+  await store.execute({ type: 'grant', lease: 9, ttlSeconds: 600 });
+  const { revision } = await store.execute({ type: 'put', key, value: bytes(''), lease: 9 });
+  await store.execute({ type: 'keep-alive', lease: 9, claim: { key, fencingToken: revision, isHolder: false } });
+  await store.execute({ type: 'revoke', lease: 9 });
+  const next = client.lock({ name: bytes('claimed') });
+  await expect.poll(() => client.range(under('claimed'))).toMatchObject({ count: 1n });
+  expect(await Promise.race([next, sleep(200, 'waits')])).toBe('waits');
+  await store.execute({ type: 'revoke', lease: 9, holderStopped: true });
+  await client.unlock({ key: (await next).key });
 });
 
 it('grants a lock in request order, and removes a waiter that cancels', async () => {

@@ -33,6 +33,11 @@ export function checkStoreRequest(request: StoreRequest, limits: RequestLimits =
     case 'grant':
       return checkGrant(request, limits);
     case 'keep-alive':
+      if (request.claim !== undefined) {
+        checkKey(request.claim.key, LIMITS.storeKeyBytes);
+        checkInteger('The fencing token', request.claim.fencingToken, 1);
+      }
+      return checkInteger('The lease ID', request.lease, 1);
     case 'revoke':
     case 'lease':
       return checkInteger('The lease ID', request.lease, 1);

@@ -104,6 +104,44 @@ export interface GrantRequest {
 }
 
 /**
+ * Asks for the claim on a lock, or renews it. A lock has at most one claim. It outlasts the holder's key and lease, and
+ * ends one TTL after its last renewal, or with a revocation that says `holderStopped`.
+ */
+export interface ClaimRequest {
+  /** The contender's key, which must be attached to the lease. The name of the lock ends at its last slash. */
+  readonly key: Uint8Array;
+  /** The create revision that the key must have. */
+  readonly fencingToken: number;
+  /** Whether the contender already acts under this token. */
+  readonly isHolder: boolean;
+}
+
+export const CLAIM_STATES = ['lost', 'held', 'blocked', 'restored'] as const;
+
+export type ClaimResult =
+  /**
+   * With `lost`, the key is gone or has another lease or create revision. With `restored`, it comes from a backup and
+   * must be created again, because a holder may have had a greater token since.
+   */
+  | { readonly state: 'held' | 'lost' | 'restored' }
+  /** The holder of this lease has the claim, for about this long unless it renews it. */
+  | { readonly state: 'blocked'; readonly lease: number; readonly remainingMs: number };
+
+export interface KeepAliveRequest {
+  readonly type: 'keep-alive';
+  readonly lease: number;
+  /** Below feature version 3 it is ignored, and the result has no `claim`. */
+  readonly claim?: ClaimRequest | undefined;
+}
+
+export interface RevokeRequest {
+  readonly type: 'revoke';
+  readonly lease: number;
+  /** Also ends the lease's claim on a lock, even if the lease is gone. It is ignored below feature version 3. */
+  readonly holderStopped?: boolean | undefined;
+}
+
+/**
  * The client on whose behalf a node makes a request about leases, under an access policy. A grant gives the lease this
  * owner. To any other request, a lease with another owner does not exist. It has no effect below feature version 3.
  */
@@ -141,8 +179,8 @@ export type StoreCommand =
   | DeleteRequest
   | TxnRequest
   | GrantRequest
-  | { readonly type: 'keep-alive'; readonly lease: number }
-  | { readonly type: 'revoke'; readonly lease: number }
+  | KeepAliveRequest
+  | RevokeRequest
   /** Discards the history before `revision`. */
   | { readonly type: 'compact'; readonly revision: number }
   | RestoreBeginRequest
@@ -215,7 +253,7 @@ export interface LeaseInfo {
 export type StoreResult<Entry = KeyEntry> =
   | KeyResult<Entry>
   | { readonly type: 'grant'; readonly lease: number; readonly ttlSeconds: number }
-  | { readonly type: 'keep-alive'; readonly lease: number; readonly ttlSeconds: number }
+  | { readonly type: 'keep-alive'; readonly lease: number; readonly ttlSeconds: number; readonly claim?: ClaimResult }
   | { readonly type: 'revoke'; readonly deleted: number }
   | { readonly type: 'compact' }
   /** `offset` is the number of bytes received so far, from which the sender continues. */

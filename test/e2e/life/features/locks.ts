@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { op, type Lock } from '@hypersync/client';
+import { op, type Lock, type LockOptions } from '@hypersync/client';
 import { ACME } from '../identities.ts';
 import type { Feature, Life } from '../life.ts';
 import { forAll, until } from '../wait.ts';
@@ -14,12 +14,13 @@ const HELD_TTL_SECONDS = 600;
 /** A lock has one holder, each holder has a greater fencing token, and a lock is held through an event. */
 export function locks(life: Life): Feature {
   const client = () => life.cluster.client(ACME.client);
+  const revokeStopped = (lease: number) => client().leases.revoke(lease, { holderStopped: true });
   const holders = new Set<Lock>();
   const highestTokens = new Map<string, number>();
   let held: Lock | null = null;
 
-  async function acquire(name: string, ttlSeconds: number): Promise<Lock> {
-    const lock = await client().lock(name, { ttlSeconds });
+  async function acquire(name: string, ttlSeconds: number, onDelay?: LockOptions['onDelay']): Promise<Lock> {
+    const lock = await client().lock(name, { ttlSeconds, onDelay });
     const highest = highestTokens.get(name) ?? 0;
     assert.ok(lock.fencingToken > highest, `${name} has the token ${lock.fencingToken} after ${highest}.`);
     highestTokens.set(name, lock.fencingToken);
@@ -48,8 +49,11 @@ export function locks(life: Life): Feature {
     name: 'locks',
     async start() {
       // The holder has exited, and its successor does not wait for the TTL.
-      if (held !== null) await client().leases.revoke(held.lease.id);
-      held = await acquire(HELD, HELD_TTL_SECONDS);
+      if (held !== null) await revokeStopped(held.lease.id);
+      // The claim has another lease at feature version 2, and after a restore of an earlier holder.
+      const revocations: Promise<unknown>[] = [];
+      held = await acquire(HELD, HELD_TTL_SECONDS, (_, lease) => revocations.push(revokeStopped(lease)));
+      await Promise.all(revocations);
     },
     async use() {
       await forAll(life.workloadRandom.chance(1, 4) ? [1, 2] : [1], contend);

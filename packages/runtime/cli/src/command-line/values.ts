@@ -98,7 +98,12 @@ function addCoordination(add: Add): void {
       'lease <action> [argument]',
       'manage leases: grant SECONDS, keep-alive ID, revoke ID, show ID or list',
       async (context, flags, args) => (await store()).lease(context, flags, args),
-    ).option('--once', 'with keep-alive: renew once instead of until interrupted'),
+    )
+      .option('--once', 'with keep-alive: renew once instead of until interrupted')
+      .option(
+        '--holder-stopped',
+        "with revoke: state that the holder of the lease's lock has stopped, so that the next need not wait",
+      ),
   );
   viaClients(
     add<LockFlags>(

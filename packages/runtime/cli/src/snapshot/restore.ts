@@ -15,13 +15,13 @@ import {
   type RestoreBeginRequest,
 } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
+import { commitRestore } from './commit.ts';
+import { concurrently } from './concurrently.ts';
 import { entriesIn, keysText, leaseOwnersIn, verifyFile, type SnapshotSummary } from './file.ts';
-import { watchingKeyBackups } from './key-backup-records.ts';
+import { LeasedKeys, OmittedKeys } from './live-keys.ts';
 import { Upload } from './upload.ts';
 import { VersionFit } from './version-fit.ts';
 
-/** Maximum number of concurrent writes. */
-const MAX_IN_FLIGHT = 64;
 const MERGE_POLL_MS = 500;
 const MERGE_WAIT_MS = 10 * 60 * 1000;
 
@@ -37,6 +37,7 @@ class Survey {
   personalValues = 0;
   /** One key of each lease that has any. */
   readonly usedLeases = new Map<number, Uint8Array>();
+  readonly leasedKeys = new LeasedKeys();
   readonly versionFit = new VersionFit();
 
   add(entry: SnapshotEntry): void {
@@ -52,6 +53,7 @@ class Survey {
     if (isReserved(key)) this.reservedKeys++;
     if (values.length > 1) this.withSiblings++;
     if (rangeContains(PERSONAL_VALUES, keyBytes)) this.personalValues++;
+    if (lease !== 0) this.leasedKeys.add(keyBytes, lease);
     if (lease !== 0 && !this.usedLeases.has(lease)) this.usedLeases.set(lease, Uint8Array.from(keyBytes));
   }
 }
@@ -91,15 +93,18 @@ export async function restoreSnapshot(
   checkKeyLength(source, LIMITS.storeKeyBytes);
   await survey.versionFit.check(client, source.file, head, exact);
   const leases = await leasesToDeclare(context, client, source, exact);
+  const omitted = exact ? new OmittedKeys() : await survey.leasedKeys.findInUse(context, client);
   // An upload that declares leases has other offsets, so it must not continue one that does not.
-  const id = (leases.length === 0 ? 1 : 2) + Number.parseInt(sha256.slice(0, 12), 16);
+  const id = (leases.length === 0 ? 1 : 2) + Number.parseInt(omitted.uploadDigest(sha256).slice(0, 12), 16);
   const start = await begin(context, client, { type: 'restore-begin', id, exact, revision: head.revision ?? 0 });
-  if (start.kind === 'key-by-key') await writeEachKey(context, client, source, start.reason);
+  if (start.kind === 'key-by-key') await writeEachKey(context, client, source, omitted, start.reason);
   else {
     const { offset } = start;
     if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
-    const length = await new Upload(client, id, offset).send(encoded(leases, entriesIn(context, source.file, source)));
-    await watchingKeyBackups(context, client, () => client.execute({ type: 'restore-commit', id, length }));
+    const length = await new Upload(client, id, offset).send(
+      encoded(leases, entriesIn(context, source.file, source), omitted),
+    );
+    await commitRestore(context, client, { id, exact, offset, length });
     if (exact && leases.length === 0) await grantEmptyLeases(client, source);
   }
   if (survey.withSiblings > 0)
@@ -173,11 +178,12 @@ async function leasesToDeclare(
 async function* encoded(
   leases: readonly Uint8Array[],
   entries: AsyncIterable<SnapshotEntry>,
+  omitted: OmittedKeys,
 ): AsyncGenerator<Uint8Array> {
   yield* leases;
   for await (const { keyBytes: key, values, createRevision, modRevision, version, lease, ttlSeconds } of entries) {
     const value = values.at(-1);
-    if (value !== undefined)
+    if (value !== undefined && !omitted.has(key))
       yield encodeSavedEntry({ key, value, createRevision, modRevision, version, lease, ttlSeconds });
   }
 }
@@ -192,7 +198,13 @@ export function grantEmptyLeases(client: Client, { head, survey }: SavedLeases):
   );
 }
 
-async function writeEachKey(context: Context, client: Client, source: Restorable, reason: string): Promise<void> {
+async function writeEachKey(
+  context: Context,
+  client: Client,
+  source: Restorable,
+  omitted: OmittedKeys,
+  reason: string,
+): Promise<void> {
   const { file, survey } = source;
   checkKeyLength(source, LIMITS.keyBytes);
   if (survey.binaryKeys > 0) throw unfit(file, `${keysText(survey.binaryKeys)} with bytes that are not UTF-8`);
@@ -217,9 +229,9 @@ async function writeEachKey(context: Context, client: Client, source: Restorable
       `Warning: The personal data in the file, ${keysText(survey.reservedKeys)} below ${RESERVED_PREFIX}, is left out. ` +
         'Only an atomic restore, with the admin role and into a total-order cluster, brings it back.',
     );
-  await concurrently(entriesIn(context, file, source), async ({ key, values }) => {
+  await concurrently(entriesIn(context, file, source), async ({ key, keyBytes, values }) => {
     const value = values.at(-1);
-    if (value !== undefined && !isReserved(key)) await client.propose(key, value);
+    if (value !== undefined && !isReserved(key) && !omitted.has(keyBytes)) await client.propose(key, value);
   });
 }
 
@@ -232,23 +244,4 @@ function unfit(file: string, what: string): HyperSyncError {
   return new HyperSyncError(codes.limitExceeded, `${file} has ${what}. Nothing was restored.`, {
     hint: `Restore with the admin role, into a total-order cluster. From feature version 2 on, that takes any key of up to ${LIMITS.storeKeyBytes} bytes, and from version 3 on values above 1 MiB.`,
   });
-}
-
-/** Runs a task for each item, a limited number at a time, and stops at the first failure. */
-async function concurrently<T>(
-  items: Iterable<T> | AsyncIterable<T>,
-  task: (item: T) => Promise<unknown>,
-): Promise<void> {
-  const open = new Set<Promise<unknown>>();
-  const failures: unknown[] = [];
-  for await (const item of items) {
-    const running = task(item)
-      .catch((thrown: unknown) => failures.push(thrown))
-      .finally(() => open.delete(running));
-    open.add(running);
-    if (open.size >= MAX_IN_FLIGHT) await Promise.race(open);
-    if (failures.length > 0) throw failures[0];
-  }
-  await Promise.all(open);
-  if (failures.length > 0) throw failures[0];
 }

@@ -2,7 +2,8 @@ import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import type { Health } from '../health/health.ts';
 import type { Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
-import type { Lease } from '../store/leases.ts';
+import type { LeaseTerm } from '../store/lease-term.ts';
+import type { LeaseTable } from '../store/leases.ts';
 import type { Store } from '../store/store.ts';
 import type { StoreHost } from './store-host.ts';
 
@@ -56,7 +57,7 @@ export class LeaseExpiry {
     this.#time = time;
   }
 
-  /** Call at short intervals while the store has leases. */
+  /** Call at short intervals while the store has leases or claims on locks. */
   tick(store: Store): void {
     const { health } = this.#node;
     const isAvailable = this.#isAvailable(health);
@@ -104,12 +105,12 @@ export class LeaseExpiry {
     this.#reportAt = this.#reportIntervalMs = 0;
   }
 
-  /** Returns the leases that had expired at a time on the lease clock, and that need this node's vote. */
-  #overdue({ state, rules }: Store, at: number): Lease[] {
+  /** Returns the leases and claims that had expired at a time on the lease clock, and that need this node's vote. */
+  #overdue({ state, rules }: Store, at: number): LeaseTerm[] {
     const { id, leader } = this.#node;
     const delayMs = this.#isCrashModel && (leader ?? id) !== id ? FOLLOWER_DELAY_MS : 0;
     // Votes that were too few may suffice in a later epoch. Repeating one then ends the lease.
-    const needsVote = ({ votes }: Lease): boolean => !votes.includes(id) || rules.mayExpire(votes);
+    const needsVote = ({ votes }: LeaseTerm): boolean => !votes.includes(id) || rules.mayExpire(votes);
     return state.leases.endedBy(at - delayMs, LEASES_PER_VOTE, needsVote);
   }
 
@@ -123,8 +124,8 @@ export class LeaseExpiry {
       const tookMs = Math.min(this.#now - since, STALLED_BARRIER_MS);
       const waitMs = Math.max(tookMs > SLOW_BARRIER_MS ? tookMs : 0, this.#graceUntil - this.#now);
       if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs).unref());
-      const overdue = this.#holds(store) ? this.#overdue(store, at) : [];
-      const leases = withinKeyLimit(overdue).map(({ id, renewals }) => ({ id, renewals }));
+      const overdue = this.#holds(store) ? withinKeyLimit(this.#overdue(store, at), store.state.leases) : [];
+      const leases = overdue.map(({ id, renewals }) => ({ id, renewals }));
       if (leases.length > 0) await this.#node.propose(new CommandOp({ type: 'expire', leases }));
     } catch (thrown) {
       // A later tick tries again.
@@ -151,8 +152,8 @@ export class LeaseExpiry {
   }
 }
 
-function withinKeyLimit(leases: readonly Lease[]): readonly Lease[] {
+function withinKeyLimit(leases: readonly LeaseTerm[], table: LeaseTable): readonly LeaseTerm[] {
   let keys = 0;
-  const last = leases.findIndex((lease) => (keys += lease.keys) >= KEYS_PER_VOTE);
+  const last = leases.findIndex(({ id }) => (keys += table.find(id)?.keys ?? 0) >= KEYS_PER_VOTE);
   return last < 0 ? leases : leases.slice(0, last + 1);
 }

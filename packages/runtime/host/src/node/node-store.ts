@@ -24,8 +24,11 @@ import { Pacer } from '../reading/pacer.ts';
 import { StoreReader } from '../reading/store-reader.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import { complete, type Work } from '../state/work.ts';
-import { isVisibleTo, type Lease } from '../store/leases.ts';
+import { commandAt } from '../store/command.ts';
+import { isVisibleTo } from '../store/lease-term.ts';
+import type { Lease } from '../store/leases.ts';
 import { countKeys, readLeasedKeys, readRange } from '../store/queries.ts';
+import { keyOf } from '../store/record.ts';
 import { Refusal } from '../store/refusal.ts';
 import { readResponse, resultLost } from '../store/responses.ts';
 import { StepMeter } from '../store/scans.ts';
@@ -185,6 +188,11 @@ export class NodeStore {
     return lease === undefined ? undefined : BigInt(lease.wideId ?? id);
   }
 
+  /** @internal Whether this node's copy has another contender's claim on the lock to which a key belongs. */
+  isBlockedByClaim(key: Uint8Array): boolean {
+    return this.#store().state.leases.claims.blocks(keyOf(key));
+  }
+
   /** @internal Reads a range from this node's copy, which may lag, without asking the cluster. */
   async readLocal(request: RangeRequest): Promise<StoreResponse<RangeRequest>> {
     return (await this.#query(request, undefined).catch(asError)) as StoreResponse<RangeRequest>;
@@ -208,8 +216,7 @@ export class NodeStore {
   }
 
   async #propose(store: Store, command: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
-    const { actor } = options;
-    const op = new CommandOp(actor === undefined || this.#featureVersion < 3 ? command : { ...command, actor });
+    const op = new CommandOp(commandAt(this.#featureVersion, command, options.actor));
     const isLarge =
       op.value.length > LIMITS.proposalBytes && this.#featureVersion >= 3 && command.type !== 'restore-chunk';
     const { answer } = await (isLarge

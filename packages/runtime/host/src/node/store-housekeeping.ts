@@ -12,7 +12,7 @@ const CLEANING_INTERVAL_MS = 1000;
 
 /**
  * Proposes the commands that time calls for: those of {@link LeaseExpiry}, and steps of a merge or of cleaning. It has
- * a timer only while the store has leases or such work.
+ * a timer only while the store has leases, claims on locks or such work.
  */
 export class StoreHousekeeping {
   readonly #onMaintenanceFailed = backgroundErrorHandler('Maintaining the key-value store');
@@ -70,9 +70,10 @@ export class StoreHousekeeping {
     const store = this.#store;
     if (store === null) return;
     const { leases, isMerging, needsCleaning } = store.state;
-    if (leases.size === 0 && !isMerging && !needsCleaning) return;
+    const hasTerms = leases.size > 0 || leases.claims.size > 0;
+    if (!hasTerms && !isMerging && !needsCleaning) return;
     this.#schedule();
-    if (leases.size > 0) this.#expiry.tick(store);
+    if (hasTerms) this.#expiry.tick(store);
     if (!this.#node.isReady) return;
     if (this.#isMaintaining || !(isMerging || needsCleaning)) return;
     if (this.#now - this.#maintainedAt >= this.#intervalMs(store.state)) void this.#maintain();

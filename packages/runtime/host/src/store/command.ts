@@ -61,9 +61,14 @@ const TYPES = [
   'join',
   // A grant with a wide ID.
   'wide-grant',
+  // A renewal with a `claim`.
+  'claim',
+  // A revocation with `holderStopped`.
+  'release',
 ] as const;
 
 const INTERNAL_TYPES: ReadonlySet<string> = new Set(['expire', 'maintain', 'uptime', 'lease-ages', 'part', 'join']);
+const VERSION_3_TYPES: ReadonlySet<string> = new Set(['lease-ages', 'part', 'join', 'wide-grant', 'claim', 'release']);
 
 /** Takes the place of the target of a comparison that has a wide operand. */
 const WIDE_LEASE_TARGET = COMPARISON_TARGETS.length;
@@ -73,8 +78,22 @@ export function isInternal(command: Command): command is InternalCommand {
 }
 
 /** Returns the lowest feature version whose log may have a command of this type and actor. */
-function featureVersionFor({ type, actor }: Command): number {
-  return type === 'lease-ages' || type === 'part' || type === 'join' || actor !== undefined ? 3 : 2;
+function featureVersionFor(command: Command): number {
+  return VERSION_3_TYPES.has(encodedType(command)) || command.actor !== undefined ? 3 : 2;
+}
+
+function encodedType(command: Command | RangeRequest): (typeof TYPES)[number] {
+  if (command.type === 'grant' && command.wideLease !== undefined) return 'wide-grant';
+  if (command.type === 'keep-alive' && command.claim !== undefined) return 'claim';
+  if (command.type === 'revoke' && command.holderStopped === true) return 'release';
+  return command.type;
+}
+
+/** Returns the command to propose for a request, without what is ignored at the feature version. */
+export function commandAt(featureVersion: number, request: StoreCommand, actor: LeaseActor | undefined): Command {
+  if (featureVersion >= 3) return actor === undefined ? request : { ...request, actor };
+  if (request.type === 'keep-alive' || request.type === 'revoke') return { type: request.type, lease: request.lease };
+  return request;
 }
 
 export function isCommand(bytes: Uint8Array): boolean {
@@ -120,8 +139,7 @@ export function decodeCommand(bytes: Uint8Array, featureVersion = Number.POSITIV
 function write(writer: AbiWriter, command: Command | RangeRequest): void {
   const numbers = (...all: readonly (number | boolean | undefined)[]): void =>
     all.forEach((number) => writer.uint(Number(number ?? 0)));
-  const isWideGrant = command.type === 'grant' && command.wideLease !== undefined;
-  writer.byte(TYPES.indexOf(isWideGrant ? 'wide-grant' : command.type));
+  writer.byte(TYPES.indexOf(encodedType(command)));
   switch (command.type) {
     case 'range':
       writeRange(writer, command);
@@ -141,6 +159,11 @@ function write(writer: AbiWriter, command: Command | RangeRequest): void {
       if (command.wideLease !== undefined) writer.text(command.wideLease);
       return numbers(command.lease, command.ttlSeconds, command.holdsHistory);
     case 'keep-alive':
+      if (command.claim !== undefined) {
+        writer.bytes(command.claim.key);
+        numbers(command.claim.fencingToken, command.claim.isHolder);
+      }
+      return numbers(command.lease);
     case 'revoke':
       return numbers(command.lease);
     case 'compact':
@@ -195,6 +218,12 @@ function read(reader: AbiReader, depth: number): Command | RangeRequest {
     case 'keep-alive':
     case 'revoke':
       return { type, lease: reader.uint() };
+    case 'claim': {
+      const claim = { key: reader.bytes(), fencingToken: reader.uint(), isHolder: reader.flag() };
+      return { type: 'keep-alive', claim, lease: reader.uint() };
+    }
+    case 'release':
+      return { type: 'revoke', lease: reader.uint(), holderStopped: true };
     case 'compact':
       return { type, revision: reader.uint() };
     case 'restore-begin':

@@ -2,38 +2,20 @@ import { LIMITS } from '@hypersync/base';
 import type { AbiReader, AbiWriter, NodeId } from '@hypersync/interface';
 import type { LeaseActor, WideLeaseId } from '@hypersync/kv-model';
 import { AgeReports, condenseAges, reportedAge, type AgeReport, type LeaseVoters } from './lease-ages.ts';
+import { isVisibleTo, type LeaseTerm } from './lease-term.ts';
+import { LockClaims } from './lock-claims.ts';
 import { Refusal } from './refusal.ts';
 
 /** The owner of the leases of backups and restores. No client has it, so only operators reach them. */
 export const CLUSTER_OWNER = 'cluster';
 
-export interface Lease {
-  readonly id: number;
+export interface Lease extends LeaseTerm {
   /** The ID by which etcd's clients know it, if that is another one. */
   wideId: WideLeaseId | undefined;
-  /** The `owner` of the actor that granted it. It is empty if there was none, as always at feature version 2. */
-  owner: string;
-  readonly ttlSeconds: number;
   /** The revision that compaction must not pass while the lease lives; 0 if there is none. */
   readonly holds: number;
-  /**
-   * The table's count of grants and renewals at this lease's last one. A vote to expire the lease must name it, so a
-   * late vote affects neither a renewed lease nor a new one with the same ID.
-   */
-  renewals: number;
-  /** The members that have found it expired since the last renewal. */
-  votes: readonly NodeId[];
   /** An upper bound on the number of attached keys. */
   keys: number;
-  /** The time since the last grant or renewal on which the members have agreed, in ms. It is 0 at feature version 2. */
-  ageMs: number;
-  /** When it was last granted or renewed, on this node's lease clock. It is not part of the replicated state. */
-  renewedAt: number;
-}
-
-/** Whether a lease exists for an actor. Without an actor, every lease does. */
-export function isVisibleTo({ owner }: Lease, actor: LeaseActor | undefined): boolean {
-  return actor === undefined || owner === '' || owner === actor.owner;
 }
 
 /** Returns the IDs of the leases that have an owner, by owner. */
@@ -48,8 +30,9 @@ export function idsByOwner(leases: Iterable<Lease>): Map<string, number[]> {
   return owned;
 }
 
-/** The leases of the store, in the order in which they were granted. */
+/** The leases of the store, in the order in which they were granted. It also measures the claims on locks. */
 export class LeaseTable {
+  readonly claims = new LockClaims();
   readonly #leases = new Map<number, Lease>();
   readonly #holding = new Set<Lease>();
   readonly #now: () => number;
@@ -76,10 +59,10 @@ export class LeaseTable {
     return oldest;
   }
 
-  /** The shortest TTL of any lease. */
+  /** The shortest TTL of any lease or claim. */
   get shortestTtlSeconds(): number {
     let shortest = Number.POSITIVE_INFINITY;
-    for (const { ttlSeconds } of this.#leases.values()) shortest = Math.min(shortest, ttlSeconds);
+    for (const { ttlSeconds } of this.#terms()) shortest = Math.min(shortest, ttlSeconds);
     return shortest;
   }
 
@@ -121,12 +104,12 @@ export class LeaseTable {
     return endOf(lease) - this.#now();
   }
 
-  /** Returns up to `limit` wanted leases whose TTL had passed at a time. It costs nothing while none can have. */
-  endedBy(time: number, limit: number, isWanted: (lease: Lease) => boolean): Lease[] {
-    const ended: Lease[] = [];
+  /** Returns up to `limit` wanted terms whose TTL had passed at a time. It costs nothing while none can have. */
+  endedBy(time: number, limit: number, isWanted: (term: LeaseTerm) => boolean): LeaseTerm[] {
+    const ended: LeaseTerm[] = [];
     if (time < this.#earliestEnd) return ended;
     let earliest = Number.POSITIVE_INFINITY;
-    for (const lease of this.#leases.values()) {
+    for (const lease of this.#terms()) {
       const end = endOf(lease);
       earliest = Math.min(earliest, end);
       if (end <= time && isWanted(lease) && ended.push(lease) === limit) return ended;
@@ -138,10 +121,11 @@ export class LeaseTable {
   /** Returns this node's report of the leases' ages, or null unless one exceeds its agreed age by `leadMs`. */
   ageReport(leadMs: number): AgeReport | null {
     const now = this.#now();
-    if (!this.#leases.values().some(({ renewedAt, ageMs }) => now - renewedAt - ageMs >= leadMs)) return null;
-    const ages = this.#leases
-      .values()
-      .map(({ renewals, renewedAt }) => ({ renewals, ageMs: Math.max(0, Math.floor(now - renewedAt)) }));
+    if (!this.#terms().some(({ renewedAt, ageMs }) => now - renewedAt - ageMs >= leadMs)) return null;
+    const ages = this.#terms().map(({ renewals, renewedAt }) => ({
+      renewals,
+      ageMs: Math.max(0, Math.floor(now - renewedAt)),
+    }));
     return condenseAges(ages);
   }
 
@@ -153,17 +137,17 @@ export class LeaseTable {
     const numbers = report.map(({ renewals }) => renewals);
     const agreed = this.#ageReports.agreedAt(numbers, voters);
     const now = this.#now();
-    for (const lease of this.#leases.values()) this.#raiseAge(lease, reportedAge(agreed, lease.renewals), now);
+    for (const lease of this.#terms()) this.#raiseAge(lease, reportedAge(agreed, lease.renewals), now);
   }
 
   /** Keeps the measurements of the table that this one replaces, when the node loads a checkpoint. */
   inheritTimes(replaced: LeaseTable): void {
     const known = [...replaced.#replayed];
-    for (const lease of replaced.values()) known.push([lease.renewals, lease]);
+    for (const lease of replaced.#terms()) known.push([lease.renewals, lease]);
     for (const [renewals, { id, renewedAt }] of known) {
-      const lease = this.#leases.get(id);
       if (renewals > this.#renewals) this.#replayed.set(renewals, { id, renewedAt });
-      else if (lease?.renewals === renewals) this.#backdate(lease, renewedAt);
+      for (const term of [this.find(id), this.claims.find(id)])
+        if (term?.renewals === renewals) this.#backdate(term, renewedAt);
     }
   }
 
@@ -252,6 +236,16 @@ export class LeaseTable {
     for (const lease of this.#leases.values()) lease.wideId = reader.text() || undefined;
   }
 
+  readClaims(reader: AbiReader): void {
+    this.claims.read(reader, this.#now());
+    for (const claim of this.claims.values()) this.#earliestEnd = Math.min(this.#earliestEnd, endOf(claim));
+  }
+
+  *#terms(): Generator<LeaseTerm> {
+    yield* this.#leases.values();
+    yield* this.claims.values();
+  }
+
   #insert(fields: Omit<Lease, 'ageMs' | 'renewedAt'>): Lease {
     const { id, wideId, owner, ttlSeconds, holds, renewals, keys, votes } = fields;
     const renewedAt = this.#startOf(fields);
@@ -269,16 +263,16 @@ export class LeaseTable {
     return first?.id === id ? first.renewedAt : this.#now();
   }
 
-  #raiseAge(lease: Lease, ageMs: number, now: number): void {
+  #raiseAge(lease: LeaseTerm, ageMs: number, now: number): void {
     if (ageMs <= lease.ageMs) return;
     lease.ageMs = ageMs;
     this.#backdate(lease, now - ageMs);
   }
 
-  #backdate(lease: Lease, renewedAt: number): void {
+  #backdate(lease: LeaseTerm, renewedAt: number): void {
     lease.renewedAt = Math.min(lease.renewedAt, renewedAt);
     this.#earliestEnd = Math.min(this.#earliestEnd, endOf(lease));
   }
 }
 
-const endOf = ({ renewedAt, ttlSeconds }: Lease): number => renewedAt + 1000 * ttlSeconds;
+const endOf = ({ renewedAt, ttlSeconds }: LeaseTerm): number => renewedAt + 1000 * ttlSeconds;

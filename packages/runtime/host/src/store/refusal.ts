@@ -24,6 +24,10 @@ const REASONS = {
   'lease-forbidden': (lease) => [codes.clientForbidden, `Lease ${lease} has a key that the client may not delete.`],
   'lease-full': (lease) => [codes.limitExceeded, `Lease ${lease} would have more keys than one request may delete.`],
   'too-many-leases': () => [codes.limitExceeded, `The store would have more than ${LIMITS.leases} leases.`],
+  'too-many-locks': (bytes) => [
+    codes.limitExceeded,
+    `More than ${LIMITS.leases} locks would be held, or their keys would have more than ${bytes} bytes together.`,
+  ],
   'part-missing': () => [
     codes.operationRejected,
     'A part of the large request was discarded before the rest arrived. Nothing was written, so send it again.',

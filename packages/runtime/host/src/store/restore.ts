@@ -89,6 +89,7 @@ export class Restore {
     if (this.declaresLeases && !this.exact) yield* this.#separateOwners(keyspace, leases);
     if (featureVersion >= 3) yield* this.#keepKeyBackupRecords(keyspace, featureVersion);
     this.#activate(keyspace, leases, quotaBytes);
+    if (featureVersion >= 3 && this.exact) leases.claims.restoredAt = keyspace.state.revision;
     return keys;
   }
 

@@ -12,6 +12,7 @@ import { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { count, emptyKeyspace, quotaSize, type KeyspaceState } from './keyspace.ts';
 import { readKeyspace, writeKeyspace } from './keyspace-encoding.ts';
 import type { LeaseVoters } from './lease-ages.ts';
+import { addExpiryVote } from './lease-term.ts';
 import { CLUSTER_OWNER, LeaseTable, type Lease } from './leases.ts';
 import { visitLeased } from './queries.ts';
 import { reclaim } from './reclaimer.ts';
@@ -186,7 +187,9 @@ export class StoreState {
     this.keyspace.log.write(writer);
     // Each of the remaining parts is written only if it or a later one has content.
     const { relocations } = this.keyspace;
-    const hasWideIdsOrParts = this.#parts.size > 0 || this.#leaseTables.some((table) => table.hasWideIds);
+    const { claims } = this.leases;
+    const hasWideIdsOrParts =
+      claims.hasState || this.#parts.size > 0 || this.#leaseTables.some((table) => table.hasWideIds);
     const hasOwners = hasWideIdsOrParts || this.leases.hasOwners || this.#restore?.declaresLeases === true;
     const hasReclaiming = hasOwners || this.#reclaimBefore !== 0 || relocations.size > 0;
     const hasAges = hasReclaiming || this.leases.hasAges;
@@ -203,6 +206,7 @@ export class StoreState {
       for (const table of this.#leaseTables) table.writeWideIds(writer);
       this.#parts.write(writer);
     }
+    if (claims.hasState) claims.write(writer);
     return writer.written();
   }
 
@@ -225,6 +229,7 @@ export class StoreState {
       for (const table of store.#leaseTables) table.readWideIds(reader);
       store.#parts.read(reader);
     }
+    if (!reader.atEnd) store.leases.readClaims(reader);
     reader.end();
     return store;
   }
@@ -252,13 +257,11 @@ export class StoreState {
       case 'keep-alive': {
         const lease = leases.require(command.lease, command.actor);
         leases.renew(lease);
-        return { type: 'keep-alive', lease: lease.id, ttlSeconds: lease.ttlSeconds };
+        const claim = command.claim && leases.claims.take(keyspace, lease, command.claim);
+        return { type: 'keep-alive', lease: lease.id, ttlSeconds: lease.ttlSeconds, ...(claim && { claim }) };
       }
-      case 'revoke': {
-        const lease = leases.require(command.lease, command.actor);
-        if (command.actor?.deletable !== undefined) yield* this.#requireKeysWithin(lease, command.actor.deletable);
-        return { type: 'revoke', deleted: yield* this.#endLease(lease) };
-      }
+      case 'revoke':
+        return { type: 'revoke', deleted: yield* this.#revoke(command) };
       case 'compact':
         keyspace.checkRevision(command.revision);
         this.#compactTo = Math.max(this.#compactTo, command.revision);
@@ -317,20 +320,35 @@ export class StoreState {
   }
 
   /** Stops at the limit on deleted keys. The members vote again for the remaining leases. */
-  *#expire({ leases }: Extract<InternalCommand, { type: 'expire' }>, voter: NodeId, { mayExpire }: EpochRules): Work {
+  *#expire({ leases }: Extract<InternalCommand, { type: 'expire' }>, voter: NodeId, rules: EpochRules): Work {
     const ended = new Set<Lease>();
     let deleted = 0;
     for (const { id, renewals } of leases) {
+      const claim = this.leases.claims.find(id);
+      if (claim?.renewals === renewals && addExpiryVote(claim, voter, rules)) this.leases.claims.remove(claim);
       const lease = this.leases.find(id);
       if (lease?.renewals !== renewals || ended.has(lease)) continue;
-      if (!lease.votes.includes(voter)) lease.votes = [...lease.votes, voter];
-      if (!mayExpire(lease.votes)) continue;
+      if (!addExpiryVote(lease, voter, rules)) continue;
       ended.add(lease);
       deleted += yield* this.#deleteKeysOf(lease);
       if (deleted >= LIMITS.deleteKeys) break;
       yield;
     }
     for (const lease of ended) this.#removeLease(lease);
+  }
+
+  /** Returns the number of deleted keys. */
+  *#revoke({ lease: id, holderStopped, actor }: Extract<Command, { type: 'revoke' }>): Work<number> {
+    const { leases } = this;
+    const claim = holderStopped === true ? leases.claims.findReleasable(id, actor) : undefined;
+    let deleted = 0;
+    if (claim === undefined || leases.find(id) !== undefined) {
+      const lease = leases.require(id, actor);
+      if (actor?.deletable !== undefined) yield* this.#requireKeysWithin(lease, actor.deletable);
+      deleted = yield* this.#endLease(lease);
+    }
+    if (claim !== undefined) leases.claims.remove(claim);
+    return deleted;
   }
 
   *#requireKeysWithin({ id }: Lease, ranges: readonly KeyRange[]): Work {

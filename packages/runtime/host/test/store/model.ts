@@ -92,7 +92,7 @@ export class Model {
         return { type: 'grant', lease: command.lease, ttlSeconds: command.ttlSeconds };
       case 'keep-alive':
         this.#lease(command.lease).votes.clear();
-        return { ...command, ttlSeconds: this.#lease(command.lease).ttlSeconds };
+        return { type: 'keep-alive', lease: command.lease, ttlSeconds: this.#lease(command.lease).ttlSeconds };
       case 'revoke':
         this.#lease(command.lease);
         return { type: 'revoke', deleted: this.#end(command.lease) };

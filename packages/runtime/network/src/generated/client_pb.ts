@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from '@bufbuild/protobuf';
 export const file_client: GenFile =
   /*@__PURE__*/
   fileDesc(
-    'CgxjbGllbnQucHJvdG8SE2h5cGVyc3luYy5jbGllbnQudjEiOgoIUmVxdWVzdHMSLgoIcmVxdWVzdHMYASADKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlcXVlc3QiNwoHQW5zd2VycxIsCgdhbnN3ZXJzGAEgAygLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5BbnN3ZXIi1QMKB1JlcXVlc3QSCgoCaWQYASABKA0SLwoHcHJvcG9zZRgCIAEoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuUHJvcG9zZUgAEikKBHJlYWQYAyABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlYWRIABIrCgV3YXRjaBgEIAEoCzIaLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hIABItCgZzdGF0dXMYBSABKAsyGy5oeXBlcnN5bmMuY2xpZW50LnYxLlN0YXR1c0gAEisKBWFkbWluGAYgASgLMhouaHlwZXJzeW5jLmNsaWVudC52MS5BZG1pbkgAEi8KB3Vud2F0Y2gYByABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlVud2F0Y2hIABIvCgdleGVjdXRlGAggASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5FeGVjdXRlSAASNAoKd2F0Y2hfa2V5cxgJIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hLZXlzSAASOgoNcGVyc29uYWxfZGF0YRgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxEYXRhSABCBQoDYXNrIrUBCgdQcm9wb3NlEg8KB3Nlc3Npb24YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSDAoEa2luZBgDIAEoCRIQCgNrZXkYBCABKAlIAIgBARINCgV2YWx1ZRgFIAEoDBIVCghleHBlY3RlZBgGIAEoDEgBiAEBEgwKBHNlZW4YByABKAkSDwoHcmVwZWF0cxgIIAEoDRINCgVhZnRlchgJIAEoCUIGCgRfa2V5QgsKCV9leHBlY3RlZCIxCgRSZWFkEgsKA2tleRgBIAEoCRINCgVsZXZlbBgCIAEoCRINCgVhZnRlchgDIAEoCSJVCgVXYXRjaBIXCgpmcm9tX2luZGV4GAEgASgESACIAQESEgoKZnJvbV9lcG9jaBgCIAEoBBIQCghjaGVja3N1bRgDIAEoCUINCgtfZnJvbV9pbmRleCIICgZTdGF0dXMiJgoFQWRtaW4SDwoHY29tbWFuZBgBIAEoCRIMCgRib2R5GAIgASgJIgkKB1Vud2F0Y2ginAMKBkFuc3dlchIKCgJpZBgBIAEoDRIzCgljb21taXR0ZWQYAiABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbW1pdHRlZEgAEi0KBnZhbHVlcxgDIAEoCzIbLmh5cGVyc3luYy5jbGllbnQudjEuVmFsdWVzSAASKQoEbmV3cxgEIAEoCzIZLmh5cGVyc3luYy5jbGllbnQudjEuTmV3c0gAEg4KBGpzb24YBSABKAlIABIxCghyZWplY3RlZBgGIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuUmVqZWN0ZWRIABIxCghleGVjdXRlZBgHIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuRXhlY3V0ZWRIABI2CgtrZXlfY2hhbmdlcxgIIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuS2V5Q2hhbmdlc0gAEj4KD3BlcnNvbmFsX3Jlc3VsdBgJIAEoCzIjLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxSZXN1bHRIAEIJCgdvdXRjb21lIo8BCglDb21taXR0ZWQSEAoIcG9zaXRpb24YASABKAkSEwoGcmVzdWx0GAIgASgMSACIAQESEwoLY2VydGlmaWNhdGUYAyABKAwSDAoEbm9kZRgEIAEoCRItCgdjdXJyZW50GAUgASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5DdXJyZW50QgkKB19yZXN1bHQiJwoHQ3VycmVudBISCgV2YWx1ZRgBIAEoDEgAiAEBQggKBl92YWx1ZSI4CgZWYWx1ZXMSEAoIcG9zaXRpb24YASABKAkSDgoGdmFsdWVzGAIgAygMEgwKBG5vZGUYAyABKAkigwEKBE5ld3MSMQoIZGVjaXNpb24YASABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlY2lzaW9uSAASDwoFZXZlbnQYAiABKAlIABIvCgdiZWFyaW5nGAMgASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5CZWFyaW5nSABCBgoEd2hhdCJJCgdCZWFyaW5nEg0KBWVwb2NoGAEgASgEEg0KBWluZGV4GAIgASgEEg4KBm1pc3NlZBgDIAEoCBIQCghjaGVja3N1bRgEIAEoCSKOAQoIRGVjaXNpb24SEAoIcG9zaXRpb24YASABKAkSEAoIcHJvcG9zZXIYAiABKAkSCwoDa2V5GAMgASgJEhIKBXZhbHVlGAQgASgMSACIAQESEwoLY2VydGlmaWNhdGUYBSABKAwSDAoEdm9pZBgGIAEoCBIQCghjaGVja3N1bRgHIAEoCUIICgZfdmFsdWUinAEKCFJlamVjdGVkEgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRIRCglyZXRyeWFibGUYAyABKAgSDAoEaGludBgEIAEoCRIOCgZyZWFzb24YBSABKAkSFQoIcmV2aXNpb24YBiABKARIAIgBARISCgVxdW90YRgHIAEoBEgBiAEBQgsKCV9yZXZpc2lvbkIICgZfcXVvdGEixAYKB0V4ZWN1dGUSDwoHc2Vzc2lvbhgBIAEoBBIQCghzZXF1ZW5jZRgCIAEoBBIPCgdyZXBlYXRzGAMgASgNEg0KBWxldmVsGAQgASgJEg0KBWFmdGVyGAUgASgJEjIKBXJhbmdlGAYgASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlcXVlc3RIABIuCgNwdXQYByABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlcXVlc3RIABI0CgZkZWxldGUYCCABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlcXVlc3RIABIuCgN0eG4YCSABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlcXVlc3RIABIyCgVncmFudBgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuR3JhbnRSZXF1ZXN0SAASOwoKa2VlcF9hbGl2ZRgLIAEoCzIlLmh5cGVyc3luYy5jbGllbnQudjEuS2VlcEFsaXZlUmVxdWVzdEgAEjQKBnJldm9rZRgMIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmV2b2tlUmVxdWVzdEgAEjIKBWxlYXNlGA0gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZVJlcXVlc3RIABI0CgZsZWFzZXMYDiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlc1JlcXVlc3RIABI2Cgdjb21wYWN0GA8gASgLMiMuaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYWN0UmVxdWVzdEgAEkEKDXJlc3RvcmVfYmVnaW4YECABKAsyKC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVCZWdpblJlcXVlc3RIABJBCg1yZXN0b3JlX2NodW5rGBEgASgLMiguaHlwZXJzeW5jLmNsaWVudC52MS5SZXN0b3JlQ2h1bmtSZXF1ZXN0SAASQwoOcmVzdG9yZV9jb21taXQYEiABKAsyKS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVDb21taXRSZXF1ZXN0SABCCQoHcmVxdWVzdCJ4CgxSYW5nZVJlcXVlc3QSCwoDa2V5GAEgASgMEhAKA2VuZBgCIAEoDEgAiAEBEhAKCHJldmlzaW9uGAMgASgEEg0KBWxpbWl0GAQgASgEEhEKCWtleXNfb25seRgFIAEoCBINCgVjb3VudBgGIAEoCEIGCgRfZW5kInEKClB1dFJlcXVlc3QSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMEg0KBWxlYXNlGAMgASgEEhAKCHByZXZpb3VzGAQgASgIEhIKCmtlZXBfdmFsdWUYBSABKAgSEgoKa2VlcF9sZWFzZRgGIAEoCCJXCg1EZWxldGVSZXF1ZXN0EgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAIgBARINCgVsaW1pdBgDIAEoBBIQCghwcmV2aW91cxgEIAEoCEIGCgRfZW5kIqIBCgpUeG5SZXF1ZXN0EjAKB2NvbXBhcmUYASADKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbXBhcmlzb24SMAoHc3VjY2VzcxgCIAMoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuS2V5UmVxdWVzdBIwCgdmYWlsdXJlGAMgAygLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlSZXF1ZXN0Ip8CCgpDb21wYXJpc29uEgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAYgBARI6CghvcGVyYXRvchgDIAEoDjIoLmh5cGVyc3luYy5jbGllbnQudjEuQ29tcGFyaXNvbi5PcGVyYXRvchIPCgV2YWx1ZRgEIAEoDEgAEhEKB3ZlcnNpb24YBSABKARIABIZCg9jcmVhdGVfcmV2aXNpb24YBiABKARIABIWCgxtb2RfcmV2aXNpb24YByABKARIABIPCgVsZWFzZRgIIAEoBEgAIjsKCE9wZXJhdG9yEgkKBUVRVUFMEAASDQoJTk9UX0VRVUFMEAESCAoETEVTUxACEgsKB0dSRUFURVIQA0IJCgdvcGVyYW5kQgYKBF9lbmQi4QEKCktleVJlcXVlc3QSMgoFcmFuZ2UYASABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLlJhbmdlUmVxdWVzdEgAEi4KA3B1dBgCIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuUHV0UmVxdWVzdEgAEjQKBmRlbGV0ZRgDIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuRGVsZXRlUmVxdWVzdEgAEi4KA3R4bhgEIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuVHhuUmVxdWVzdEgAQgkKB3JlcXVlc3QiSQoMR3JhbnRSZXF1ZXN0Eg0KBWxlYXNlGAEgASgEEhMKC3R0bF9zZWNvbmRzGAIgASgEEhUKDWhvbGRzX2hpc3RvcnkYAyABKAgiIQoQS2VlcEFsaXZlUmVxdWVzdBINCgVsZWFzZRgBIAEoBCIeCg1SZXZva2VSZXF1ZXN0Eg0KBWxlYXNlGAEgASgEIisKDExlYXNlUmVxdWVzdBINCgVsZWFzZRgBIAEoBBIMCgRrZXlzGAIgASgIIg8KDUxlYXNlc1JlcXVlc3QiIgoOQ29tcGFjdFJlcXVlc3QSEAoIcmV2aXNpb24YASABKAQiQgoTUmVzdG9yZUJlZ2luUmVxdWVzdBIKCgJpZBgBIAEoBBINCgVleGFjdBgCIAEoCBIQCghyZXZpc2lvbhgDIAEoBCI/ChNSZXN0b3JlQ2h1bmtSZXF1ZXN0EgoKAmlkGAEgASgEEg4KBm9mZnNldBgCIAEoBBIMCgRkYXRhGAMgASgMIjIKFFJlc3RvcmVDb21taXRSZXF1ZXN0EgoKAmlkGAEgASgEEg4KBmxlbmd0aBgCIAEoBCLrBQoIRXhlY3V0ZWQSEAoIcmV2aXNpb24YASABKAQSMQoFcmFuZ2UYBiABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLlJhbmdlUmVzdWx0SAASLQoDcHV0GAcgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5QdXRSZXN1bHRIABIzCgZkZWxldGUYCCABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlc3VsdEgAEi0KA3R4bhgJIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuVHhuUmVzdWx0SAASMwoFZ3JhbnQYCiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLlJlbmV3YWxSZXN1bHRIABI4CgprZWVwX2FsaXZlGAsgASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5SZW5ld2FsUmVzdWx0SAASMwoGcmV2b2tlGAwgASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5SZXZva2VSZXN1bHRIABIxCgVsZWFzZRgNIAEoCzIgLmh5cGVyc3luYy5jbGllbnQudjEuTGVhc2VSZXN1bHRIABIzCgZsZWFzZXMYDiABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlc1Jlc3VsdEgAEjUKB2NvbXBhY3QYDyABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbXBhY3RSZXN1bHRIABI9Cg1yZXN0b3JlX2JlZ2luGBAgASgLMiQuaHlwZXJzeW5jLmNsaWVudC52MS5SZXN0b3JlUHJvZ3Jlc3NIABI9Cg1yZXN0b3JlX2NodW5rGBEgASgLMiQuaHlwZXJzeW5jLmNsaWVudC52MS5SZXN0b3JlUHJvZ3Jlc3NIABI8Cg5yZXN0b3JlX2NvbW1pdBgSIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZVJlc3VsdEgAQggKBnJlc3VsdCJ1CghLZXlFbnRyeRILCgNrZXkYASABKAwSDQoFdmFsdWUYAiABKAwSFwoPY3JlYXRlX3JldmlzaW9uGAMgASgEEhQKDG1vZF9yZXZpc2lvbhgEIAEoBBIPCgd2ZXJzaW9uGAUgASgEEg0KBWxlYXNlGAYgASgEImkKC1JhbmdlUmVzdWx0Ei4KB2VudHJpZXMYASADKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLktleUVudHJ5EgwKBG1vcmUYAiABKAgSEgoFY291bnQYAyABKARIAIgBAUIICgZfY291bnQiTwoJUHV0UmVzdWx0Ei8KCHByZXZpb3VzGAEgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeRIRCgl0cnVuY2F0ZWQYAiABKAgiXgoMRGVsZXRlUmVzdWx0Eg8KB2RlbGV0ZWQYASABKAQSDAoEbW9yZRgCIAEoCBIvCghwcmV2aW91cxgDIAMoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnkiTwoJVHhuUmVzdWx0EhEKCXN1Y2NlZWRlZBgBIAEoCBIvCgdyZXN1bHRzGAIgAygLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlSZXN1bHQi2wEKCUtleVJlc3VsdBIxCgVyYW5nZRgBIAEoCzIgLmh5cGVyc3luYy5jbGllbnQudjEuUmFuZ2VSZXN1bHRIABItCgNwdXQYAiABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlc3VsdEgAEjMKBmRlbGV0ZRgDIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuRGVsZXRlUmVzdWx0SAASLQoDdHhuGAQgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5UeG5SZXN1bHRIAEIICgZyZXN1bHQiMwoNUmVuZXdhbFJlc3VsdBINCgVsZWFzZRgBIAEoBBITCgt0dGxfc2Vjb25kcxgCIAEoBCIfCgxSZXZva2VSZXN1bHQSDwoHZGVsZXRlZBgBIAEoBCJKCglMZWFzZUluZm8SDQoFbGVhc2UYASABKAQSEwoLdHRsX3NlY29uZHMYAiABKAQSGQoRcmVtYWluaW5nX3NlY29uZHMYAyABKAQiVwoLTGVhc2VSZXN1bHQSLAoEaW5mbxgBIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuTGVhc2VJbmZvEgwKBGtleXMYAiADKAwSDAoEbW9yZRgDIAEoCCI+CgxMZWFzZXNSZXN1bHQSLgoGbGVhc2VzGAEgAygLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZUluZm8iDwoNQ29tcGFjdFJlc3VsdCIhCg9SZXN0b3JlUHJvZ3Jlc3MSDgoGb2Zmc2V0GAEgASgEIh0KDVJlc3RvcmVSZXN1bHQSDAoEa2V5cxgBIAEoBCJrCglXYXRjaEtleXMSCwoDa2V5GAEgASgMEhAKA2VuZBgCIAEoDEgAiAEBEhAKCHJldmlzaW9uGAMgASgEEhAKCHByZXZpb3VzGAQgASgIEhMKC3Byb2dyZXNzX21zGAUgASgNQgYKBF9lbmQiTwoKS2V5Q2hhbmdlcxIvCgdjaGFuZ2VzGAEgAygLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlDaGFuZ2USEAoIcmV2aXNpb24YAiABKAQiewoJS2V5Q2hhbmdlEg8KB2RlbGV0ZWQYASABKAgSLAoFZW50cnkYAiABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLktleUVudHJ5Ei8KCHByZXZpb3VzGAMgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeSLeAQoMUGVyc29uYWxEYXRhEhEKCW9wZXJhdGlvbhgBIAEoCRIPCgdzdWJqZWN0GAIgASgJEhMKBnRlbmFudBgDIAEoCUgAiAEBEhQKB3B1cnBvc2UYBCABKAlIAYgBARIRCgRuYW1lGAUgASgJSAKIAQESDQoFdmFsdWUYBiABKAwSGwoOcmV0YWluX3NlY29uZHMYByABKARIA4gBARINCgVhZnRlchgIIAEoCUIJCgdfdGVuYW50QgoKCF9wdXJwb3NlQgcKBV9uYW1lQhEKD19yZXRhaW5fc2Vjb25kcyL1AQoOUGVyc29uYWxSZXN1bHQSMgoGdmFsdWVzGAEgAygLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5QZXJzb25hbFZhbHVlEgwKBG5leHQYAiABKAkSOAoIcHVycG9zZXMYAyADKAsyJi5oeXBlcnN5bmMuY2xpZW50LnYxLlBlcnNvbmFsUmV0ZW50aW9uEg8KB2RlbGV0ZWQYBCABKAgSDwoHa2V5X2lkcxgFIAMoCRITCgt1bmNvbmZpcm1lZBgGIAMoCRIYChBvdXRkYXRlZF9iYWNrdXBzGAcgAygJEhYKDm1pc3NpbmdfdmFsdWVzGAggASgEInMKDVBlcnNvbmFsVmFsdWUSDwoHcHVycG9zZRgBIAEoCRIMCgRuYW1lGAIgASgJEg0KBXZhbHVlGAMgASgMEgwKBHNpemUYBCABKA0SEgoKd3JpdHRlbl9hdBgFIAEoBBISCgpleHBpcmVzX2F0GAYgASgEIjgKEVBlcnNvbmFsUmV0ZW50aW9uEg8KB3B1cnBvc2UYASABKAkSEgoKZXhwaXJlc19hdBgCIAEoBDJSCgdDbGllbnRzEkcKBFRhbGsSHS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlcXVlc3RzGhwuaHlwZXJzeW5jLmNsaWVudC52MS5BbnN3ZXJzKAEwAWIGcHJvdG8z',
+    'CgxjbGllbnQucHJvdG8SE2h5cGVyc3luYy5jbGllbnQudjEiOgoIUmVxdWVzdHMSLgoIcmVxdWVzdHMYASADKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlcXVlc3QiNwoHQW5zd2VycxIsCgdhbnN3ZXJzGAEgAygLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5BbnN3ZXIi1QMKB1JlcXVlc3QSCgoCaWQYASABKA0SLwoHcHJvcG9zZRgCIAEoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuUHJvcG9zZUgAEikKBHJlYWQYAyABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlYWRIABIrCgV3YXRjaBgEIAEoCzIaLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hIABItCgZzdGF0dXMYBSABKAsyGy5oeXBlcnN5bmMuY2xpZW50LnYxLlN0YXR1c0gAEisKBWFkbWluGAYgASgLMhouaHlwZXJzeW5jLmNsaWVudC52MS5BZG1pbkgAEi8KB3Vud2F0Y2gYByABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlVud2F0Y2hIABIvCgdleGVjdXRlGAggASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5FeGVjdXRlSAASNAoKd2F0Y2hfa2V5cxgJIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hLZXlzSAASOgoNcGVyc29uYWxfZGF0YRgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxEYXRhSABCBQoDYXNrIrUBCgdQcm9wb3NlEg8KB3Nlc3Npb24YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSDAoEa2luZBgDIAEoCRIQCgNrZXkYBCABKAlIAIgBARINCgV2YWx1ZRgFIAEoDBIVCghleHBlY3RlZBgGIAEoDEgBiAEBEgwKBHNlZW4YByABKAkSDwoHcmVwZWF0cxgIIAEoDRINCgVhZnRlchgJIAEoCUIGCgRfa2V5QgsKCV9leHBlY3RlZCIxCgRSZWFkEgsKA2tleRgBIAEoCRINCgVsZXZlbBgCIAEoCRINCgVhZnRlchgDIAEoCSJVCgVXYXRjaBIXCgpmcm9tX2luZGV4GAEgASgESACIAQESEgoKZnJvbV9lcG9jaBgCIAEoBBIQCghjaGVja3N1bRgDIAEoCUINCgtfZnJvbV9pbmRleCIICgZTdGF0dXMiJgoFQWRtaW4SDwoHY29tbWFuZBgBIAEoCRIMCgRib2R5GAIgASgJIgkKB1Vud2F0Y2ginAMKBkFuc3dlchIKCgJpZBgBIAEoDRIzCgljb21taXR0ZWQYAiABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbW1pdHRlZEgAEi0KBnZhbHVlcxgDIAEoCzIbLmh5cGVyc3luYy5jbGllbnQudjEuVmFsdWVzSAASKQoEbmV3cxgEIAEoCzIZLmh5cGVyc3luYy5jbGllbnQudjEuTmV3c0gAEg4KBGpzb24YBSABKAlIABIxCghyZWplY3RlZBgGIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuUmVqZWN0ZWRIABIxCghleGVjdXRlZBgHIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuRXhlY3V0ZWRIABI2CgtrZXlfY2hhbmdlcxgIIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuS2V5Q2hhbmdlc0gAEj4KD3BlcnNvbmFsX3Jlc3VsdBgJIAEoCzIjLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxSZXN1bHRIAEIJCgdvdXRjb21lIo8BCglDb21taXR0ZWQSEAoIcG9zaXRpb24YASABKAkSEwoGcmVzdWx0GAIgASgMSACIAQESEwoLY2VydGlmaWNhdGUYAyABKAwSDAoEbm9kZRgEIAEoCRItCgdjdXJyZW50GAUgASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5DdXJyZW50QgkKB19yZXN1bHQiJwoHQ3VycmVudBISCgV2YWx1ZRgBIAEoDEgAiAEBQggKBl92YWx1ZSI4CgZWYWx1ZXMSEAoIcG9zaXRpb24YASABKAkSDgoGdmFsdWVzGAIgAygMEgwKBG5vZGUYAyABKAkigwEKBE5ld3MSMQoIZGVjaXNpb24YASABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlY2lzaW9uSAASDwoFZXZlbnQYAiABKAlIABIvCgdiZWFyaW5nGAMgASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5CZWFyaW5nSABCBgoEd2hhdCJJCgdCZWFyaW5nEg0KBWVwb2NoGAEgASgEEg0KBWluZGV4GAIgASgEEg4KBm1pc3NlZBgDIAEoCBIQCghjaGVja3N1bRgEIAEoCSKOAQoIRGVjaXNpb24SEAoIcG9zaXRpb24YASABKAkSEAoIcHJvcG9zZXIYAiABKAkSCwoDa2V5GAMgASgJEhIKBXZhbHVlGAQgASgMSACIAQESEwoLY2VydGlmaWNhdGUYBSABKAwSDAoEdm9pZBgGIAEoCBIQCghjaGVja3N1bRgHIAEoCUIICgZfdmFsdWUinAEKCFJlamVjdGVkEgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRIRCglyZXRyeWFibGUYAyABKAgSDAoEaGludBgEIAEoCRIOCgZyZWFzb24YBSABKAkSFQoIcmV2aXNpb24YBiABKARIAIgBARISCgVxdW90YRgHIAEoBEgBiAEBQgsKCV9yZXZpc2lvbkIICgZfcXVvdGEixAYKB0V4ZWN1dGUSDwoHc2Vzc2lvbhgBIAEoBBIQCghzZXF1ZW5jZRgCIAEoBBIPCgdyZXBlYXRzGAMgASgNEg0KBWxldmVsGAQgASgJEg0KBWFmdGVyGAUgASgJEjIKBXJhbmdlGAYgASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlcXVlc3RIABIuCgNwdXQYByABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlcXVlc3RIABI0CgZkZWxldGUYCCABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlcXVlc3RIABIuCgN0eG4YCSABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlcXVlc3RIABIyCgVncmFudBgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuR3JhbnRSZXF1ZXN0SAASOwoKa2VlcF9hbGl2ZRgLIAEoCzIlLmh5cGVyc3luYy5jbGllbnQudjEuS2VlcEFsaXZlUmVxdWVzdEgAEjQKBnJldm9rZRgMIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmV2b2tlUmVxdWVzdEgAEjIKBWxlYXNlGA0gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZVJlcXVlc3RIABI0CgZsZWFzZXMYDiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlc1JlcXVlc3RIABI2Cgdjb21wYWN0GA8gASgLMiMuaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYWN0UmVxdWVzdEgAEkEKDXJlc3RvcmVfYmVnaW4YECABKAsyKC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVCZWdpblJlcXVlc3RIABJBCg1yZXN0b3JlX2NodW5rGBEgASgLMiguaHlwZXJzeW5jLmNsaWVudC52MS5SZXN0b3JlQ2h1bmtSZXF1ZXN0SAASQwoOcmVzdG9yZV9jb21taXQYEiABKAsyKS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVDb21taXRSZXF1ZXN0SABCCQoHcmVxdWVzdCJ4CgxSYW5nZVJlcXVlc3QSCwoDa2V5GAEgASgMEhAKA2VuZBgCIAEoDEgAiAEBEhAKCHJldmlzaW9uGAMgASgEEg0KBWxpbWl0GAQgASgEEhEKCWtleXNfb25seRgFIAEoCBINCgVjb3VudBgGIAEoCEIGCgRfZW5kInEKClB1dFJlcXVlc3QSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMEg0KBWxlYXNlGAMgASgEEhAKCHByZXZpb3VzGAQgASgIEhIKCmtlZXBfdmFsdWUYBSABKAgSEgoKa2VlcF9sZWFzZRgGIAEoCCJXCg1EZWxldGVSZXF1ZXN0EgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAIgBARINCgVsaW1pdBgDIAEoBBIQCghwcmV2aW91cxgEIAEoCEIGCgRfZW5kIqIBCgpUeG5SZXF1ZXN0EjAKB2NvbXBhcmUYASADKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbXBhcmlzb24SMAoHc3VjY2VzcxgCIAMoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuS2V5UmVxdWVzdBIwCgdmYWlsdXJlGAMgAygLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlSZXF1ZXN0Ip8CCgpDb21wYXJpc29uEgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAYgBARI6CghvcGVyYXRvchgDIAEoDjIoLmh5cGVyc3luYy5jbGllbnQudjEuQ29tcGFyaXNvbi5PcGVyYXRvchIPCgV2YWx1ZRgEIAEoDEgAEhEKB3ZlcnNpb24YBSABKARIABIZCg9jcmVhdGVfcmV2aXNpb24YBiABKARIABIWCgxtb2RfcmV2aXNpb24YByABKARIABIPCgVsZWFzZRgIIAEoBEgAIjsKCE9wZXJhdG9yEgkKBUVRVUFMEAASDQoJTk9UX0VRVUFMEAESCAoETEVTUxACEgsKB0dSRUFURVIQA0IJCgdvcGVyYW5kQgYKBF9lbmQi4QEKCktleVJlcXVlc3QSMgoFcmFuZ2UYASABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLlJhbmdlUmVxdWVzdEgAEi4KA3B1dBgCIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuUHV0UmVxdWVzdEgAEjQKBmRlbGV0ZRgDIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuRGVsZXRlUmVxdWVzdEgAEi4KA3R4bhgEIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuVHhuUmVxdWVzdEgAQgkKB3JlcXVlc3QiSQoMR3JhbnRSZXF1ZXN0Eg0KBWxlYXNlGAEgASgEEhMKC3R0bF9zZWNvbmRzGAIgASgEEhUKDWhvbGRzX2hpc3RvcnkYAyABKAgiUwoQS2VlcEFsaXZlUmVxdWVzdBINCgVsZWFzZRgBIAEoBBIwCgVjbGFpbRgCIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuQ2xhaW1SZXF1ZXN0IkUKDENsYWltUmVxdWVzdBILCgNrZXkYASABKAwSFQoNZmVuY2luZ190b2tlbhgCIAEoBBIRCglpc19ob2xkZXIYAyABKAgiNgoNUmV2b2tlUmVxdWVzdBINCgVsZWFzZRgBIAEoBBIWCg5ob2xkZXJfc3RvcHBlZBgCIAEoCCIrCgxMZWFzZVJlcXVlc3QSDQoFbGVhc2UYASABKAQSDAoEa2V5cxgCIAEoCCIPCg1MZWFzZXNSZXF1ZXN0IiIKDkNvbXBhY3RSZXF1ZXN0EhAKCHJldmlzaW9uGAEgASgEIkIKE1Jlc3RvcmVCZWdpblJlcXVlc3QSCgoCaWQYASABKAQSDQoFZXhhY3QYAiABKAgSEAoIcmV2aXNpb24YAyABKAQiPwoTUmVzdG9yZUNodW5rUmVxdWVzdBIKCgJpZBgBIAEoBBIOCgZvZmZzZXQYAiABKAQSDAoEZGF0YRgDIAEoDCIyChRSZXN0b3JlQ29tbWl0UmVxdWVzdBIKCgJpZBgBIAEoBBIOCgZsZW5ndGgYAiABKAQi6wUKCEV4ZWN1dGVkEhAKCHJldmlzaW9uGAEgASgEEjEKBXJhbmdlGAYgASgLMiAuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlc3VsdEgAEi0KA3B1dBgHIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuUHV0UmVzdWx0SAASMwoGZGVsZXRlGAggASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5EZWxldGVSZXN1bHRIABItCgN0eG4YCSABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlc3VsdEgAEjMKBWdyYW50GAogASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5SZW5ld2FsUmVzdWx0SAASOAoKa2VlcF9hbGl2ZRgLIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmVuZXdhbFJlc3VsdEgAEjMKBnJldm9rZRgMIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUmV2b2tlUmVzdWx0SAASMQoFbGVhc2UYDSABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlUmVzdWx0SAASMwoGbGVhc2VzGA4gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZXNSZXN1bHRIABI1Cgdjb21wYWN0GA8gASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYWN0UmVzdWx0SAASPQoNcmVzdG9yZV9iZWdpbhgQIAEoCzIkLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZVByb2dyZXNzSAASPQoNcmVzdG9yZV9jaHVuaxgRIAEoCzIkLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZVByb2dyZXNzSAASPAoOcmVzdG9yZV9jb21taXQYEiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVSZXN1bHRIAEIICgZyZXN1bHQidQoIS2V5RW50cnkSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMEhcKD2NyZWF0ZV9yZXZpc2lvbhgDIAEoBBIUCgxtb2RfcmV2aXNpb24YBCABKAQSDwoHdmVyc2lvbhgFIAEoBBINCgVsZWFzZRgGIAEoBCJpCgtSYW5nZVJlc3VsdBIuCgdlbnRyaWVzGAEgAygLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeRIMCgRtb3JlGAIgASgIEhIKBWNvdW50GAMgASgESACIAQFCCAoGX2NvdW50Ik8KCVB1dFJlc3VsdBIvCghwcmV2aW91cxgBIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnkSEQoJdHJ1bmNhdGVkGAIgASgIIl4KDERlbGV0ZVJlc3VsdBIPCgdkZWxldGVkGAEgASgEEgwKBG1vcmUYAiABKAgSLwoIcHJldmlvdXMYAyADKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLktleUVudHJ5Ik8KCVR4blJlc3VsdBIRCglzdWNjZWVkZWQYASABKAgSLwoHcmVzdWx0cxgCIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuS2V5UmVzdWx0ItsBCglLZXlSZXN1bHQSMQoFcmFuZ2UYASABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLlJhbmdlUmVzdWx0SAASLQoDcHV0GAIgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5QdXRSZXN1bHRIABIzCgZkZWxldGUYAyABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlc3VsdEgAEi0KA3R4bhgEIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuVHhuUmVzdWx0SABCCAoGcmVzdWx0ImQKDVJlbmV3YWxSZXN1bHQSDQoFbGVhc2UYASABKAQSEwoLdHRsX3NlY29uZHMYAiABKAQSLwoFY2xhaW0YAyABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLkNsYWltUmVzdWx0IqEBCgtDbGFpbVJlc3VsdBI1CgVzdGF0ZRgBIAEoDjImLmh5cGVyc3luYy5jbGllbnQudjEuQ2xhaW1SZXN1bHQuU3RhdGUSDQoFbGVhc2UYAiABKAQSFAoMcmVtYWluaW5nX21zGAMgASgEIjYKBVN0YXRlEggKBExPU1QQABIICgRIRUxEEAESCwoHQkxPQ0tFRBACEgwKCFJFU1RPUkVEEAMiHwoMUmV2b2tlUmVzdWx0Eg8KB2RlbGV0ZWQYASABKAQiSgoJTGVhc2VJbmZvEg0KBWxlYXNlGAEgASgEEhMKC3R0bF9zZWNvbmRzGAIgASgEEhkKEXJlbWFpbmluZ19zZWNvbmRzGAMgASgEIlcKC0xlYXNlUmVzdWx0EiwKBGluZm8YASABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlSW5mbxIMCgRrZXlzGAIgAygMEgwKBG1vcmUYAyABKAgiPgoMTGVhc2VzUmVzdWx0Ei4KBmxlYXNlcxgBIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuTGVhc2VJbmZvIg8KDUNvbXBhY3RSZXN1bHQiIQoPUmVzdG9yZVByb2dyZXNzEg4KBm9mZnNldBgBIAEoBCIdCg1SZXN0b3JlUmVzdWx0EgwKBGtleXMYASABKAQiawoJV2F0Y2hLZXlzEgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAIgBARIQCghyZXZpc2lvbhgDIAEoBBIQCghwcmV2aW91cxgEIAEoCBITCgtwcm9ncmVzc19tcxgFIAEoDUIGCgRfZW5kIk8KCktleUNoYW5nZXMSLwoHY2hhbmdlcxgBIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuS2V5Q2hhbmdlEhAKCHJldmlzaW9uGAIgASgEInsKCUtleUNoYW5nZRIPCgdkZWxldGVkGAEgASgIEiwKBWVudHJ5GAIgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeRIvCghwcmV2aW91cxgDIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnki3gEKDFBlcnNvbmFsRGF0YRIRCglvcGVyYXRpb24YASABKAkSDwoHc3ViamVjdBgCIAEoCRITCgZ0ZW5hbnQYAyABKAlIAIgBARIUCgdwdXJwb3NlGAQgASgJSAGIAQESEQoEbmFtZRgFIAEoCUgCiAEBEg0KBXZhbHVlGAYgASgMEhsKDnJldGFpbl9zZWNvbmRzGAcgASgESAOIAQESDQoFYWZ0ZXIYCCABKAlCCQoHX3RlbmFudEIKCghfcHVycG9zZUIHCgVfbmFtZUIRCg9fcmV0YWluX3NlY29uZHMi9QEKDlBlcnNvbmFsUmVzdWx0EjIKBnZhbHVlcxgBIAMoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxWYWx1ZRIMCgRuZXh0GAIgASgJEjgKCHB1cnBvc2VzGAMgAygLMiYuaHlwZXJzeW5jLmNsaWVudC52MS5QZXJzb25hbFJldGVudGlvbhIPCgdkZWxldGVkGAQgASgIEg8KB2tleV9pZHMYBSADKAkSEwoLdW5jb25maXJtZWQYBiADKAkSGAoQb3V0ZGF0ZWRfYmFja3VwcxgHIAMoCRIWCg5taXNzaW5nX3ZhbHVlcxgIIAEoBCJzCg1QZXJzb25hbFZhbHVlEg8KB3B1cnBvc2UYASABKAkSDAoEbmFtZRgCIAEoCRINCgV2YWx1ZRgDIAEoDBIMCgRzaXplGAQgASgNEhIKCndyaXR0ZW5fYXQYBSABKAQSEgoKZXhwaXJlc19hdBgGIAEoBCI4ChFQZXJzb25hbFJldGVudGlvbhIPCgdwdXJwb3NlGAEgASgJEhIKCmV4cGlyZXNfYXQYAiABKAQyUgoHQ2xpZW50cxJHCgRUYWxrEh0uaHlwZXJzeW5jLmNsaWVudC52MS5SZXF1ZXN0cxocLmh5cGVyc3luYy5jbGllbnQudjEuQW5zd2VycygBMAFiBnByb3RvMw',
   );
 
 /**
@@ -1186,6 +1186,13 @@ export type KeepAliveRequest = Message<'hypersync.client.v1.KeepAliveRequest'> &
    * @generated from field: uint64 lease = 1;
    */
   lease: bigint;
+
+  /**
+   * Below feature version 3 it is ignored, and the result has no claim.
+   *
+   * @generated from field: hypersync.client.v1.ClaimRequest claim = 2;
+   */
+  claim?: ClaimRequest | undefined;
 };
 
 /**
@@ -1193,6 +1200,41 @@ export type KeepAliveRequest = Message<'hypersync.client.v1.KeepAliveRequest'> &
  * Use `create(KeepAliveRequestSchema)` to create a new message.
  */
 export const KeepAliveRequestSchema: GenMessage<KeepAliveRequest> = /*@__PURE__*/ messageDesc(file_client, 25);
+
+/**
+ * Asks for the claim on a lock, or renews it. A lock has at most one claim. It outlasts the holder's key and lease, and
+ * ends one TTL after its last renewal, or with a revocation that says `holder_stopped`.
+ *
+ * @generated from message hypersync.client.v1.ClaimRequest
+ */
+export type ClaimRequest = Message<'hypersync.client.v1.ClaimRequest'> & {
+  /**
+   * The contender's key, which must be attached to the lease. The name of the lock ends at its last slash.
+   *
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * The create revision that the key must have.
+   *
+   * @generated from field: uint64 fencing_token = 2;
+   */
+  fencingToken: bigint;
+
+  /**
+   * Whether the contender already acts under this token.
+   *
+   * @generated from field: bool is_holder = 3;
+   */
+  isHolder: boolean;
+};
+
+/**
+ * Describes the message hypersync.client.v1.ClaimRequest.
+ * Use `create(ClaimRequestSchema)` to create a new message.
+ */
+export const ClaimRequestSchema: GenMessage<ClaimRequest> = /*@__PURE__*/ messageDesc(file_client, 26);
 
 /**
  * Ends a lease and deletes its keys.
@@ -1204,13 +1246,20 @@ export type RevokeRequest = Message<'hypersync.client.v1.RevokeRequest'> & {
    * @generated from field: uint64 lease = 1;
    */
   lease: bigint;
+
+  /**
+   * Also ends the lease's claim on a lock, even if the lease is gone. It is ignored below feature version 3.
+   *
+   * @generated from field: bool holder_stopped = 2;
+   */
+  holderStopped: boolean;
 };
 
 /**
  * Describes the message hypersync.client.v1.RevokeRequest.
  * Use `create(RevokeRequestSchema)` to create a new message.
  */
-export const RevokeRequestSchema: GenMessage<RevokeRequest> = /*@__PURE__*/ messageDesc(file_client, 26);
+export const RevokeRequestSchema: GenMessage<RevokeRequest> = /*@__PURE__*/ messageDesc(file_client, 27);
 
 /**
  * Describes a lease.
@@ -1235,7 +1284,7 @@ export type LeaseRequest = Message<'hypersync.client.v1.LeaseRequest'> & {
  * Describes the message hypersync.client.v1.LeaseRequest.
  * Use `create(LeaseRequestSchema)` to create a new message.
  */
-export const LeaseRequestSchema: GenMessage<LeaseRequest> = /*@__PURE__*/ messageDesc(file_client, 27);
+export const LeaseRequestSchema: GenMessage<LeaseRequest> = /*@__PURE__*/ messageDesc(file_client, 28);
 
 /**
  * Lists all leases.
@@ -1248,7 +1297,7 @@ export type LeasesRequest = Message<'hypersync.client.v1.LeasesRequest'> & {};
  * Describes the message hypersync.client.v1.LeasesRequest.
  * Use `create(LeasesRequestSchema)` to create a new message.
  */
-export const LeasesRequestSchema: GenMessage<LeasesRequest> = /*@__PURE__*/ messageDesc(file_client, 28);
+export const LeasesRequestSchema: GenMessage<LeasesRequest> = /*@__PURE__*/ messageDesc(file_client, 29);
 
 /**
  * Discards the history before a revision.
@@ -1266,7 +1315,7 @@ export type CompactRequest = Message<'hypersync.client.v1.CompactRequest'> & {
  * Describes the message hypersync.client.v1.CompactRequest.
  * Use `create(CompactRequestSchema)` to create a new message.
  */
-export const CompactRequestSchema: GenMessage<CompactRequest> = /*@__PURE__*/ messageDesc(file_client, 29);
+export const CompactRequestSchema: GenMessage<CompactRequest> = /*@__PURE__*/ messageDesc(file_client, 30);
 
 /**
  * Starts a restore, or resumes the one with the same ID and mode. Nothing is visible before it is committed.
@@ -1298,7 +1347,7 @@ export type RestoreBeginRequest = Message<'hypersync.client.v1.RestoreBeginReque
  * Describes the message hypersync.client.v1.RestoreBeginRequest.
  * Use `create(RestoreBeginRequestSchema)` to create a new message.
  */
-export const RestoreBeginRequestSchema: GenMessage<RestoreBeginRequest> = /*@__PURE__*/ messageDesc(file_client, 30);
+export const RestoreBeginRequestSchema: GenMessage<RestoreBeginRequest> = /*@__PURE__*/ messageDesc(file_client, 31);
 
 /**
  * Continues the data of a restore. A chunk at any other offset is ignored.
@@ -1326,7 +1375,7 @@ export type RestoreChunkRequest = Message<'hypersync.client.v1.RestoreChunkReque
  * Describes the message hypersync.client.v1.RestoreChunkRequest.
  * Use `create(RestoreChunkRequestSchema)` to create a new message.
  */
-export const RestoreChunkRequestSchema: GenMessage<RestoreChunkRequest> = /*@__PURE__*/ messageDesc(file_client, 31);
+export const RestoreChunkRequestSchema: GenMessage<RestoreChunkRequest> = /*@__PURE__*/ messageDesc(file_client, 32);
 
 /**
  * Makes a restore take effect, if `length` bytes have arrived.
@@ -1349,7 +1398,7 @@ export type RestoreCommitRequest = Message<'hypersync.client.v1.RestoreCommitReq
  * Describes the message hypersync.client.v1.RestoreCommitRequest.
  * Use `create(RestoreCommitRequestSchema)` to create a new message.
  */
-export const RestoreCommitRequestSchema: GenMessage<RestoreCommitRequest> = /*@__PURE__*/ messageDesc(file_client, 32);
+export const RestoreCommitRequestSchema: GenMessage<RestoreCommitRequest> = /*@__PURE__*/ messageDesc(file_client, 33);
 
 /**
  * The response to Execute. Its result has the same name as the request.
@@ -1466,7 +1515,7 @@ export type Executed = Message<'hypersync.client.v1.Executed'> & {
  * Describes the message hypersync.client.v1.Executed.
  * Use `create(ExecutedSchema)` to create a new message.
  */
-export const ExecutedSchema: GenMessage<Executed> = /*@__PURE__*/ messageDesc(file_client, 33);
+export const ExecutedSchema: GenMessage<Executed> = /*@__PURE__*/ messageDesc(file_client, 34);
 
 /**
  * @generated from message hypersync.client.v1.KeyEntry
@@ -1515,7 +1564,7 @@ export type KeyEntry = Message<'hypersync.client.v1.KeyEntry'> & {
  * Describes the message hypersync.client.v1.KeyEntry.
  * Use `create(KeyEntrySchema)` to create a new message.
  */
-export const KeyEntrySchema: GenMessage<KeyEntry> = /*@__PURE__*/ messageDesc(file_client, 34);
+export const KeyEntrySchema: GenMessage<KeyEntry> = /*@__PURE__*/ messageDesc(file_client, 35);
 
 /**
  * @generated from message hypersync.client.v1.RangeResult
@@ -1543,7 +1592,7 @@ export type RangeResult = Message<'hypersync.client.v1.RangeResult'> & {
  * Describes the message hypersync.client.v1.RangeResult.
  * Use `create(RangeResultSchema)` to create a new message.
  */
-export const RangeResultSchema: GenMessage<RangeResult> = /*@__PURE__*/ messageDesc(file_client, 35);
+export const RangeResultSchema: GenMessage<RangeResult> = /*@__PURE__*/ messageDesc(file_client, 36);
 
 /**
  * @generated from message hypersync.client.v1.PutResult
@@ -1566,7 +1615,7 @@ export type PutResult = Message<'hypersync.client.v1.PutResult'> & {
  * Describes the message hypersync.client.v1.PutResult.
  * Use `create(PutResultSchema)` to create a new message.
  */
-export const PutResultSchema: GenMessage<PutResult> = /*@__PURE__*/ messageDesc(file_client, 36);
+export const PutResultSchema: GenMessage<PutResult> = /*@__PURE__*/ messageDesc(file_client, 37);
 
 /**
  * @generated from message hypersync.client.v1.DeleteResult
@@ -1596,7 +1645,7 @@ export type DeleteResult = Message<'hypersync.client.v1.DeleteResult'> & {
  * Describes the message hypersync.client.v1.DeleteResult.
  * Use `create(DeleteResultSchema)` to create a new message.
  */
-export const DeleteResultSchema: GenMessage<DeleteResult> = /*@__PURE__*/ messageDesc(file_client, 37);
+export const DeleteResultSchema: GenMessage<DeleteResult> = /*@__PURE__*/ messageDesc(file_client, 38);
 
 /**
  * @generated from message hypersync.client.v1.TxnResult
@@ -1617,7 +1666,7 @@ export type TxnResult = Message<'hypersync.client.v1.TxnResult'> & {
  * Describes the message hypersync.client.v1.TxnResult.
  * Use `create(TxnResultSchema)` to create a new message.
  */
-export const TxnResultSchema: GenMessage<TxnResult> = /*@__PURE__*/ messageDesc(file_client, 38);
+export const TxnResultSchema: GenMessage<TxnResult> = /*@__PURE__*/ messageDesc(file_client, 39);
 
 /**
  * @generated from message hypersync.client.v1.KeyResult
@@ -1662,7 +1711,7 @@ export type KeyResult = Message<'hypersync.client.v1.KeyResult'> & {
  * Describes the message hypersync.client.v1.KeyResult.
  * Use `create(KeyResultSchema)` to create a new message.
  */
-export const KeyResultSchema: GenMessage<KeyResult> = /*@__PURE__*/ messageDesc(file_client, 39);
+export const KeyResultSchema: GenMessage<KeyResult> = /*@__PURE__*/ messageDesc(file_client, 40);
 
 /**
  * @generated from message hypersync.client.v1.RenewalResult
@@ -1677,13 +1726,85 @@ export type RenewalResult = Message<'hypersync.client.v1.RenewalResult'> & {
    * @generated from field: uint64 ttl_seconds = 2;
    */
   ttlSeconds: bigint;
+
+  /**
+   * @generated from field: hypersync.client.v1.ClaimResult claim = 3;
+   */
+  claim?: ClaimResult | undefined;
 };
 
 /**
  * Describes the message hypersync.client.v1.RenewalResult.
  * Use `create(RenewalResultSchema)` to create a new message.
  */
-export const RenewalResultSchema: GenMessage<RenewalResult> = /*@__PURE__*/ messageDesc(file_client, 40);
+export const RenewalResultSchema: GenMessage<RenewalResult> = /*@__PURE__*/ messageDesc(file_client, 41);
+
+/**
+ * @generated from message hypersync.client.v1.ClaimResult
+ */
+export type ClaimResult = Message<'hypersync.client.v1.ClaimResult'> & {
+  /**
+   * @generated from field: hypersync.client.v1.ClaimResult.State state = 1;
+   */
+  state: ClaimResult_State;
+
+  /**
+   * @generated from field: uint64 lease = 2;
+   */
+  lease: bigint;
+
+  /**
+   * @generated from field: uint64 remaining_ms = 3;
+   */
+  remainingMs: bigint;
+};
+
+/**
+ * Describes the message hypersync.client.v1.ClaimResult.
+ * Use `create(ClaimResultSchema)` to create a new message.
+ */
+export const ClaimResultSchema: GenMessage<ClaimResult> = /*@__PURE__*/ messageDesc(file_client, 42);
+
+/**
+ * @generated from enum hypersync.client.v1.ClaimResult.State
+ */
+export const ClaimResult_State = {
+  /**
+   * The key is gone, or has another lease or create revision.
+   *
+   * @generated from enum value: LOST = 0;
+   */
+  LOST: 0,
+
+  /**
+   * @generated from enum value: HELD = 1;
+   */
+  HELD: 1,
+
+  /**
+   * The holder of `lease` has the claim, for about `remaining_ms` unless it renews it.
+   *
+   * @generated from enum value: BLOCKED = 2;
+   */
+  BLOCKED: 2,
+
+  /**
+   * The key comes from a backup and must be created again, because a holder may have had a greater token since.
+   *
+   * @generated from enum value: RESTORED = 3;
+   */
+  RESTORED: 3,
+} as const;
+
+/**
+ * @generated from enum hypersync.client.v1.ClaimResult.State
+ */
+export type ClaimResult_State = (typeof ClaimResult_State)[keyof typeof ClaimResult_State] | UnknownEnum;
+
+/**
+ * Describes the enum hypersync.client.v1.ClaimResult.State.
+ */
+export const ClaimResult_StateSchema: GenEnum<ClaimResult_State> = /*@__PURE__*/ enumDesc(file_client, 42, 0);
 
 /**
  * @generated from message hypersync.client.v1.RevokeResult
@@ -1699,7 +1820,7 @@ export type RevokeResult = Message<'hypersync.client.v1.RevokeResult'> & {
  * Describes the message hypersync.client.v1.RevokeResult.
  * Use `create(RevokeResultSchema)` to create a new message.
  */
-export const RevokeResultSchema: GenMessage<RevokeResult> = /*@__PURE__*/ messageDesc(file_client, 41);
+export const RevokeResultSchema: GenMessage<RevokeResult> = /*@__PURE__*/ messageDesc(file_client, 43);
 
 /**
  * @generated from message hypersync.client.v1.LeaseInfo
@@ -1727,7 +1848,7 @@ export type LeaseInfo = Message<'hypersync.client.v1.LeaseInfo'> & {
  * Describes the message hypersync.client.v1.LeaseInfo.
  * Use `create(LeaseInfoSchema)` to create a new message.
  */
-export const LeaseInfoSchema: GenMessage<LeaseInfo> = /*@__PURE__*/ messageDesc(file_client, 42);
+export const LeaseInfoSchema: GenMessage<LeaseInfo> = /*@__PURE__*/ messageDesc(file_client, 44);
 
 /**
  * @generated from message hypersync.client.v1.LeaseResult
@@ -1755,7 +1876,7 @@ export type LeaseResult = Message<'hypersync.client.v1.LeaseResult'> & {
  * Describes the message hypersync.client.v1.LeaseResult.
  * Use `create(LeaseResultSchema)` to create a new message.
  */
-export const LeaseResultSchema: GenMessage<LeaseResult> = /*@__PURE__*/ messageDesc(file_client, 43);
+export const LeaseResultSchema: GenMessage<LeaseResult> = /*@__PURE__*/ messageDesc(file_client, 45);
 
 /**
  * @generated from message hypersync.client.v1.LeasesResult
@@ -1771,7 +1892,7 @@ export type LeasesResult = Message<'hypersync.client.v1.LeasesResult'> & {
  * Describes the message hypersync.client.v1.LeasesResult.
  * Use `create(LeasesResultSchema)` to create a new message.
  */
-export const LeasesResultSchema: GenMessage<LeasesResult> = /*@__PURE__*/ messageDesc(file_client, 44);
+export const LeasesResultSchema: GenMessage<LeasesResult> = /*@__PURE__*/ messageDesc(file_client, 46);
 
 /**
  * @generated from message hypersync.client.v1.CompactResult
@@ -1782,7 +1903,7 @@ export type CompactResult = Message<'hypersync.client.v1.CompactResult'> & {};
  * Describes the message hypersync.client.v1.CompactResult.
  * Use `create(CompactResultSchema)` to create a new message.
  */
-export const CompactResultSchema: GenMessage<CompactResult> = /*@__PURE__*/ messageDesc(file_client, 45);
+export const CompactResultSchema: GenMessage<CompactResult> = /*@__PURE__*/ messageDesc(file_client, 47);
 
 /**
  * @generated from message hypersync.client.v1.RestoreProgress
@@ -1800,7 +1921,7 @@ export type RestoreProgress = Message<'hypersync.client.v1.RestoreProgress'> & {
  * Describes the message hypersync.client.v1.RestoreProgress.
  * Use `create(RestoreProgressSchema)` to create a new message.
  */
-export const RestoreProgressSchema: GenMessage<RestoreProgress> = /*@__PURE__*/ messageDesc(file_client, 46);
+export const RestoreProgressSchema: GenMessage<RestoreProgress> = /*@__PURE__*/ messageDesc(file_client, 48);
 
 /**
  * @generated from message hypersync.client.v1.RestoreResult
@@ -1816,7 +1937,7 @@ export type RestoreResult = Message<'hypersync.client.v1.RestoreResult'> & {
  * Describes the message hypersync.client.v1.RestoreResult.
  * Use `create(RestoreResultSchema)` to create a new message.
  */
-export const RestoreResultSchema: GenMessage<RestoreResult> = /*@__PURE__*/ messageDesc(file_client, 47);
+export const RestoreResultSchema: GenMessage<RestoreResult> = /*@__PURE__*/ messageDesc(file_client, 49);
 
 /**
  * Watches a key or a range of keys. Unwatch cancels it.
@@ -1862,7 +1983,7 @@ export type WatchKeys = Message<'hypersync.client.v1.WatchKeys'> & {
  * Describes the message hypersync.client.v1.WatchKeys.
  * Use `create(WatchKeysSchema)` to create a new message.
  */
-export const WatchKeysSchema: GenMessage<WatchKeys> = /*@__PURE__*/ messageDesc(file_client, 48);
+export const WatchKeysSchema: GenMessage<WatchKeys> = /*@__PURE__*/ messageDesc(file_client, 50);
 
 /**
  * Changes in the order in which they happened. The first batch of a watch is empty, and confirms that it has started.
@@ -1888,7 +2009,7 @@ export type KeyChanges = Message<'hypersync.client.v1.KeyChanges'> & {
  * Describes the message hypersync.client.v1.KeyChanges.
  * Use `create(KeyChangesSchema)` to create a new message.
  */
-export const KeyChangesSchema: GenMessage<KeyChanges> = /*@__PURE__*/ messageDesc(file_client, 49);
+export const KeyChangesSchema: GenMessage<KeyChanges> = /*@__PURE__*/ messageDesc(file_client, 51);
 
 /**
  * @generated from message hypersync.client.v1.KeyChange
@@ -1916,7 +2037,7 @@ export type KeyChange = Message<'hypersync.client.v1.KeyChange'> & {
  * Describes the message hypersync.client.v1.KeyChange.
  * Use `create(KeyChangeSchema)` to create a new message.
  */
-export const KeyChangeSchema: GenMessage<KeyChange> = /*@__PURE__*/ messageDesc(file_client, 50);
+export const KeyChangeSchema: GenMessage<KeyChange> = /*@__PURE__*/ messageDesc(file_client, 52);
 
 /**
  * A request for personal data. The cluster does not deduplicate it, so a repeated put or delete takes effect again.
@@ -1983,7 +2104,7 @@ export type PersonalData = Message<'hypersync.client.v1.PersonalData'> & {
  * Describes the message hypersync.client.v1.PersonalData.
  * Use `create(PersonalDataSchema)` to create a new message.
  */
-export const PersonalDataSchema: GenMessage<PersonalData> = /*@__PURE__*/ messageDesc(file_client, 51);
+export const PersonalDataSchema: GenMessage<PersonalData> = /*@__PURE__*/ messageDesc(file_client, 53);
 
 /**
  * The fields that do not concern an operation are empty. Times are in Unix milliseconds.
@@ -2048,7 +2169,7 @@ export type PersonalResult = Message<'hypersync.client.v1.PersonalResult'> & {
  * Describes the message hypersync.client.v1.PersonalResult.
  * Use `create(PersonalResultSchema)` to create a new message.
  */
-export const PersonalResultSchema: GenMessage<PersonalResult> = /*@__PURE__*/ messageDesc(file_client, 52);
+export const PersonalResultSchema: GenMessage<PersonalResult> = /*@__PURE__*/ messageDesc(file_client, 54);
 
 /**
  * @generated from message hypersync.client.v1.PersonalValue
@@ -2093,7 +2214,7 @@ export type PersonalValue = Message<'hypersync.client.v1.PersonalValue'> & {
  * Describes the message hypersync.client.v1.PersonalValue.
  * Use `create(PersonalValueSchema)` to create a new message.
  */
-export const PersonalValueSchema: GenMessage<PersonalValue> = /*@__PURE__*/ messageDesc(file_client, 53);
+export const PersonalValueSchema: GenMessage<PersonalValue> = /*@__PURE__*/ messageDesc(file_client, 55);
 
 /**
  * @generated from message hypersync.client.v1.PersonalRetention
@@ -2116,7 +2237,7 @@ export type PersonalRetention = Message<'hypersync.client.v1.PersonalRetention'>
  * Describes the message hypersync.client.v1.PersonalRetention.
  * Use `create(PersonalRetentionSchema)` to create a new message.
  */
-export const PersonalRetentionSchema: GenMessage<PersonalRetention> = /*@__PURE__*/ messageDesc(file_client, 54);
+export const PersonalRetentionSchema: GenMessage<PersonalRetention> = /*@__PURE__*/ messageDesc(file_client, 56);
 
 /**
  * @generated from service hypersync.client.v1.Clients

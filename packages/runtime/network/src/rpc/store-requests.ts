@@ -4,6 +4,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type * as pb from '../generated/client_pb.ts';
 import {
   COMPARISON_OPERATORS,
+  type ClaimRequest,
   type Comparison,
   type KeyRange,
   type KeyRequest,
@@ -33,10 +34,13 @@ function encodeStoreRequest(request: StoreRequest): RequestInit {
       const { lease, ttlSeconds, holdsHistory = false } = request;
       return { case: 'grant', value: { lease: BigInt(lease), ttlSeconds: BigInt(ttlSeconds), holdsHistory } };
     }
-    case 'keep-alive':
-      return { case: 'keepAlive', value: { lease: BigInt(request.lease) } };
+    case 'keep-alive': {
+      const { lease, claim } = request;
+      const claimed = claim && { claim: { ...claim, fencingToken: BigInt(claim.fencingToken) } };
+      return { case: 'keepAlive', value: { lease: BigInt(lease), ...claimed } };
+    }
     case 'revoke':
-      return { case: 'revoke', value: { lease: BigInt(request.lease) } };
+      return { case: 'revoke', value: { lease: BigInt(request.lease), holderStopped: request.holderStopped === true } };
     case 'lease':
       return { case: 'lease', value: { lease: BigInt(request.lease), keys: request.keys === true } };
     case 'leases':
@@ -120,10 +124,14 @@ export function decodeStoreRequest({ request }: pb.Execute): StoreRequest {
       const { lease, ttlSeconds, holdsHistory } = request.value;
       return { type: 'grant', lease: Number(lease), ttlSeconds: Number(ttlSeconds), holdsHistory };
     }
-    case 'keepAlive':
-      return { type: 'keep-alive', lease: Number(request.value.lease) };
-    case 'revoke':
-      return { type: 'revoke', lease: Number(request.value.lease) };
+    case 'keepAlive': {
+      const { lease, claim } = request.value;
+      return { type: 'keep-alive', lease: Number(lease), ...(claim && { claim: decodeClaim(claim) }) };
+    }
+    case 'revoke': {
+      const { lease, holderStopped } = request.value;
+      return { type: 'revoke', lease: Number(lease), ...(holderStopped && { holderStopped }) };
+    }
     case 'lease':
       return { type: 'lease', lease: Number(request.value.lease), keys: request.value.keys };
     case 'leases':
@@ -141,6 +149,10 @@ export function decodeStoreRequest({ request }: pb.Execute): StoreRequest {
     case 'restoreCommit':
       return { type: 'restore-commit', id: Number(request.value.id), length: Number(request.value.length) };
   }
+}
+
+function decodeClaim({ key, fencingToken, isHolder }: pb.ClaimRequest): ClaimRequest {
+  return { key: ownBytes(key), fencingToken: Number(fencingToken), isHolder };
 }
 
 function decodeKeyRequest({ request }: Pick<pb.KeyRequest, 'request'>): KeyRequest {

@@ -1,14 +1,16 @@
 /** @file Converts store responses and the batches of key watches to and from the messages of client.proto. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type * as pb from '../generated/client_pb.ts';
-import type {
-  KeyChange,
-  KeyEntry,
-  KeyResult,
-  KeyWatchBatch,
-  LeaseInfo,
-  StoreResponse,
-  StoreResult,
+import {
+  CLAIM_STATES,
+  type ClaimResult,
+  type KeyChange,
+  type KeyEntry,
+  type KeyResult,
+  type KeyWatchBatch,
+  type LeaseInfo,
+  type StoreResponse,
+  type StoreResult,
 } from '@hypersync/kv-model';
 import type { Outcome } from './codec.ts';
 
@@ -29,7 +31,10 @@ function encodeResult(result: StoreResult): ResultInit {
     case 'grant':
       return { case: 'grant', value: encodeRenewal(result) };
     case 'keep-alive':
-      return { case: 'keepAlive', value: encodeRenewal(result) };
+      return {
+        case: 'keepAlive',
+        value: { ...encodeRenewal(result), ...(result.claim && { claim: encodeClaim(result.claim) }) },
+      };
     case 'revoke':
       return { case: 'revoke', value: { deleted: BigInt(result.deleted) } };
     case 'lease':
@@ -84,6 +89,12 @@ function encodeRenewal({ lease, ttlSeconds }: Omit<LeaseInfo, 'remainingSeconds'
   return { lease: BigInt(lease), ttlSeconds: BigInt(ttlSeconds) };
 }
 
+function encodeClaim(claim: ClaimResult): MessageInitShape<typeof pb.ClaimResultSchema> {
+  const state = CLAIM_STATES.indexOf(claim.state) as pb.ClaimResult_State;
+  if (claim.state !== 'blocked') return { state };
+  return { state, lease: BigInt(claim.lease), remainingMs: BigInt(claim.remainingMs) };
+}
+
 function encodeLease(info: LeaseInfo): MessageInitShape<typeof pb.LeaseInfoSchema> {
   return { ...encodeRenewal(info), remainingSeconds: BigInt(info.remainingSeconds) };
 }
@@ -108,7 +119,11 @@ function decodeResult({ result }: pb.Executed): StoreResult {
     case 'grant':
       return { type: 'grant', ...decodeRenewal(result.value) };
     case 'keepAlive':
-      return { type: 'keep-alive', ...decodeRenewal(result.value) };
+      return {
+        type: 'keep-alive',
+        ...decodeRenewal(result.value),
+        ...(result.value.claim && { claim: decodeClaim(result.value.claim) }),
+      };
     case 'revoke':
       return { type: 'revoke', deleted: Number(result.value.deleted) };
     case 'lease': {
@@ -163,6 +178,12 @@ function decodeEntry(entry: pb.KeyEntry): KeyEntry {
 
 function decodeRenewal({ lease, ttlSeconds }: pb.RenewalResult | pb.LeaseInfo): Omit<LeaseInfo, 'remainingSeconds'> {
   return { lease: Number(lease), ttlSeconds: Number(ttlSeconds) };
+}
+
+function decodeClaim(claim: pb.ClaimResult): ClaimResult {
+  const state = CLAIM_STATES.find((_, number) => number === claim.state) ?? missing();
+  if (state !== 'blocked') return { state };
+  return { state, lease: Number(claim.lease), remainingMs: Number(claim.remainingMs) };
 }
 
 function decodeLease(info: pb.LeaseInfo): LeaseInfo {

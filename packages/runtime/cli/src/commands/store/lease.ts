@@ -1,5 +1,5 @@
 import { bytesToJson } from '@hypersync/base';
-import type { Client, CommandOptions } from '@hypersync/client';
+import type { Client, RevokeOptions } from '@hypersync/client';
 import { aborted, usageError, type Context } from '../../context.ts';
 import { withClient } from '../../remote/endpoints.ts';
 import { table } from '../../report.ts';
@@ -8,10 +8,11 @@ import { keysCounted, keyText } from './format.ts';
 
 export interface LeaseFlags extends TimedFlags {
   readonly once?: boolean;
+  readonly holderStopped?: boolean;
 }
 
 /** Carries out an action. `number` is its argument: a TTL or a lease ID. */
-type Action = (context: Context, client: Client, number: number, options: CommandOptions) => Promise<void>;
+type Action = (context: Context, client: Client, number: number, options: RevokeOptions) => Promise<void>;
 
 /** Grants, renews, revokes, shows or lists leases. */
 export async function lease(context: Context, flags: LeaseFlags, [name, argument]: readonly string[]): Promise<number> {
@@ -28,8 +29,10 @@ export async function lease(context: Context, flags: LeaseFlags, [name, argument
       'The forms are: lease grant SECONDS, lease keep-alive ID, lease revoke ID, lease show ID and lease list.',
     );
   if (flags.once === true && name !== 'keep-alive') throw usageError('--once applies only to lease keep-alive.');
+  const { holderStopped } = flags;
+  if (holderStopped === true && name !== 'revoke') throw usageError('--holder-stopped applies only to lease revoke.');
   const number = name === 'grant' ? ttlOf(argument!, 'The TTL') : leaseIdOf(argument ?? '1');
-  const options = timeoutOf(flags);
+  const options = { ...timeoutOf(flags), holderStopped };
   await withClient(context, flags, (client) => action(context, client, number, options));
   return 0;
 }

@@ -6,8 +6,9 @@ import { FEATURE_VERSION, type NodeReport, type SnapshotHead, type StateUsage } 
 import { encodeSavedEntry, encodeSavedLease, RAISE_FEATURE_VERSION } from '@hypersync/kv-model';
 import { counted } from '../../commands/personal-data/shared.ts';
 import type { Context } from '../../context.ts';
+import { commitRestore, type Uploaded } from '../commit.ts';
 import { keysText, progressOf, type SnapshotResult } from '../file.ts';
-import { watchingKeyBackups } from '../key-backup-records.ts';
+import { OmittedKeys } from '../live-keys.ts';
 import { reportMovedLeases } from '../moved-leases.ts';
 import { beginRestore, grantEmptyLeases } from '../restore.ts';
 import { Upload } from '../upload.ts';
@@ -58,12 +59,12 @@ export async function importEtcdSnapshot(
   if (state.bytes > 0) context.report.note(exact ? replacingText(state) : mergingText(source, state));
   if (survey.leases.size > 0) context.report.note(leasesText(exact));
 
-  const commit = await upload(context, client, source, exact);
+  const uploaded = await upload(context, client, source, exact);
   if (exact && flags.exact !== true && (await readTarget(client)).state.bytes > 0)
     throw new HyperSyncError(codes.restoreFailed, 'Keys were written during the import. Nothing was restored.', {
       hint: 'Stop the clients. Then run the command with --exact to replace their keys, or as it is to merge.',
     });
-  await watchingKeyBackups(context, client, () => client.execute({ type: 'restore-commit', ...commit }));
+  await commitRestore(context, client, uploaded);
   if (exact && survey.featureVersion < 3) await grantEmptyLeases(client, source);
   const moved = exact ? {} : await reportMovedLeases(context, client, source);
   const fields = { exact, atomic: true, security: 'absent', ...moved, etcd: findings };
@@ -167,21 +168,24 @@ function mergingText({ survey }: Source, { bytes, quotaBytes }: StateUsage): str
 }
 
 /** Sends what the store does not have yet, and returns the arguments of the commit. */
-async function upload(
-  context: Context,
-  client: Client,
-  source: Source,
-  exact: boolean,
-): Promise<{ readonly id: number; readonly length: number }> {
+async function upload(context: Context, client: Client, source: Source, exact: boolean): Promise<Uploaded> {
   const { sha256, revision } = source.file.facts;
+  const omitted = exact ? new OmittedKeys() : await source.survey.leasedKeys.findInUse(context, client);
+  const digest = omitted.uploadDigest(sha256);
   // The stream depends on the feature version, so an upload must not continue one from before that was raised.
-  const id = 1 + Number.parseInt(sha256Hex(toUtf8(`${sha256} ${source.survey.featureVersion}`)).slice(0, 12), 16);
+  const id = 1 + Number.parseInt(sha256Hex(toUtf8(`${digest} ${source.survey.featureVersion}`)).slice(0, 12), 16);
   const offset = await beginRestore(context, client, { type: 'restore-begin', id, exact, revision });
   if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
-  return { id, length: await new Upload(client, id, offset).send(encoded(context, source, exact)) };
+  const length = await new Upload(client, id, offset).send(encoded(context, source, exact, omitted));
+  return { id, exact, offset, length };
 }
 
-async function* encoded(context: Context, { file, survey }: Source, exact: boolean): AsyncGenerator<Uint8Array> {
+async function* encoded(
+  context: Context,
+  { file, survey }: Source,
+  exact: boolean,
+  omitted: OmittedKeys,
+): AsyncGenerator<Uint8Array> {
   if (survey.featureVersion >= 3)
     for (const { id, ttlSeconds, wideId, keys } of survey.leases.values())
       if (exact || keys > 0) yield encodeSavedLease(id, ttlSeconds, '', wideId);
@@ -190,7 +194,7 @@ async function* encoded(context: Context, { file, survey }: Source, exact: boole
   for await (const key of file.sortedKeys()) {
     const entry = survey.convert(key);
     if (entry === null) continue;
-    yield encodeSavedEntry(entry);
+    if (!omitted.has(entry.key)) yield encodeSavedEntry(entry);
     progress(++sent);
   }
 }

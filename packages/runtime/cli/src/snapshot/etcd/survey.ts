@@ -12,6 +12,7 @@ import {
 } from '@hypersync/kv-model';
 import type { Context } from '../../context.ts';
 import { progressOf } from '../file.ts';
+import { LeasedKeys } from '../live-keys.ts';
 import { printableKey } from './printable-key.ts';
 
 export type UnfitReason = 'key-too-long' | 'reserved' | 'value-too-large' | 'lease';
@@ -48,6 +49,7 @@ export class EtcdSurvey {
   readonly leases = new Map<bigint, ImportedLease>();
   /** One key of each lease that has any, by its ID in the store. */
   readonly usedLeases = new Map<number, Uint8Array>();
+  readonly leasedKeys = new LeasedKeys();
 
   constructor(leases: readonly EtcdLease[], featureVersion: number) {
     this.featureVersion = featureVersion;
@@ -78,6 +80,7 @@ export class EtcdSurvey {
     this.largestBytes = Math.max(this.largestBytes, key.length + value.length);
     const lease = this.leases.get(entry.lease);
     if (lease !== undefined && lease.keys++ === 0) this.usedLeases.set(lease.id, Uint8Array.from(key));
+    if (lease !== undefined) this.leasedKeys.add(key, entry.lease);
     if (lease === undefined && entry.lease !== 0n) this.missingLeases++;
   }
 
