@@ -169,6 +169,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'protocol',
     'view',
     'role',
+    'election/cluster',
     'election',
     'containers',
     'forge',

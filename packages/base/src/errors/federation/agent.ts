@@ -24,6 +24,22 @@ export const AGENT_ERRORS = {
     exit: 75,
     http: 500,
   },
+  'HS-2563': {
+    title: 'Containment is not available',
+    cause:
+      'The containment of a guarded command is unknown, this process may not create a PID namespace, or /proc is not mounted.',
+    hint: 'Install util-linux, and run as root or allow unprivileged user namespaces. Otherwise choose the containment process-tree or strongest.',
+    exit: 78,
+    http: 500,
+  },
+  'HS-2564': {
+    title: 'Guarded command was stopped',
+    cause:
+      'A process that supervises the command died, or the lock was not confirmed in time, as after a pause or a clock step.',
+    hint: 'The work may be incomplete. Run the command again.',
+    exit: 75,
+    http: 500,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -31,4 +47,6 @@ export const AGENT_CODES = {
   agentListenFailed: 'HS-2560',
   agentUnreachable: 'HS-2561',
   federationDemoFailed: 'HS-2562',
+  containmentUnavailable: 'HS-2563',
+  guardedCommandStopped: 'HS-2564',
 } as const satisfies Record<string, keyof typeof AGENT_ERRORS>;

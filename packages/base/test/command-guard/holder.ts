@@ -1,0 +1,7 @@
+/** @file A process that guards a shell script. The arguments are the containment, the lease in ms and the script. */
+import { GuardedCommand, resolveContainment, type ContainmentChoice } from '../../src/command-guard/index.ts';
+
+const [choice, leaseMs, script = ''] = process.argv.slice(2);
+const containment = await resolveContainment(choice as ContainmentChoice);
+const options = { containment, env: process.env, graceMs: 0, remainingMs: () => Number(leaseMs) };
+console.log(JSON.stringify(await new GuardedCommand(['sh', '-c', script], options).ended));
