@@ -1,10 +1,8 @@
-import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '@hypersync/base';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { NotLeaderError } from '../src/role/not-leader-error.ts';
 import { Role } from '../src/role/role.ts';
 
@@ -23,7 +21,7 @@ function scratchFile(): string {
 /** A command that ignores SIGTERM and has a child. `pids` resolves to its watchdog, itself and that child. */
 function stubbornCommand() {
   const file = scratchFile();
-  const argv = ['sh', '-c', 'trap "" TERM; sleep 100 & echo $PPID $$ $! > "$0"; wait', file];
+  const argv = ['sh', '-c', 'trap "" TERM; setsid sleep 100 & echo $PPID $$ $! > "$0"; wait', file];
   const pids = async (): Promise<number[]> => {
     await expect.poll(() => existsSync(file) && readFileSync(file, 'utf8').endsWith('\n')).toBe(true);
     return readFileSync(file, 'utf8').split(' ').map(Number);
@@ -39,8 +37,6 @@ function isRunning(pid: number): boolean {
     return false;
   }
 }
-
-const allEnd = (pids: readonly number[]) => expect.poll(() => pids.filter(isRunning)).toEqual([]);
 
 it('passes arguments as they are, and returns the output and the exit code', async () => {
   const text = '$(echo no); * "quoted" | `x`';
@@ -72,44 +68,54 @@ it('keeps a command running beyond the first deadline while the lease is renewed
   expect(await leader(() => 2000).shGuarded(['sleep', '2.3'])).toMatchObject({ exitCode: 0 });
 });
 
-it('stops the process group on demotion, before the role has settled', async () => {
+it('stops the command and its descendants on demotion, before the role has settled', async () => {
   const [role, command] = [leader(), stubbornCommand()];
-  const outcome = role.shGuarded(command.argv, { graceMs: 100 }).catch((error: unknown) => error);
+  const outcome = role
+    .shGuarded(command.argv, { graceMs: 600_000, replacedGraceMs: 100 })
+    .catch((error: unknown) => error);
   const pids = await command.pids();
   role.setLeader('b');
   await role.settled();
-  expect(isRunning(pids[1]!)).toBe(false);
+  expect(pids.filter(isRunning)).toEqual([]);
   expect(await outcome).toMatchObject({ code: 'HS-2520', leaderId: 'b' });
-  await allEnd(pids);
-});
-
-it('stops the process group if the watchdog is killed', async () => {
-  const command = stubbornCommand();
-  const outcome = leader()
-    .shGuarded(command.argv)
-    .catch((error: unknown) => error);
-  const pids = await command.pids();
-  // The watchdog reports the group just after it has started the command.
-  await sleep(300);
-  process.kill(pids[0]!, 'SIGKILL');
-  expect(await outcome).toMatchObject({ code: 'HS-2522' });
-  await allEnd(pids);
 });
 
 it.each([
-  ['SIGKILL', Infinity],
-  ['SIGSTOP', 2000],
-] as const)('stops the process group when the agent gets %s', async (signal, remainingMs) => {
+  ['its watchdog is killed', 'HS-2522', 'supervisor-died'],
+  ['the clock steps past its deadline', 'HS-2520', 'deadline'],
+])('resigns and logs it when a command is stopped because %s', async (_, code, reason) => {
+  const log = vi.fn();
+  const onDemote = vi.fn();
+  const role = new Role({ nodeId: 'a', log });
+  role.onDemote(onDemote);
+  role.setLeader('a', { remainingMs: () => 60_000 });
   const command = stubbornCommand();
-  const program = `
-    const { Role } = await import(${JSON.stringify(new URL('../src/role/role.ts', import.meta.url))});
-    const role = new Role({ nodeId: 'a' });
-    role.setLeader('a', { remainingMs: () => ${remainingMs} });
-    await role.shGuarded(${JSON.stringify(command.argv)});`;
-  const agent = spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: 'ignore' });
-  onTestFinished(() => void agent.kill('SIGKILL'));
+  const outcome = role.shGuarded(command.argv).catch((error: unknown) => error);
   const pids = await command.pids();
-  expect(pids.every(isRunning)).toBe(true);
-  agent.kill(signal);
-  await allEnd(pids);
+  onTestFinished(() => void vi.restoreAllMocks());
+  if (reason === 'deadline') vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000);
+  else process.kill(pids[0]!, 'SIGKILL');
+  expect(await outcome).toMatchObject({ code });
+  expect(pids.filter(isRunning)).toEqual([]);
+  await role.settled();
+  expect(onDemote.mock.calls).toMatchObject([[{ reason: 'resigned' }]]);
+  expect(log).toHaveBeenCalledWith('warn', expect.stringContaining('resigns'), { program: 'sh', reason });
+});
+
+it.each([
+  { reason: 'resigned', renewsUntilSettled: true, isExtended: true },
+  { reason: 'resigned', renewsUntilSettled: false, isExtended: false },
+  { reason: 'expired', renewsUntilSettled: true, isExtended: false },
+] as const)('extends the deadline during the grace period only under a renewed lease: %j', async (example) => {
+  const role = new Role({ nodeId: 'a' });
+  const remainingMs = vi.fn(() => 60_000);
+  role.setLeader('a', { remainingMs, renewsUntilSettled: example.renewsUntilSettled });
+  const command = stubbornCommand();
+  const graceMs = example.isExtended ? 60_000 : 250;
+  const outcome = role.shGuarded(command.argv, { graceMs }).catch((error: unknown) => error);
+  await command.pids();
+  role.setLeader(null, { reason: example.reason });
+  remainingMs.mockClear().mockReturnValue(1);
+  expect(await outcome).toBeInstanceOf(NotLeaderError);
+  expect(remainingMs.mock.calls.length > 0).toBe(example.isExtended);
 });

@@ -6,6 +6,7 @@ import type { LeaseFlags } from '../commands/store/lease.ts';
 import type { LockFlags } from '../commands/store/lock.ts';
 import type { WatchKeysFlags } from '../commands/store/watch-keys.ts';
 import type { Add } from './add.ts';
+import { containmentOption } from './containment.ts';
 import { withCredentials } from './credentials.ts';
 
 const online = () => import('../commands/online.ts');
@@ -113,9 +114,19 @@ function addCoordination(add: Add): void {
     )
       .option('--ttl <seconds>', 'how long the lock outlives a holder that has died', '60')
       .option('--wait <seconds>', 'give up if the lock is not acquired in this time (default: no limit)')
-      .addHelpText('after', '\nThe command gets HYPERSYNC_FENCING_TOKEN, and is stopped if the lock is lost.\n'),
+      .addOption(containmentOption())
+      .addHelpText('after', LOCK),
   );
 }
+
+const LOCK = `
+The command gets HYPERSYNC_FENCING_TOKEN. It and all its descendants are stopped if the lock is lost or this process
+dies, and the lock is released only when they are gone.
+
+Examples:
+  hypersync lock nightly --ttl 30 --wait 600 -- ./backup.sh --full
+  hypersync lock nightly --containment pid-namespace -- ./backup.sh
+`;
 
 function withTimeout(command: Command): Command {
   return viaClients(command.option('--timeout <seconds>', 'timeout including retries', '30'));

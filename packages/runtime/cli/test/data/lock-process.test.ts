@@ -35,6 +35,29 @@ describe('hypersync lock as a process', { tags: ['slow'] }, () => {
     expect([await exited, await holders('job')]).toEqual([[3, null], 0]);
   });
 
+  it('stops a step in another session when it is killed', async () => {
+    const { child, line } = start('killed', '--', 'sh', '-c', 'setsid sh -c "echo ready; exec sleep 300" & wait');
+    expect(await line()).toBe('ready');
+    child.kill('SIGKILL');
+    // The step holds the pipe open for as long as it runs.
+    await expect.poll(() => child.stdout.closed).toBe(true);
+  });
+
+  it('lets the command read from a terminal, and passes Ctrl-C on once', async () => {
+    const JOB = `trap 'n=$((n + 1))' INT; test -t 0 && read word; echo "got $word"
+      until [ "$n" ]; do sleep 0.05; done; sleep 0.2; exit $((40 + n))`;
+    const env = { ...process.env, SHELL: '/bin/sh', NODE: process.execPath, MAIN, JOB };
+    const command = `exec "$NODE" "$MAIN" lock --clients ${cluster.addresses.join()} terminal -- sh -c "$JOB"`;
+    const terminal = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], { env });
+    onTestFinished(() => void terminal.kill());
+    let output = '';
+    terminal.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
+    terminal.stdin.write('hello\n');
+    await expect.poll(() => output).toContain('got hello');
+    terminal.stdin.write('\u0003');
+    expect([await once(terminal, 'exit'), await holders('terminal')]).toEqual([[41, null], 0]);
+  });
+
   it('without a command prints the token, and releases the lock when it is interrupted', async () => {
     const { child, exited, line } = start('held');
     expect(await line()).toMatch(/^\d+$/);

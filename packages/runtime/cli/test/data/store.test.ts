@@ -158,6 +158,32 @@ describe('lock', () => {
     expect(existsSync(file('beat'))).toBe(false);
   });
 
+  it('fails and releases the lock when the watchdog is killed', async () => {
+    const finished = await run('lock', 'watched', '--', 'sh', '-c', 'kill -KILL $PPID; sleep 30');
+    expect(finished).toMatchObject({ code: 75, err: expect.stringContaining('HS-2564') });
+    expect((await run('read', '--prefix', 'watched/', '--count')).out).toBe('0\n');
+  });
+
+  it('says why it waits for a holder whose key was deleted', async () => {
+    const held = await cluster.client().lock('deleted');
+    await run('delete', held.key);
+    let notes = '';
+    const stderr = { write: (text: string) => (notes += text) };
+    const finished = programWith(
+      { stderr, cwd: folder },
+      null,
+      'lock',
+      'deleted',
+      '--clients',
+      cluster.addresses.join(),
+      '--',
+      'true',
+    );
+    await expect.poll(() => notes).toContain('--holder-stopped');
+    await held.release();
+    expect((await finished).code).toBe(0);
+  });
+
   it('does not start the command if --wait runs out', async () => {
     await using held = await cluster.client().lock('busy');
     expect((await run('lock', 'busy', '--wait', '1', '--', 'touch', 'ran')).err).toContain('not acquired within 1 s');

@@ -1,14 +1,7 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import type { Readable } from 'node:stream';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { GuardedCommand, resolveContainment } from '@hypersync/base/command-guard';
+import type { Log } from '../protocol/log.ts';
 import { NotLeaderError } from './not-leader-error.ts';
-import {
-  deadlineIn,
-  WATCHDOG_SOURCE,
-  type WatchdogOutcome,
-  type WatchdogReply,
-  type WatchdogRequest,
-} from './watchdog.ts';
 
 export interface GuardedOptions {
   readonly cwd?: string | undefined;
@@ -16,6 +9,16 @@ export interface GuardedOptions {
   readonly env?: NodeJS.ProcessEnv | undefined;
   /** The time between SIGTERM and SIGKILL, in ms. The lease's deadline cuts it short. @default 500 */
   readonly graceMs?: number | undefined;
+  /** The grace period if another leader has already been appointed, in ms. @default graceMs */
+  readonly replacedGraceMs?: number | undefined;
+  /** With `inherit`, the program writes to the stdout and stderr of this process. @default 'capture' */
+  readonly output?: 'capture' | 'inherit' | undefined;
+  /**
+   * With `pid-namespace`, the kernel ends the program's processes even if all supervisors are killed at once, but they
+   * see other PIDs than the host does. `strongest` uses it where the host permits it.
+   * @default 'process-tree'
+   */
+  readonly containment?: 'process-tree' | 'pid-namespace' | 'strongest' | undefined;
 }
 
 export interface GuardedResult {
@@ -31,58 +34,69 @@ export interface GuardedResult {
 /** The leadership under which a command runs. */
 interface Guard {
   readonly signal: AbortSignal;
-  remainingMs(): number;
+  readonly log: Log;
+  readonly remainingMs: () => number;
+  readonly wasReplaced: () => boolean;
+  readonly resign: () => void;
 }
 
 const DEFAULT_GRACE_MS = 500;
-const EXTEND_MS = 100;
-/** How long to wait for the end of the output, which a process that has left the group may hold open. */
-const OUTPUT_WAIT_MS = 1000;
 
-/** Implements `Role.shGuarded`. It settles only after the program's process group has been killed. */
+/** Implements `Role.shGuarded`. It settles only when the program and its descendants are gone. */
 export async function runGuarded(
   argv: readonly string[],
   guard: Guard,
   options: GuardedOptions,
 ): Promise<GuardedResult> {
   checkArguments(argv);
-  const { cwd, env = process.env, graceMs = DEFAULT_GRACE_MS } = options;
-  // Its own session keeps signals for the agent's group away, and an empty environment keeps NODE_OPTIONS away.
-  const watchdog = spawn(process.execPath, ['-e', WATCHDOG_SOURCE], {
-    detached: true,
-    env: {},
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-    serialization: 'advanced',
-  });
-  const [stdout, stderr] = [capture(watchdog.stdout), capture(watchdog.stderr)];
-  // A message to a watchdog that has ended is lost, which `outcomeOf` reports.
-  const send = (request: WatchdogRequest): void => void (watchdog.connected && watchdog.send(request, () => {}));
-  // The clocks are read first, so that a pause between the two steps cannot move the deadline back.
-  const deadline = () => {
-    const [{ monotonic, wall }, remaining] = [deadlineIn(0), guard.remainingMs()];
-    return { monotonic: monotonic + remaining, wall: wall + remaining };
-  };
-  const extending = setInterval(() => send({ type: 'extend', deadline: deadline() }), EXTEND_MS);
-  const stop = (): void => {
-    clearInterval(extending);
-    send({ type: 'stop', deadline: deadlineIn(graceMs) });
-  };
-  guard.signal.addEventListener('abort', stop, { once: true });
-  send({ type: 'start', argv: [...argv], cwd, env: { ...env }, deadline: deadline() });
+  const { log, signal, remainingMs } = guard;
+  const { cwd, graceMs = DEFAULT_GRACE_MS, replacedGraceMs = graceMs } = options;
+  if (Number.isNaN(graceMs) || Number.isNaN(replacedGraceMs))
+    throw new HyperSyncError(codes.guardedCommandFailed, 'The grace period of a guarded command must be a number.');
+  // The caller may change these once this function has returned its promise.
+  const [program = '', ...args] = argv;
+  const env = { ...(options.env ?? process.env) };
+  const containment = await resolveContainment(options.containment);
+  signal.throwIfAborted();
+  log('debug', 'Guarding a command.', { program, containment: containment.kind });
+  if (containment.missingTools.length > 0)
+    log('warn', 'The command guard is weaker on this host.', { missing: containment.missingTools.join(', ') });
 
-  const outcome = await outcomeOf(watchdog);
-  clearInterval(extending);
-  guard.signal.removeEventListener('abort', stop);
-  const program = JSON.stringify(argv[0]);
-  if (outcome.type === 'failed')
-    throw new HyperSyncError(codes.guardedCommandFailed, `Cannot run ${program}: ${outcome.message}.`);
-  if (outcome.type === 'stopped') {
-    guard.signal.throwIfAborted();
-    throw new NotLeaderError(`${program} was stopped because the agent did not confirm its leadership in time.`);
+  const output = { stdout: new Capture(), stderr: new Capture() };
+  const command = new GuardedCommand([program, ...args], {
+    containment,
+    cwd,
+    env,
+    graceMs,
+    remainingMs,
+    onOutput: options.output === 'inherit' ? undefined : (stream, chunk) => output[stream].add(chunk),
+    onLingering: (pids) =>
+      log('error', 'Waiting for processes that SIGKILL has not ended.', { program, pids: pids.join(', ') }),
+  });
+  const stop = (): void => command.stop(guard.wasReplaced() ? replacedGraceMs : graceMs);
+  signal.addEventListener('abort', stop);
+  const outcome = await command.ended.finally(() => signal.removeEventListener('abort', stop));
+
+  if (outcome.type === 'exited') {
+    const { stdout, stderr } = output;
+    const truncated = stdout.isTruncated || stderr.isTruncated;
+    return { exitCode: outcome.exitCode, signal: outcome.signal, stdout: stdout.text, stderr: stderr.text, truncated };
   }
-  const [out, err] = [stdout(), stderr()];
-  const { exitCode, signal } = outcome;
-  return { exitCode, signal, stdout: out.text, stderr: err.text, truncated: out.truncated || err.truncated };
+  const name = JSON.stringify(program);
+  if (outcome.type === 'failed') {
+    const details = { systemError: outcome.code };
+    throw new HyperSyncError(codes.guardedCommandFailed, `Cannot run ${name}: ${outcome.code}.`, { details });
+  }
+  signal.throwIfAborted();
+  // Otherwise the agent would keep the leadership while no host does the work.
+  log('warn', 'A guarded command was stopped, so this agent resigns.', { program, reason: outcome.reason });
+  guard.resign();
+  if (outcome.reason === 'deadline')
+    throw new NotLeaderError(`${name} was stopped because the agent did not confirm its leadership in time.`);
+  throw new HyperSyncError(
+    codes.guardedCommandFailed,
+    `${name} was stopped because a process that supervises it died.`,
+  );
 }
 
 function checkArguments(argv: unknown): void {
@@ -92,45 +106,22 @@ function checkArguments(argv: unknown): void {
   throw new HyperSyncError(codes.guardedCommandFailed, message);
 }
 
-/** Waits for the watchdog to end. If it died without stopping the command, the command is killed from here. */
-function outcomeOf(watchdog: ChildProcess): Promise<WatchdogOutcome> {
-  let group: number | undefined;
-  let outcome: WatchdogOutcome | undefined;
-  let timer: NodeJS.Timeout | undefined;
-  watchdog.on('message', (reply: WatchdogReply) => {
-    if (reply.type === 'started') group = reply.pid;
-    else outcome ??= reply;
-  });
-  watchdog.once('disconnect', () => {
-    if (outcome === undefined && group !== undefined) killGroup(group);
-  });
-  watchdog.once('exit', () => {
-    timer = setTimeout(() => [watchdog.stdout, watchdog.stderr].forEach((stream) => stream?.destroy()), OUTPUT_WAIT_MS);
-  });
-  return new Promise((resolve) => {
-    watchdog.on('error', ({ message }) => resolve({ type: 'failed', message }));
-    watchdog.once('close', () => {
-      clearTimeout(timer);
-      resolve(outcome ?? { type: 'failed', message: 'its watchdog process ended unexpectedly' });
-    });
-  });
-}
+/** The start of an output stream. */
+class Capture {
+  readonly #chunks: Buffer[] = [];
+  #bytes = 0;
 
-function killGroup(group: number): void {
-  try {
-    process.kill(-group, 'SIGKILL');
-  } catch {
-    // The group has no members left.
+  add(chunk: Buffer): void {
+    const room = LIMITS.guardedOutputBytes - this.#bytes;
+    if (room > 0) this.#chunks.push(chunk.subarray(0, room));
+    this.#bytes += chunk.length;
   }
-}
 
-/** Collects the start of a stream, and returns a function that reads it. */
-function capture(stream: Readable | null): () => { readonly text: string; readonly truncated: boolean } {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  stream?.on('data', (chunk: Buffer) => {
-    if (bytes < LIMITS.guardedOutputBytes) chunks.push(chunk.subarray(0, LIMITS.guardedOutputBytes - bytes));
-    bytes += chunk.length;
-  });
-  return () => ({ text: Buffer.concat(chunks).toString(), truncated: bytes > LIMITS.guardedOutputBytes });
+  get text(): string {
+    return Buffer.concat(this.#chunks).toString();
+  }
+
+  get isTruncated(): boolean {
+    return this.#bytes > LIMITS.guardedOutputBytes;
+  }
 }

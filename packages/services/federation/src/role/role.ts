@@ -23,6 +23,12 @@ export interface LeaderDetails {
   readonly leaseToken?: string | null | undefined;
   /** Returns how much longer this agent may act without a renewal, in ms. By default there is no deadline. */
   readonly remainingMs?: (() => number) | undefined;
+  /**
+   * Whether `remainingMs` stays accurate after a stop or a resignation, because the lease is renewed until `settled()`
+   * resolves. The grace period of a guarded command may then be longer than the lease.
+   * @default false
+   */
+  readonly renewsUntilSettled?: boolean | undefined;
   /** What the demotion hooks are told if the call ends this agent's leadership. @default 'replaced' */
   readonly reason?: DemotionReason | undefined;
 }
@@ -47,6 +53,14 @@ interface Leader {
   readonly fencingToken: number;
   readonly leaseToken: string | null;
   readonly remainingMs: () => number;
+  readonly renewsUntilSettled: boolean;
+}
+
+/** One period in which this agent leads. */
+interface Leadership {
+  readonly controller: AbortController;
+  /** Why it has ended, and its last state. */
+  end?: { readonly reason: DemotionReason; readonly leader: Leader };
 }
 
 /** The longest pause between two checks of the deadline. Timers notice neither a clock step nor a suspension. */
@@ -61,7 +75,7 @@ export class Role {
   readonly #commands = new Set<Promise<unknown>>();
   #leader: Leader | undefined;
   /** Exists while this agent leads. */
-  #leadership: AbortController | undefined;
+  #leadership: Leadership | undefined;
   #timer: NodeJS.Timeout | undefined;
   #hooksDone = Promise.resolve();
 
@@ -102,7 +116,9 @@ export class Role {
 
   /** Aborts, with a `NotLeaderError`, when the current leadership ends. For a witness it has already aborted. */
   get signal(): AbortSignal {
-    return this.amLeader() ? this.#leadership!.signal : AbortSignal.abort(this.#notLeader('is not the leader'));
+    return this.amLeader()
+      ? this.#leadership!.controller.signal
+      : AbortSignal.abort(this.#notLeader('is not the leader'));
   }
 
   /** Records the leader, or null if none is known. The role changes at once, and the hooks run afterwards. */
@@ -110,9 +126,9 @@ export class Role {
     const { address = null, fencingToken = 0, remainingMs = () => Infinity, reason = 'replaced' } = details;
     const previous = this.#current();
     const continues = previous?.id === id && previous.fencingToken === fencingToken;
-    const { leaseToken = continues ? previous.leaseToken : null } = details;
+    const { leaseToken = continues ? previous.leaseToken : null, renewsUntilSettled = false } = details;
     const isValid = id !== null && (id !== this.nodeId || remainingMs() > 0);
-    const next = isValid ? { id, address, fencingToken, leaseToken, remainingMs } : undefined;
+    const next = isValid ? { id, address, fencingToken, leaseToken, remainingMs, renewsUntilSettled } : undefined;
     if (continues && isValid) this.#leader = next;
     else this.#change(next, reason);
   }
@@ -144,16 +160,32 @@ export class Role {
 
   /**
    * Runs a program, without a shell, for as long as this agent leads. A non-zero exit code is returned, not thrown.
+   * If the guard stops the program while this agent still leads, the agent resigns.
    * @throws NotLeaderError if this agent does not lead, or its leadership ends before the program does.
-   * @throws HS-2522 if the program cannot be started.
+   * @throws HS-2522 if the program cannot be started or a supervisor dies, and HS-2563 for an unavailable containment.
    */
   async shGuarded(argv: readonly string[], options: GuardedOptions = {}): Promise<GuardedResult> {
-    const { signal } = this;
-    signal.throwIfAborted();
-    const remainingMs = (): number => (this.amLeader() && !signal.aborted ? this.#leader!.remainingMs() : 0);
-    const command = runGuarded(argv, { signal, remainingMs }, options);
+    const leadership = this.amLeader() ? this.#leadership : undefined;
+    if (leadership === undefined) throw this.#notLeader('is not the leader');
+    const guard = {
+      signal: leadership.controller.signal,
+      log: this.#log,
+      remainingMs: () => this.#remainingMs(leadership),
+      wasReplaced: () => leadership.end?.reason === 'replaced',
+      resign: () => this.resign(),
+    };
+    const command = runGuarded(argv, guard, options);
     this.#commands.add(command);
     return command.finally(() => this.#commands.delete(command));
+  }
+
+  /** Returns how much longer the commands of a leadership may run. */
+  #remainingMs(leadership: Leadership): number {
+    const leader = this.#current();
+    const { end } = leadership;
+    if (end === undefined) return leader?.remainingMs() ?? 0;
+    const isOrderly = end.reason === 'stopped' || end.reason === 'resigned';
+    return isOrderly && end.leader.renewsUntilSettled ? end.leader.remainingMs() : 0;
   }
 
   #current(): Leader | undefined {
@@ -162,21 +194,25 @@ export class Role {
   }
 
   #change(next: Leader | undefined, reason: DemotionReason): void {
-    const [previous, ended] = [this.#leader, this.#leadership];
+    const previous = this.#leader;
+    const ended = this.#leadership;
     clearTimeout(this.#timer);
     this.#leader = next;
     this.#leadership = undefined;
-    if (ended !== undefined) this.#demote({ fencingToken: previous!.fencingToken, reason, leaderId: next?.id ?? null });
+    if (ended !== undefined && previous !== undefined) {
+      ended.end = { reason, leader: previous };
+      this.#demote({ fencingToken: previous.fencingToken, reason, leaderId: next?.id ?? null });
+    }
     if (next?.id === this.nodeId) this.#promote(next.fencingToken);
     else if (next !== undefined && next.id !== previous?.id)
       this.#log('info', 'Following the leader as a witness.', { leader: next.id, address: next.address });
     // Listeners run synchronously and may read the role, so this comes last.
-    ended?.abort(this.#notLeader('is no longer the leader'));
+    ended?.controller.abort(this.#notLeader('is no longer the leader'));
   }
 
   #promote(fencingToken: number): void {
-    this.#leadership = new AbortController();
-    const { signal } = this.#leadership;
+    this.#leadership = { controller: new AbortController() };
+    const { signal } = this.#leadership.controller;
     this.#log('info', 'Promoted to leader.', { fencingToken });
     this.#hooksDone = this.#hooksDone.then(() => this.#promotionHooks.run({ fencingToken, signal }, signal));
     this.#watchDeadline();

@@ -1,35 +1,44 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { resolveContainment, type Containment, type ContainmentChoice } from '@hypersync/base/command-guard';
 import { LEASE_MARGIN, type Client, type Lock } from '@hypersync/client';
 import { aborted, integerFlag, usageError, type Context } from '../../context.ts';
 import { clientOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { quoted } from '../../escape.ts';
+import { exitStatus, reportStartFailure } from '../../exit-status.ts';
 import { runChild } from './child-command.ts';
 import { ttlOf } from './flags.ts';
 
 export interface LockFlags extends NodeFlags {
   readonly ttl: string;
   readonly wait?: string;
+  readonly containment?: ContainmentChoice;
+  readonly verbose?: boolean;
 }
 
 /** The longest time between SIGTERM and SIGKILL when the lock is lost. */
 const MAX_GRACE_MS = 3000;
-/** The exit statuses of a shell for a command that does not exist, and for one that cannot be run. */
-const [NOT_FOUND, NOT_EXECUTABLE] = [127, 126];
 
 /** Holds a lock while a command runs, or without a command until the process is interrupted. */
-export async function lock(context: Context, flags: LockFlags, [name, ...command]: readonly string[]): Promise<number> {
+export async function lock(
+  context: Context,
+  flags: LockFlags,
+  [name = '', ...command]: readonly string[],
+): Promise<number> {
   if (command[0] === '') throw usageError('The command is empty.');
   const { report, environment } = context;
+  const containment = command.length > 0 ? await chooseContainment(context, flags) : undefined;
   // The client must outlive an interruption, to keep the lock while the command ends and then to release it.
   const client = clientOf(context, flags);
   try {
-    const held = await acquire(context, client, name!, flags);
+    const held = await acquire(context, client, name, flags);
     try {
       const { key, fencingToken, lease } = held;
       const body = { schemaVersion: 1, kind: 'lock', name, key, fencingToken, lease: lease.id } as const;
       report.item(body, command.length > 0 ? '' : String(fencingToken));
-      const status = command.length > 0 ? await run(context, held, command) : await hold(environment.interrupted, held);
-      if (held.signal.aborted) throw lockLost(name!, held);
+      const status = await (containment === undefined
+        ? hold(environment.interrupted, held)
+        : run(context, name, held, command, containment));
+      if (held.signal.aborted) throw lockLost(name, held);
       return status;
     } finally {
       await release(context, held);
@@ -39,11 +48,33 @@ export async function lock(context: Context, flags: LockFlags, [name, ...command
   }
 }
 
-async function acquire({ environment }: Context, client: Client, name: string, flags: LockFlags): Promise<Lock> {
+async function chooseContainment({ report }: Context, flags: LockFlags): Promise<Containment> {
+  const containment = await resolveContainment(flags.containment);
+  const { kind, missingTools } = containment;
+  if (flags.verbose === true) report.note(`The containment is ${kind}.`);
+  if (missingTools.length > 0)
+    report.note(`The command guard is weaker on this host, because it cannot use ${missingTools.join(', ')}.`);
+  return containment;
+}
+
+async function acquire(
+  { environment, report }: Context,
+  client: Client,
+  name: string,
+  flags: LockFlags,
+): Promise<Lock> {
   const ttlSeconds = ttlOf(flags.ttl, '--ttl');
   const late = flags.wait === undefined ? [] : [AbortSignal.timeout(1000 * integerFlag(flags.wait, '--wait'))];
+  const onDelay = (ms: number, lease: number): void => {
+    report.note(`Waiting up to ${Math.ceil(ms / 1000)} s, because the previous holder may still be acting.`);
+    report.note(`If it has stopped, end the wait with: hypersync lease revoke ${lease} --holder-stopped`);
+  };
   try {
-    return await client.lock(name, { ttlSeconds, signal: AbortSignal.any([environment.interrupted, ...late]) });
+    return await client.lock(name, {
+      ttlSeconds,
+      onDelay,
+      signal: AbortSignal.any([environment.interrupted, ...late]),
+    });
   } catch (error) {
     if (late[0]?.aborted !== true || error !== late[0].reason) throw error;
     const message = `Lock ${quoted(Buffer.from(name))} was not acquired within ${flags.wait} s.`;
@@ -56,7 +87,14 @@ async function hold(interrupted: AbortSignal, held: Lock): Promise<number> {
   return 0;
 }
 
-async function run({ environment, report }: Context, held: Lock, command: readonly string[]): Promise<number> {
+async function run(
+  context: Context,
+  name: string,
+  held: Lock,
+  command: readonly string[],
+  containment: Containment,
+): Promise<number> {
+  const { environment, report } = context;
   environment.interrupted.throwIfAborted();
   const env = {
     ...environment.env,
@@ -64,16 +102,24 @@ async function run({ environment, report }: Context, held: Lock, command: readon
     HYPERSYNC_LOCK_KEY: held.key,
     HYPERSYNC_LEASE: String(held.lease.id),
   };
-  // If renewals fail, the command is then gone before the cluster can give the lock to another client.
-  const graceMs = Math.min(MAX_GRACE_MS, 1000 * held.lease.ttlSeconds * LEASE_MARGIN);
-  try {
-    return await runChild(command, { cwd: environment.cwd, env, stop: held.signal, graceMs });
-  } catch (error) {
-    const { code = 'unknown error' } = error as NodeJS.ErrnoException;
-    const hint = 'Check the name and the permissions of the program. For shell syntax, run sh -c COMMAND.';
-    report.error(usageError(`The command ${quoted(Buffer.from(command[0]!))} cannot be started: ${code}.`, hint));
-    return code === 'ENOENT' ? NOT_FOUND : NOT_EXECUTABLE;
-  }
+  const marginMs = 1000 * held.lease.ttlSeconds * LEASE_MARGIN;
+  const graceMs = Math.min(MAX_GRACE_MS, marginMs);
+  // If renewals fail, the command has half of the lease's margin to act on SIGTERM. The other half is left for killing
+  // it before the cluster can give the lock to another client.
+  const remainingMs = (): number => {
+    const validMs = held.remainingMs;
+    return validMs > 0 ? validMs + Math.min(graceMs, marginMs / 2) : 0;
+  };
+  const onLingering = (pids: readonly number[]): void =>
+    report.note(`Waiting for processes of the command that SIGKILL has not ended: ${pids.join(', ')}.`);
+  const options = { containment, cwd: environment.cwd, env, remainingMs, graceMs, onLingering };
+  const outcome = await runChild(command, options, held.signal);
+  if (outcome.type === 'exited') return exitStatus(outcome);
+  if (outcome.type === 'failed') return reportStartFailure(context, command, outcome.code);
+  if (held.signal.aborted) throw lockLost(name, held);
+  const cause =
+    outcome.reason === 'deadline' ? 'the lock was not confirmed in time' : 'a process that supervises it died';
+  throw new HyperSyncError(codes.guardedCommandStopped, `The command was stopped because ${cause}.`);
 }
 
 function lockLost(name: string, { signal }: Lock): HyperSyncError {
