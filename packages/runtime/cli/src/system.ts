@@ -10,7 +10,7 @@ import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
 
 /** The commands that run until they are stopped. */
-const SERVICES = new Set(['serve', 'federation agent', 'federation forge']);
+const SERVICES = new Set(['serve', 'federation agent', 'federation run', 'federation forge']);
 const EXIT_GRACE_MS = 3000;
 
 /**

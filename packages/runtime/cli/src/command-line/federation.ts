@@ -1,7 +1,9 @@
 import { AGENT_SETTINGS, FORGE_SETTINGS } from '@hypersync/settings/federation-setting-names';
 import type { DemoFlags } from '../commands/federation/demo.ts';
+import type { RunFlags } from '../commands/federation/run-options.ts';
 import type { ConfigurationFlags } from '../configuration.ts';
 import type { AddGroup } from './add.ts';
+import { containmentOption } from './containment.ts';
 import { addFederationQueries } from './federation-queries.ts';
 import { withSettings } from './federation-settings.ts';
 
@@ -9,11 +11,24 @@ const commands = () => import('../commands/federation/index.ts');
 
 /** Registers the `federation` commands. */
 export function addFederation(addGroup: AddGroup): void {
-  const add = addGroup('federation', 'elect one leader among agents, which alone deploys containers');
+  const add = addGroup('federation', 'elect one leader among agents, which alone runs a command or deploys containers');
   const agent = add<ConfigurationFlags>('agent', 'run one agent until SIGTERM or SIGINT', async (context, flags) =>
     (await commands()).agent(context, flags),
   );
   withSettings(agent, AGENT_SETTINGS).addHelpText('after', AGENT);
+  const run = add<RunFlags>(
+    'run <command...>',
+    'run an agent, and the command after -- whenever it leads',
+    async (context, flags, args) => (await commands()).run(context, flags, args),
+  )
+    .usage('[options] -- <command...>')
+    .option('--restart <policy>', 'when to start the command again: no, on-failure or always', 'on-failure')
+    .option('--restart-delay <duration>', 'wait before a restart; it doubles with each failure', '1s')
+    .option('--max-restarts <count>', 'restarts of a failing command in a row before the agent resigns', '3')
+    .option('--grace <duration>', 'time from SIGTERM to SIGKILL when the leadership ends', '10s')
+    .addOption(containmentOption())
+    .option('--alone', 'allow leading with neither a cluster nor a forge');
+  withSettings(run, AGENT_SETTINGS).addHelpText('after', RUN);
   const forge = add<ConfigurationFlags>(
     'forge',
     'run the forge, which tells agents who leads, until SIGTERM or SIGINT',
@@ -37,6 +52,18 @@ Examples:
   BRH_NODE_ID=web-1 BRH_ENV=dev hypersync federation agent
   hypersync federation agent --node-id web-1 --env prod --forge dominion://forge.example.com --seal-file seal
   hypersync federation agent --node-id web-1 --env prod --node-config /etc/hypersync/node.yaml    # consensus-lease
+`;
+
+const RUN = `
+The command gets HYPERSYNC_FENCING_TOKEN, HYPERSYNC_NODE_ID and HYPERSYNC_ENVIRONMENT, but not the agent's secrets.
+It and all its descendants end with the leadership. No container engine is used without --handover-enabled true.
+If the command ends and is not restarted, the agent hands over and exits with its status. After SIGTERM or SIGINT it
+exits with 0, and with 126 or 127 if the command cannot be started.
+
+Examples:
+  hypersync federation run --node-id web-1 --env prod --node-config /etc/hypersync/node.yaml -- ./scheduler
+  hypersync federation run --restart always --restart-delay 5m --grace 30s -- ./sync.sh
+  hypersync federation run --node-id web-1 --env dev --alone -- printenv HYPERSYNC_FENCING_TOKEN
 `;
 
 const FORGE = `

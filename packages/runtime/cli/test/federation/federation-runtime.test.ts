@@ -50,11 +50,15 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
   }, 120_000);
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  function start(env: Record<string, string>, ...argv: string[]) {
-    const child = spawn(process.execPath, [join(runtime, 'runtime.mjs'), 'federation', ...argv, '--output', 'json'], {
-      cwd: folder,
-      env: { DOCKER_HOST: `unix://${folder}/docker.sock`, ...env },
-    });
+  function start(env: Record<string, string>, name: string, ...argv: string[]) {
+    const child = spawn(
+      process.execPath,
+      [join(runtime, 'runtime.mjs'), 'federation', name, '--output', 'json', ...argv],
+      {
+        cwd: folder,
+        env: { DOCKER_HOST: `unix://${folder}/docker.sock`, ...env },
+      },
+    );
     onTestFinished(() => void child.kill());
     const lines: Record<string, unknown>[] = [];
     let log = '';
@@ -97,6 +101,28 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
     expect(await (await fetch(`${env.FORGE_DOMINION_ROOT}/federation/leader`)).json()).toMatchObject({ leader: null });
     forge.child.kill('SIGINT');
     expect(await forge.closed).toEqual([0, null]);
+  }, 60_000);
+
+  it('passes the output of a guarded command through while it runs, without a limit', async () => {
+    const script = `printf '{"padding":"%2000000s"}\\n' x; echo working >&2; exec sleep 100`;
+    const { child, lines, log, closed } = start(
+      { BRH_NODE_ID: 'a', BRH_ENV: 'dev', BRH_LISTEN: '127.0.0.1:0' },
+      'run',
+      '--alone',
+      '--',
+      'sh',
+      '-c',
+      script,
+    );
+    await expect.poll(() => lines.length, PATIENT).toBe(2);
+    checkOutput(lines[0]);
+    expect(lines[1]!['padding']).toHaveLength(2_000_000);
+    child.kill('SIGHUP');
+    await expect.poll(log, PATIENT).toContain('The secrets were reloaded.');
+    await expect.poll(log, PATIENT).toContain('working\n');
+    expect(log()).not.toContain('Stopping on request.');
+    child.kill('SIGTERM');
+    expect(await closed).toEqual([0, null]);
   }, 60_000);
 
   it('is not loaded by serve', async () => {

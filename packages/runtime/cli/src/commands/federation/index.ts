@@ -3,3 +3,4 @@ export { agent } from './agent.ts';
 export { demo } from './demo.ts';
 export { forge } from './forge.ts';
 export * from './queries.ts';
+export { run } from './run.ts';

@@ -27,10 +27,21 @@ function fieldsText(fields: LogFields): string {
 
 /** Prints that the service has started, tells systemd, and waits for SIGTERM or SIGINT. */
 export async function runUntilStopped(context: Context, log: Log, started: Result, text: string): Promise<void> {
-  const { environment, report } = context;
-  report.item(started, text);
-  await notifySystemd(environment, 'ready', text);
-  await aborted(environment.interrupted);
-  log('info', 'Stopping on request.');
+  context.report.item(started, text);
+  await waitUntilStopped(context, log, text);
+}
+
+/** Tells systemd that the service is ready, and returns the status of `work`, or 0 on SIGTERM or SIGINT. */
+export async function waitUntilStopped(
+  { environment }: Context,
+  log: Log,
+  summary: string,
+  work?: Promise<number>,
+): Promise<number> {
+  await notifySystemd(environment, 'ready', summary);
+  const interrupted = aborted(environment.interrupted).then(() => 0);
+  const status = await Promise.race([interrupted, work ?? interrupted]);
+  if (environment.interrupted.aborted) log('info', 'Stopping on request.');
   await notifySystemd(environment, 'stopping', 'Stopping');
+  return status;
 }
