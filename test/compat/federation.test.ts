@@ -1,14 +1,15 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { codes } from '@hypersync/base';
+import { codes, fixedClock } from '@hypersync/base';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import * as current from '../../packages/services/federation/src/index.ts';
 import { forgeDeploymentStore } from '../../packages/services/federation/src/protocol/forge-deployment-store.ts';
-import { checkOut } from './checkout.ts';
 import { FORGE_SEAL } from './content.ts';
+import { releasedDeployment, type Deployment } from './deployment.ts';
+import { runtimeOf } from './programs.ts';
 import { RELEASES } from './releases.ts';
+import { importLibrary } from './services.ts';
 
 type Library = typeof current;
 
@@ -27,7 +28,9 @@ function temporaryDirectory(): string {
 }
 
 async function serve({ startForge, Seals }: Library, dataDir = temporaryDirectory()): Promise<current.Forge> {
-  const forge = await startForge({ host: '127.0.0.1', port: 0, dataDir, seals: new Seals([FORGE_SEAL]) });
+  // The clock stands still, so that a busy machine makes no agent seem to have crashed.
+  const clock = fixedClock(Date.now());
+  const forge = await startForge({ host: '127.0.0.1', port: 0, dataDir, clock, seals: new Seals([FORGE_SEAL]) });
   onTestFinished(() => forge.close());
   return forge;
 }
@@ -58,11 +61,11 @@ async function joinElection(library: Library, forge: current.Forge, nodeId: stri
 }
 
 describe('federation beside version 0.2.0', () => {
+  let deployment: Deployment;
   let released: Library;
   beforeAll(async () => {
-    const checkout = await checkOut(RELEASES.find(({ version }) => version === '0.2.0')!);
-    const entry = join(checkout.packageDirectory('@hypersync/federation'), 'src/index.ts');
-    released = (await import(pathToFileURL(entry).href)) as Library;
+    deployment = await releasedDeployment(RELEASES.find(({ version }) => version === '0.2.0')!);
+    released = await importLibrary<Library>(deployment.root, 'federation');
   });
 
   it('a current agent leads and resigns at the released forge, and is told which features it lacks', async () => {
@@ -82,7 +85,7 @@ describe('federation beside version 0.2.0', () => {
     await expect(store.put('web', 'x'.repeat(250_000), 2)).rejects.toMatchObject({ code: codes.routeNotFound });
   });
 
-  it('a released agent and client take part in switchovers, and the forge can then be rolled back', async () => {
+  it('a released agent takes part in switchovers, the released CLI shows them, and the forge can be rolled back', async () => {
     const dataDir = temporaryDirectory();
     await (await serve(released, dataDir)).close();
     const forge = await serve(current, dataDir);
@@ -94,8 +97,10 @@ describe('federation beside version 0.2.0', () => {
     await forgeDeploymentStore(client, { environment, nodeId: 'b' }).put('web', 'record', 2);
     await client.switchover({ environment, nodeId: 'a' });
     await expect.poll(tokens).toEqual([3, null]);
-    const [status] = (await connect(released, forge).status()).environments;
-    expect(status?.history.map(({ reason }) => reason)).toEqual([...Array<string>(4).fill('switchover'), 'election']);
+    const shell = deployment.shell.with({ FORGE_DOMINION_ROOT: forge.url, BRH_ENV: environment });
+    const history = [...Array<string>(4).fill('switchover'), 'election'].map((reason) => ({ reason }));
+    const status: unknown = await shell.output(runtimeOf(deployment.root), 'federation', 'status');
+    expect(status).toMatchObject({ environments: [{ leader: 'a', history }] });
 
     await forge.close();
     await Promise.all(agents.map(({ election }) => election.stop()));
