@@ -62,7 +62,7 @@ describe('the federation view', () => {
   it('follows an election and a failover without a reload', async () => {
     const { page, faults, client, elect, skip } = await open();
     await headline(page).toBe('No agent has reported yet.');
-    await client.heartbeat(beat('web-2'));
+    await client.heartbeat(beat('web-2', { engine: 'unavailable' }));
     await elect('web-1');
     await headline(page).toBe('Node "web-1" leads.');
     await reason(page).toBe('Two nodes are active.');

@@ -23,7 +23,9 @@ export function summarize(status: EnvironmentStatus | undefined, isCurrent: bool
   if (stalePeers > 0)
     return { state: 'degraded', headline, reason: sentence(`${plural(stalePeers, 'node is', 'nodes are')} stale.`) };
   const withoutEngine = status.nodes.filter(({ engine }) => engine === 'unavailable').length;
-  if (withoutEngine > 0) {
+  // Agents look for an engine by default, also in an environment that runs no containers.
+  const usesEngines = Boolean(status.deploys?.length) || status.nodes.some(({ engine }) => engine === 'available');
+  if (usesEngines && withoutEngine > 0) {
     const reason = sentence(`${plural(withoutEngine, 'node has', 'nodes have')} no working container engine.`);
     return { state: 'degraded', headline, reason };
   }
