@@ -4,8 +4,5 @@
  */
 export const IS_STRICT = process.env['HYPERSYNC_STRICT'] === '1' || process.env['HYPERSYNC_LONG'] === '1';
 
-/** The name of the only test that may skip in strict mode, because not every machine can run a Docker engine. */
-export const REAL_ENGINE_TEST = 'a real Docker engine meets the handover contract';
-
 /** Whether this is the scheduled run, which takes the largest samples. It implies strict mode. */
 export const IS_LONG = process.env['HYPERSYNC_LONG'] === '1';

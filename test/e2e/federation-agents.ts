@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
-import { LABELS } from '../../packages/services/federation/src/containers/labels.ts';
+import { LABELS } from '../../packages/services/federation/src/containers/engine/labels.ts';
 import { startStandInEngine, type StandInEngine } from '../../packages/services/federation/test/stand-in-engine.ts';
 import { Proxy } from '../chaos/proxy.ts';
 import type { NodeHost } from './harness/nodes.ts';

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { REAL_ENGINE_TEST } from '../strict.ts';
 import { pathsIn, select } from './selection.ts';
 import { summarize, type FileReport } from './summary.ts';
 
@@ -54,8 +53,7 @@ describe('the summary of a run', () => {
     expect(summarize([file({ passed: 0 })], false).isSuccess).toBe(false);
   });
 
-  it('fails in strict mode on any skip but that of the Docker engine test', () => {
-    const withSkip = (name: string) => summarize([file({ skipped: [{ name, reason: 'absent' }] })], true).isSuccess;
-    expect([withSkip('x'), withSkip(REAL_ENGINE_TEST)]).toEqual([false, true]);
+  it('fails in strict mode on any skip', () => {
+    expect(summarize([file({ skipped: [{ name: 'x', reason: 'absent' }] })], true).isSuccess).toBe(false);
   });
 });

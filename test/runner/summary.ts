@@ -1,5 +1,3 @@
-import { REAL_ENGINE_TEST } from '../strict.ts';
-
 export interface Skip {
   readonly name: string;
   readonly reason: string;
@@ -29,8 +27,7 @@ export function summarize(files: readonly FileReport[], isStrict: boolean): Summ
   const passed = sum(files, (file) => file.passed);
   const failures = files.flatMap(({ path, failures }) => failures.map((name) => `${path}: ${name}`));
   if (passed === 0 && failures.length === 0) failures.push('no test ran; check the path and the name');
-  if (isStrict && skipped.some(({ name }) => name !== REAL_ENGINE_TEST))
-    failures.push('strict mode does not allow skipped tests');
+  if (isStrict && skipped.length > 0) failures.push('strict mode does not allow skipped tests');
   const lines = [
     ...suiteTable(files),
     ...slowestFiles(files),

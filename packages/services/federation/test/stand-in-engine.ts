@@ -1,6 +1,6 @@
 /**
  * @file An in-memory Docker engine on a Unix socket, written from the Engine API reference (version 1.41). It runs no
- * processes. The cases of `engine-contract.ts` check that it answers like a real engine.
+ * processes. The cases of `containers/stand-in.test.ts` also run on a real engine, which checks that they agree.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -9,8 +9,7 @@ import { createServer, type IncomingHttpHeaders, type IncomingMessage, type Serv
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-
-type Labels = Readonly<Record<string, string>>;
+import type { HostConfig, Labels, MountPoint, RestartPolicy } from '../src/containers/engine/api.ts';
 
 export interface StandInContainer {
   readonly id: string;
@@ -25,13 +24,24 @@ export interface StandInContainer {
   /** How often it was started. */
   starts: number;
   startedAt: string;
+  readonly createdAt: string;
+  readonly host: HostConfig;
 }
 
 /** A request that changes the engine. */
 export interface EngineCall {
   /** When it arrived, in Unix milliseconds. */
   readonly at: number;
-  readonly action: 'pull' | 'create' | 'start' | 'stop' | 'rename' | 'remove' | 'create-volume' | 'remove-volume';
+  readonly action:
+    | 'pull'
+    | 'create'
+    | 'start'
+    | 'stop'
+    | 'update'
+    | 'rename'
+    | 'remove'
+    | 'create-volume'
+    | 'remove-volume';
   /** The name of the image, container or volume. */
   readonly target: string;
   /** The labels of the container or volume. Those of a deployed container name the agent and its fencing token. */
@@ -43,6 +53,7 @@ interface CreateBody {
   readonly Image: string;
   readonly Cmd?: readonly string[];
   readonly Labels?: Labels;
+  readonly HostConfig?: HostConfig;
   readonly [field: string]: unknown;
 }
 
@@ -98,6 +109,8 @@ export class StandInEngine {
     ['POST', /^\/containers\/([^/]+)\/stop$/, this.#onContainer('stop', stop)],
     ['POST', /^\/containers\/([^/]+)\/rename$/, this.#onContainer('rename', (one, query) => this.#rename(one, query))],
     ['DELETE', /^\/containers\/([^/]+)$/, this.#onContainer('remove', (one, query) => this.#remove(one, query))],
+    ['POST', /^\/containers\/([^/]+)\/update$/, this.#onContainer('update', (one, _query, body) => update(one, body))],
+    ['GET', /^\/volumes\/([^/]+)$/, ({ subject }) => this.#inspectVolume(subject)],
     ['GET', /^\/volumes$/, ({ query }) => this.#listVolumes(query)],
     ['POST', /^\/volumes\/create$/, (request) => this.#createVolume(request)],
     ['DELETE', /^\/volumes\/([^/]+)$/, (request) => this.#removeVolume(request)],
@@ -168,18 +181,23 @@ export class StandInEngine {
 
   #onContainer(
     action: EngineCall['action'] | null,
-    handle: (container: StandInContainer, query: URLSearchParams) => Answer,
+    handle: (container: StandInContainer, query: URLSearchParams, body: string) => Answer,
   ): Route[2] {
     return (request) => {
       const container = this.find(request.subject);
       if (action !== null) this.#record(action, container?.name ?? request.subject, container?.labels ?? {}, request);
       if (container === undefined) return refusal(404, `No such container: ${request.subject}`);
-      return handle(container, request.query);
+      const answer = handle(container, request.query, request.body);
+      if (container.host.AutoRemove && container.state === 'exited') this.containers.delete(container.id);
+      return answer;
     };
   }
 
-  #inspectImage(image: string): Answer {
-    return this.images.has(withTag(image)) ? [200, { RepoTags: [image] }] : refusal(404, `No such image: ${image}`);
+  #inspectImage(idOrName: string): Answer {
+    const image = idOrName.replace(/^id:/, '');
+    return this.images.has(withTag(image))
+      ? [200, { Id: `id:${image}`, RepoTags: [image] }]
+      : refusal(404, `No such image: ${image}`);
   }
 
   #pull(request: EngineRequest): Answer {
@@ -198,12 +216,13 @@ export class StandInEngine {
   #list(query: URLSearchParams): Answer {
     const listed = [...this.containers.values()]
       .filter(({ state, labels }) => (isSet(query, 'all') || state === 'running') && matches(labels, query))
-      .map(({ id, name, image, labels, state }) => ({
+      .map(({ id, name, image, labels, state, host }) => ({
         Id: id,
         Names: [`/${name}`],
         Image: image,
         Labels: labels,
         State: state,
+        Mounts: mountPoints(host),
       }));
     return [200, listed.reverse()];
   }
@@ -219,7 +238,20 @@ export class StandInEngine {
   #add(name: string, config: CreateBody): StandInContainer {
     const id = randomBytes(32).toString('hex');
     const initial = { state: 'created', exitCode: 0, starts: 0, startedAt: '0001-01-01T00:00:00Z' } as const;
-    const container = { id, name, image: config.Image, labels: config.Labels ?? {}, config, ...initial };
+    const host = { ...config.HostConfig };
+    const createdAt = new Date().toISOString();
+    const container = {
+      id,
+      name,
+      image: config.Image,
+      labels: config.Labels ?? {},
+      config,
+      host,
+      createdAt,
+      ...initial,
+    };
+    for (const { Type, Source = '', VolumeOptions } of host.Mounts ?? [])
+      if (Type === 'volume' && !this.volumes.has(Source)) this.volumes.set(Source, VolumeOptions?.Labels ?? {});
     this.containers.set(id, container);
     return container;
   }
@@ -247,6 +279,10 @@ export class StandInEngine {
     return [204];
   }
 
+  #inspectVolume(Name: string): Answer {
+    return this.volumes.has(Name) ? [200, { Name, Labels: this.volumes.get(Name) }] : refusal(404, 'no such volume');
+  }
+
   #listVolumes(query: URLSearchParams): Answer {
     const volumes = [...this.volumes].filter(([, labels]) => matches(labels, query));
     return [200, { Volumes: volumes.map(([Name, Labels]) => ({ Name, Labels })), Warnings: null }];
@@ -267,9 +303,27 @@ export class StandInEngine {
   }
 }
 
-function inspect({ id, name, image, labels, state, exitCode, health, startedAt }: StandInContainer): Answer {
+function inspect(container: StandInContainer): Answer {
+  const { id, name, image, config, host, state, exitCode, health, createdAt, startedAt } = container;
+  const { HostConfig: _host, NetworkingConfig: _networks, ...Config } = config;
   const State = { Status: state, ExitCode: exitCode, StartedAt: startedAt, Health: health && { Status: health } };
-  return [200, { Id: id, Name: `/${name}`, RestartCount: 0, State, Config: { Image: image, Labels: labels } }];
+  const identity = { Id: id, Name: `/${name}`, Image: `id:${image}`, Created: createdAt };
+  return [200, { ...identity, RestartCount: 0, State, Config, HostConfig: host, Mounts: mountPoints(host) }];
+}
+
+function mountPoints({ Mounts }: HostConfig): readonly MountPoint[] {
+  return (Mounts ?? []).map(({ Type, Source = '', Target, ReadOnly }) => ({
+    Type,
+    Source,
+    Destination: Target,
+    RW: !ReadOnly,
+    ...(Type === 'volume' && { Name: Source }),
+  }));
+}
+
+function update({ host }: StandInContainer, body: string): Answer {
+  host.RestartPolicy = (JSON.parse(body) as { RestartPolicy: RestartPolicy }).RestartPolicy;
+  return [200, { Warnings: null }];
 }
 
 function start(container: StandInContainer): Answer {

@@ -88,6 +88,35 @@ export const CONTAINER_ERRORS = {
     exit: 77,
     http: 401,
   },
+  'HS-2552': {
+    title: 'Deploy exceeds the bounds of the host',
+    cause:
+      "The deploy names a host path, a volume, a label or a resource limit that this agent's settings do not allow. No container changed.",
+    hint: 'Change the request, or have the operator change the BRH_HANDOVER_ALLOWED_* or BRH_HANDOVER_MAX_* setting.',
+    exit: 77,
+    http: 403,
+  },
+  'HS-2553': {
+    title: 'Container settings cannot be kept',
+    cause: 'The new container would lose data or a setting that the previous one has. No container changed.',
+    hint: 'Change the setting in the request, or replace the container with Docker.',
+    exit: 65,
+    http: 409,
+  },
+  'HS-2554': {
+    title: 'No such container',
+    cause: "Neither the leader's engine nor the environment's records have a container of this name.",
+    hint: 'Give the name from the deploy request, without the prefix of the environment.',
+    exit: 65,
+    http: 404,
+  },
+  'HS-2555': {
+    title: 'Deployment records unavailable',
+    cause: 'The agent cannot read or write the record of what the environment should run.',
+    hint: 'Check that the agent reaches its cluster or forge, and that all agents have the same seals.',
+    exit: 69,
+    http: 503,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -104,4 +133,8 @@ export const CONTAINER_CODES = {
   containerStartFailed: 'HS-2549',
   deployNotConfigured: 'HS-2550',
   deployUnauthenticated: 'HS-2551',
+  deployOutOfBounds: 'HS-2552',
+  settingsNotKept: 'HS-2553',
+  containerNotFound: 'HS-2554',
+  deploymentRecordsUnavailable: 'HS-2555',
 } as const satisfies Record<string, keyof typeof CONTAINER_ERRORS>;

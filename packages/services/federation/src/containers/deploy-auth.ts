@@ -13,9 +13,22 @@ export interface DeployAuthOptions {
   readonly now?: (() => number) | undefined;
 }
 
-/** Returns the path and query of a signed deploy request. They tie its signature to one agent. */
-export function signedDeployTarget(environment: string, nodeId: string): string {
-  return `/deploy?${new URLSearchParams({ environment, node: nodeId }).toString()}`;
+/**
+ * Returns the path and query of a signed deploy request, or with `name` those of a request to remove that container.
+ * They tie its signature to one agent.
+ */
+export function signedDeployTarget(environment: string, nodeId: string, name?: string): string {
+  const path = name === undefined ? '/deploy' : `/deploy/${name}`;
+  return `${path}?${new URLSearchParams({ environment, node: nodeId }).toString()}`;
+}
+
+interface ReceivedRequest {
+  readonly method: string;
+  readonly target: string;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Uint8Array;
+  /** The container that the path names. */
+  readonly name?: string;
 }
 
 /** Authenticates deploy requests by a bearer token or by a signature with the seal. */
@@ -24,23 +37,24 @@ export class DeployAuthenticator {
   readonly #now: () => number;
   /** Nonces are not kept across a restart, so requests signed before this time are refused. */
   readonly #startedAt: number;
+  readonly #startedAtMonotonic = performance.now();
   /** For each accepted nonce, the time at which its request leaves the window. */
   readonly #nonces = new Map<string, number>();
 
   constructor(options: DeployAuthOptions) {
     this.#options = options;
     this.#now = options.now ?? Date.now;
-    this.#startedAt = Math.floor(this.#now() / 1000) * 1000;
+    this.#startedAt = this.#now();
   }
 
   /** @throws HS-2550 if no credential is configured, or HS-2551 if the request has no valid one. */
-  authenticate(target: string, headers: IncomingHttpHeaders, body: Uint8Array): void {
+  authenticate(request: ReceivedRequest): void {
+    const { headers } = request;
     const { deployTokens, seals } = this.#options;
     const tokens = deployTokens();
     if (tokens.length === 0 && seals === null)
       throw new HyperSyncError(codes.deployNotConfigured, 'This agent has neither a deploy token nor a seal.');
-    if (seals !== null && headers[HEADERS.signature] !== undefined)
-      return this.#checkSignature(seals, target, headers, body);
+    if (seals !== null && headers[HEADERS.signature] !== undefined) return this.#checkSignature(seals, request);
     const given = /^Bearer +(.+)$/i.exec(headers.authorization ?? '')?.[1];
     if (given === undefined) throw refusal('The request has no credential that this agent accepts.');
     // Digests have equal lengths, so the time reveals neither the content nor the length of a token.
@@ -49,14 +63,15 @@ export class DeployAuthenticator {
     if (matches.length === 0) throw refusal('The deploy token is wrong.');
   }
 
-  #checkSignature(seals: Seals, target: string, headers: IncomingHttpHeaders, body: Uint8Array): void {
+  #checkSignature(seals: Seals, { method, target, headers, body, name }: ReceivedRequest): void {
     const header = (name: string): string => String(headers[name] ?? '');
-    const [timestamp, nonce] = [header(HEADERS.timestamp), header(HEADERS.nonce)];
+    const timestamp = header(HEADERS.timestamp);
+    const nonce = header(HEADERS.nonce);
     if (!/^\d{1,12}$/.test(timestamp) || !/^[\w-]{16,64}$/.test(nonce))
       throw refusal('The timestamp or the nonce of the signed request is missing or malformed.');
-    const content = requestContent({ method: 'POST', target, timestamp, nonce, body });
+    const content = requestContent({ method, target, timestamp, nonce, body });
     if (seals.verify(content, header(HEADERS.signature)) === null) throw refusal('The signature is wrong.');
-    const expected = signedDeployTarget(this.#options.environment, this.#options.nodeId);
+    const expected = signedDeployTarget(this.#options.environment, this.#options.nodeId, name);
     if (target !== expected)
       throw refusal(
         `The request is not signed for this agent, whose target is ${expected}.`,
@@ -73,7 +88,11 @@ export class DeployAuthenticator {
         `The timestamp is ${Math.round(Math.abs(now - signedAt) / 1000)} s from the agent's clock.`,
         clockHint,
       );
-    if (signedAt < this.#startedAt) throw refusal('The request was signed before the agent started.', clockHint);
+    // If the clock has been set back since the start, the start is earlier by the corrected clock.
+    const uptimeMs = performance.now() - this.#startedAtMonotonic;
+    const startedAt = Math.min(this.#startedAt, now - uptimeMs);
+    if (signedAt < Math.floor(startedAt / 1000) * 1000)
+      throw refusal('The request was signed before the agent started.', clockHint);
     if (this.#nonces.has(nonce))
       throw refusal('The nonce was already used.', 'Sign every request, including a retry, with a new random nonce.');
     for (const [old, expiry] of this.#nonces) if (expiry < now) this.#nonces.delete(old);

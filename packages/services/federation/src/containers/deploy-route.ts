@@ -8,23 +8,33 @@ import type { Handover } from './handover.ts';
 
 export interface DeployRouteOptions extends DeployAuthOptions {
   readonly role: Role;
-  readonly handover: Pick<Handover, 'deploy'>;
+  readonly handover: Pick<Handover, 'deploy' | 'remove'>;
   readonly log: Log;
 }
 
-/** Adds `POST /deploy`. Its body parser and error handler do not affect the other routes. */
+/** Adds `POST /deploy` and `DELETE /deploy/NAME`. Their body parser and error handler affect no other route. */
 export function addDeployRoute(app: FastifyInstance, options: DeployRouteOptions): void {
   const authenticator = new DeployAuthenticator(options);
+  const limits = { bodyLimit: LIMITS.deployBytes };
   void app.register(async (scope) => {
     // A signature covers the bytes as sent. Any content type is read as JSON, so that `curl -d` works.
     scope.removeAllContentTypeParsers();
     scope.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
     scope.setErrorHandler((thrown, request, reply) => refuse(reply, errorOf(thrown), request.ip, options));
-    scope.post<{ Body: Buffer | undefined }>('/deploy', { bodyLimit: LIMITS.deployBytes }, async (request, reply) => {
-      const { url, headers, body = Buffer.alloc(0) } = request;
-      authenticator.authenticate(url, headers, body);
+    scope.post<{ Body: Buffer | undefined }>('/deploy', limits, async (request, reply) => {
+      const { method, url, headers, body = Buffer.alloc(0) } = request;
+      authenticator.authenticate({ method, target: url, headers, body });
       return send(reply, 200, 'application/json', await options.handover.deploy(parseBody(body)));
     });
+    scope.delete<{ Body: Buffer | undefined; Params: { name: string } }>(
+      '/deploy/:name',
+      limits,
+      async (request, reply) => {
+        const { method, url, headers, params, body = Buffer.alloc(0) } = request;
+        authenticator.authenticate({ method, target: url, headers, body, name: params.name });
+        return send(reply, 200, 'application/json', await options.handover.remove(params.name));
+      },
+    );
   });
 }
 
@@ -55,12 +65,11 @@ function refuse(
 ): FastifyReply {
   const { code, message, hint, details, httpStatus: status } = error;
   if (code === codes.notFederationLeader) {
-    const [leader, leaderAddress] = [role.leaderId(), role.leaderAddress()];
     return send(reply, status, 'application/json', {
       status: 'not-leader',
       reason: message,
-      leader,
-      leaderAddress,
+      leader: role.leaderId(),
+      leaderAddress: role.leaderAddress(),
       code,
     });
   }

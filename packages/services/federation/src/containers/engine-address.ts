@@ -1,13 +1,11 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { createSecureContext, type SecureContext } from 'node:tls';
+import type { SecureContext } from 'node:tls';
 import { codes, errorFrom, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
+import { createEngineContext, type EngineAddress } from './engine/address.ts';
 
-/** Where a Docker engine listens. `url` names it in messages. */
-export type EngineAddress =
-  | { readonly url: string; readonly socketPath: string }
-  | { readonly url: string; readonly host: string; readonly port: number; readonly secureContext?: SecureContext };
+export type { EngineAddress };
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -37,7 +35,7 @@ function loadCertificates(folder: string): SecureContext {
   const read = (name: string): string => readUserText(join(folder, name), LIMITS.certificateBundleBytes);
   const hasIdentity = ['cert.pem', 'key.pem'].some((name) => existsSync(join(folder, name)));
   try {
-    return createSecureContext({
+    return createEngineContext({
       ca: read('ca.pem'),
       ...(hasIdentity && { cert: read('cert.pem'), key: read('key.pem') }),
     });

@@ -1,19 +1,31 @@
+import { randomUUID } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Log } from '../protocol/log.ts';
 import type { Seals } from '../protocol/seal.ts';
-import type { DeploymentStore, Workload } from '../protocol/workload.ts';
-import type { Role } from '../role/role.ts';
-import type { DeployBounds } from './bounds.ts';
+import type { DeploymentStore, DeploySummary, Workload } from '../protocol/workload.ts';
+import type { Demotion, Role } from '../role/role.ts';
 import { parseDeployRequest, type DeployRequest } from './deploy-request.ts';
-import { deploy, type DeployResult, type DeploySettings } from './deploy.ts';
-import { drainContainer } from './drain.ts';
-import type { EngineAddress } from './engine-address.ts';
-import { Engine } from './engine.ts';
-import { checkFence } from './fence.ts';
+import type { EngineAddress } from './engine/address.ts';
+import { checkFence, latestOwner } from './engine/fence.ts';
+import { containerName, finalNameOf, type Owner } from './engine/labels.ts';
+import { EngineMonitor } from './engine/monitor.ts';
+import { FailureLog } from './failure-log.ts';
+import { FormerLeader, type FormerLeaderContext } from './former-leader.ts';
 import { KeyedQueue } from './keyed-queue.ts';
-import { containerName, finalNameOf, type Owner } from './labels.ts';
-import type { Leadership } from './leadership.ts';
-import { namesToRecover, ownContainers, recover } from './recover.ts';
+import type { Leadership } from './lifecycle/leadership.ts';
+import { Rescuer } from './lifecycle/rescuer.ts';
+import { Reconciler, type ReconcilerContext } from './reconciler.ts';
+import { RecordCache } from './records/record-cache.ts';
+import {
+  deployRequested,
+  removeRequested,
+  type DeployResult,
+  type RemovalResult,
+  type RequestContext,
+} from './requests.ts';
+import { Admission } from './spec/admission.ts';
+import type { DeployBounds } from './spec/bounds.ts';
+import { checkName } from './spec/checks.ts';
 
 export interface HandoverOptions {
   readonly environment: string;
@@ -26,9 +38,9 @@ export interface HandoverOptions {
   readonly onDemotion?: 'release' | 'drain' | undefined;
   /** How long containers keep running after a demotion before a drain stops them, in ms. @default 10000 */
   readonly drainMs?: number | undefined;
-  /** The whole seconds between a container's stop signal and SIGKILL. @default 10 */
+  /** The whole seconds between the stop signal and SIGKILL, unless the container has its own timeout. @default 10 */
   readonly stopSeconds?: number | undefined;
-  /** The network of a container whose deploy request names none. By default the engine chooses. */
+  /** The network of a new container whose deploy request names none. By default the engine chooses. */
   readonly network?: string | undefined;
   /** How long a new container must stay up for its deploy to succeed, in ms. @default 1000 */
   readonly startupMs?: number | undefined;
@@ -62,241 +74,297 @@ export interface Handover {
    * @throws NotLeaderError if the agent does not lead, or its leadership ends during the deploy.
    */
   deploy(request: DeployRequest): Promise<DeployResult>;
+  /**
+   * Removes a container from the environment, and keeps its volumes.
+   * @throws NotLeaderError if the agent does not lead, or HS-2554 if the environment has no such container.
+   */
+  remove(name: string): Promise<RemovalResult>;
   /** Refuses new deploys, and completes or rolls back those in progress. Call it before the election stops. */
   finishDeploys(): Promise<void>;
   /** Stops watching the engine. Call it after the election has stopped, because it waits for a pending drain. */
   close(): Promise<void>;
 }
 
-/** Starts container handover. If the engine is unreachable, handover is off until the engine answers. */
+/**
+ * Starts container handover. If the engine is unreachable, handover is off until the engine answers.
+ * @throws HS-1007 if the bounds are invalid.
+ */
 export async function openHandover(options: HandoverOptions): Promise<Handover> {
-  const handover = new EngineHandover(options);
+  if (options.engine === null) return turnedOff(options);
+  const handover = new EngineHandover(options, options.engine);
   await handover.start();
   return handover;
 }
 
-/** The latest leadership of this agent that has recorded its token on the engine. */
-interface Claim {
+function turnedOff({ role, log }: HandoverOptions): Handover {
+  const reason = 'Container handover is turned off in the configuration.';
+  const refuse = async (): Promise<never> => {
+    role.assertLeader();
+    throw new HyperSyncError(codes.handoverOff, reason);
+  };
+  log('info', 'Container handover is off.', { reason });
+  return {
+    status: () => ({ enabled: false, reason, containers: [] }),
+    workload: () => ({ engine: 'off', containers: [], deploys: [] }),
+    deploy: async (request) => {
+      parseDeployRequest(request);
+      return refuse();
+    },
+    remove: refuse,
+    finishDeploys: () => Promise.resolve(),
+    close: () => Promise.resolve(),
+  };
+}
+
+/** How long an orderly stop lets the deploys in progress continue before it rolls them back. */
+const FINISH_TIMEOUT_MS = 30_000;
+
+/** A leadership of this agent that has recorded its token on the engine. */
+interface Term {
   readonly owner: Owner;
-  /** When the containers are due to be drained, on the monotonic clock. It is set once the leadership has ended. */
-  drainAt?: number;
+  /** The role's signal for this leadership. */
+  readonly leading: AbortSignal;
+  /** Exists from the start of the adoption until the engine fails or the fence refuses the token. */
+  reconciler: Reconciler | null;
 }
 
 class EngineHandover implements Handover {
   readonly #options: HandoverOptions;
-  readonly #settings: DeploySettings;
-  /** Orders the deploys, recoveries and drains of each container name. */
-  readonly #queue = new KeyedQueue();
+  readonly #context: RequestContext & ReconcilerContext & FormerLeaderContext;
+  /** Aborts when no further deploy may begin. */
+  readonly #finishing = new AbortController();
+  /** Aborts when the deploys in progress have to be rolled back. */
   readonly #closing = new AbortController();
-  #offReason: string | null = 'Container handover is turned off in the configuration.';
-  #claim: Claim | null = null;
-  /** The role's signal for the leadership whose adoption is complete. */
-  #adopted: AbortSignal | null = null;
-  #containers: readonly string[] = [];
-  #pendingDeploys = 0;
-  /** The latest failure to adopt or drain. A retry that fails in the same way is not logged again. */
-  #lastFailure: string | null = null;
-  #wakeUp = Promise.withResolvers<void>();
-  #watching = Promise.resolve();
+  readonly #passes = new Set<Promise<void>>();
+  #removeHooks: readonly (() => void)[] = [];
+  #term: Term | null = null;
+  #formerLeader: FormerLeader | null = null;
+  /** Whether the agent knows who led last on its engine. */
+  #hasReadFence = false;
+  #pendingRequests = 0;
+  #deploys: readonly DeploySummary[] = [];
 
-  constructor(options: HandoverOptions) {
-    const { stopSeconds = 10, startupMs = 1000, network } = options;
+  constructor(options: HandoverOptions, address: EngineAddress) {
+    const { environment, role, log, network, bounds = {}, onDemotion = 'release' } = options;
+    const { stopSeconds = 10, startupMs = 1000, drainMs = 10_000, checkMs = 5000, timeoutMs = 30_000 } = options;
+    const settings = { role, log, network, onDemotion, stopSeconds, startupMs, drainMs, checkMs };
     this.#options = options;
-    this.#settings = { stopSeconds, startupMs, network };
+    this.#context = {
+      ...settings,
+      admission: new Admission(environment, bounds, 'socketPath' in address),
+      monitor: new EngineMonitor({ address, environment, checkMs, timeoutMs, log }),
+      rescuer: new Rescuer(address, log),
+      records: new RecordCache(options),
+      failures: new FailureLog(log),
+      queue: new KeyedQueue(),
+    };
   }
 
   async start(): Promise<void> {
-    const { engine: address, log } = this.#options;
-    if (address === null) return log('info', 'Container handover is off.', { reason: this.#offReason });
-    // `#connect` logs its failure, and `#watch` tries again.
-    await this.#connect(address).catch(() => {});
-    this.#watching = this.#watch(address);
+    const { role, monitor } = this.#context;
+    await monitor.watch(() => this.#startPass());
+    this.#removeHooks = [
+      role.onPromote(() => this.#startPass()),
+      role.onDemote((demotion) => this.#onDemote(demotion)),
+    ];
   }
 
   status(): HandoverStatus {
-    const containers = this.#adopted === this.#options.role.signal ? this.#containers : [];
-    return { enabled: this.#offReason === null, reason: this.#offReason, containers };
+    const { role, monitor } = this.#context;
+    const enabled = monitor.failure === null;
+    const isOwner = enabled && this.#term?.leading === role.signal && this.#term.reconciler !== null;
+    const containers = isOwner ? [...new Set(monitor.containers.map(finalNameOf))].sort() : [];
+    return { enabled, reason: monitor.failure, containers };
+  }
+
+  workload(): Workload {
+    const { monitor } = this.#context;
+    if (!monitor.isAvailable) return { engine: 'unavailable', containers: [], deploys: this.#deploys };
+    const containers = monitor.containers
+      .map(({ name, image, state }) => ({ name, image, state }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1))
+      .slice(0, LIMITS.federationContainers);
+    return { engine: 'available', containers, deploys: this.#deploys };
   }
 
   async deploy(body: DeployRequest): Promise<DeployResult> {
-    const { environment, role, engine: address, log } = this.#options;
+    const { environment, log } = this.#options;
     const request = parseDeployRequest(body);
-    const leading = role.signal;
-    leading.throwIfAborted();
-    this.#closing.signal.throwIfAborted();
-    if (address === null) throw new HyperSyncError(codes.handoverOff, this.#offReason!);
-    if (this.#pendingDeploys >= LIMITS.deploysPending)
-      throw new HyperSyncError(codes.rateLimited, `${LIMITS.deploysPending} deploys are already pending.`);
-    const container = containerName(environment, request.name);
-    const fields = { container, image: request.image.text };
-    this.#pendingDeploys++;
+    const fencingToken = this.#admitRequest();
+    const summary = { name: request.name, image: request.image.text, fencingToken };
+    const fields = { container: containerName(environment, request.name), image: request.image.text };
     try {
-      const result = await this.#queue.run(container, async () =>
-        deploy(await this.#claimEngine(await this.#connect(address), leading), request, this.#settings),
+      const result = await this.#runRequest(request.name, (leadership) =>
+        deployRequested(leadership, request, this.#context),
       );
-      this.#containers = [...new Set([...this.#containers, container])].sort();
-      log('info', 'Deployed a container.', { ...fields, fencingToken: result.fencingToken });
+      this.#term?.reconciler?.noteDeploy(result.container);
+      log('info', 'Deployed a container.', { ...fields, fencingToken });
+      this.#addDeploy({ ...summary, outcome: 'deployed', code: null });
       return result;
     } catch (thrown) {
       const { code, message } = errorFrom(thrown);
       log('warn', 'A deploy failed.', { ...fields, code, error: message });
-      // The deploy may be half done, and adoption recovers from that.
-      if (code === codes.engineUnreachable || code === codes.engineRequestFailed) this.#adopted = null;
+      this.#addDeploy({ ...summary, outcome: 'failed', code });
       throw thrown;
-    } finally {
-      this.#pendingDeploys--;
     }
   }
 
-  workload(): Workload {
-    const state = this.#offReason === null ? 'available' : 'unavailable';
-    return { engine: this.#options.engine === null ? 'off' : state, containers: [], deploys: [] };
+  async remove(name: string): Promise<RemovalResult> {
+    checkName(name, 'name');
+    const fencingToken = this.#admitRequest();
+    const result = await this.#runRequest(name, (leadership) => removeRequested(leadership, name, this.#context));
+    this.#options.log('info', 'Removed a container.', {
+      container: result.container,
+      volumes: result.volumes.join(', '),
+    });
+    this.#addDeploy({ name, image: result.image, fencingToken, outcome: 'removed', code: null });
+    return result;
   }
 
-  finishDeploys(): Promise<void> {
-    return this.#queue.settled();
+  async finishDeploys(): Promise<void> {
+    this.#finishing.abort(shuttingDown());
+    const timer = setTimeout(() => this.#closing.abort(shuttingDown()), FINISH_TIMEOUT_MS);
+    await this.#context.queue.settled();
+    clearTimeout(timer);
   }
 
   async close(): Promise<void> {
-    this.#closing.abort(new HyperSyncError(codes.handoverOff, 'The agent is shutting down.'));
-    this.#wakeUp.resolve();
-    await this.#watching;
-    await this.#queue.settled();
+    const { monitor, queue, rescuer } = this.#context;
+    this.#finishing.abort(shuttingDown());
+    this.#closing.abort(shuttingDown());
+    for (const remove of this.#removeHooks) remove();
+    this.#startPass();
+    await Promise.all([...this.#passes, queue.settled()]);
+    await this.#formerLeader?.finish();
+    monitor.close();
+    rescuer.close();
   }
 
-  /** Reconciles after every change of role and at each check, until it is closed and no drain is waiting. */
-  async #watch(address: EngineAddress): Promise<void> {
-    const { role, checkMs = 5000 } = this.#options;
-    // The hooks do not wait for the engine, so that a slow engine or a drain never delays the next leader.
-    const wake = (): void => this.#wakeUp.resolve();
-    const removeHooks = [role.onPromote(wake), role.onDemote(wake)];
-    for (let isLast = false; !isLast;) {
-      this.#wakeUp = Promise.withResolvers();
-      const wasClosing = this.#closing.signal.aborted;
-      const drainInMs = await this.#reconcile(address);
-      isLast = wasClosing && drainInMs === null;
-      const timer = setTimeout(wake, isLast ? 0 : Math.min(checkMs, drainInMs ?? checkMs));
-      await this.#wakeUp.promise;
-      clearTimeout(timer);
-    }
-    for (const remove of removeHooks) remove();
+  /** Throws unless the agent takes another request, and returns its fencing token. */
+  #admitRequest(): number {
+    const { role } = this.#options;
+    const token = role.fencingToken();
+    if (token === null) throw role.signal.reason;
+    this.#finishing.signal.throwIfAborted();
+    if (this.#pendingRequests >= LIMITS.deploysPending)
+      throw new HyperSyncError(codes.rateLimited, `${LIMITS.deploysPending} deploys are already pending.`);
+    return token;
   }
 
-  /** Adopts, releases or drains as the role requires. Returns the time until a drain is due, if one is waiting. */
-  async #reconcile(address: EngineAddress): Promise<number | null> {
-    const { role, log } = this.#options;
+  /** Runs a request after the earlier work on the same container, provided that the same leadership still holds. */
+  async #runRequest<Result>(name: string, request: (leadership: Leadership) => Promise<Result>): Promise<Result> {
+    const { role, queue, monitor } = this.#context;
     const leading = role.signal;
-    const drainInMs = leading.aborted ? this.#giveUp() : null;
-    const isDraining = drainInMs !== null && drainInMs <= 0;
-    if (this.#closing.signal.aborted && !isDraining) return drainInMs;
+    this.#pendingRequests++;
     try {
-      const engine = await this.#connect(address);
-      if (isDraining) await this.#drain(engine, this.#claim!);
-      else if (!leading.aborted) await this.#own(engine, leading);
-      this.#lastFailure = null;
-    } catch (thrown) {
-      const { code, message } = errorFrom(thrown);
-      const isExpected = this.#offReason !== null || code === codes.notFederationLeader || code === codes.handoverOff;
-      if (!isExpected && message !== this.#lastFailure)
-        log('error', 'Container handover failed, and will be retried.', { code, error: message });
-      this.#lastFailure = message;
+      return await queue.run(containerName(this.#options.environment, name), async () => {
+        const result = await request(await this.#claimEngine(leading));
+        await monitor.check();
+        return result;
+      });
+    } finally {
+      this.#pendingRequests--;
     }
-    return isDraining ? null : drainInMs;
   }
 
-  /** Negotiates the API version anew, because the engine may have been replaced, and updates the status. */
-  async #connect(address: EngineAddress): Promise<Engine> {
-    const { log, timeoutMs = 30_000 } = this.#options;
-    try {
-      const engine = await Engine.connect(address, timeoutMs);
-      if (this.#offReason !== null)
-        log('info', 'Container handover is on.', { engine: address.url, apiVersion: engine.apiVersion });
-      this.#offReason = null;
-      return engine;
-    } catch (thrown) {
-      const { message: reason } = errorFrom(thrown);
-      if (reason !== this.#offReason) log('warn', 'Container handover is off.', { reason });
-      this.#offReason = reason;
-      this.#adopted = null;
-      throw thrown;
+  #addDeploy(deploy: Omit<DeploySummary, 'id' | 'at' | 'node'>): void {
+    const summary = { id: randomUUID(), at: new Date().toISOString(), node: this.#options.nodeId, ...deploy };
+    this.#deploys = [summary, ...this.#deploys].slice(0, LIMITS.federationDeploys);
+  }
+
+  /** An agent that leaves by choice still has its lease, and keeps it for its rollbacks, but not for a drain. */
+  async #onDemote({ reason }: Demotion): Promise<void> {
+    const rollbacks = this.#context.queue.settled();
+    this.#startPass();
+    if (reason === 'resigned' || reason === 'stopped') await rollbacks;
+  }
+
+  /** Begins what the role requires. It is called after each check of the engine and each change of role. */
+  #startPass(): void {
+    const { role, failures } = this.#context;
+    const leading = role.signal;
+    const pass = leading.aborted ? this.#actAsWitness() : failures.attempt(() => this.#actAsLeader(leading));
+    this.#passes.add(pass);
+    void pass.then(() => this.#passes.delete(pass));
+  }
+
+  async #actAsLeader(leading: AbortSignal): Promise<void> {
+    const { monitor, log } = this.#context;
+    if (this.#term?.leading !== leading) {
+      // If this leadership ends before it has claimed the engine, the fence says which claim is left to clean up.
+      this.#formerLeader?.cancel();
+      this.#formerLeader = null;
+      this.#term = null;
+      this.#hasReadFence = false;
     }
+    if (monitor.failure !== null) return this.#forgetAdoption();
+    const leadership = await this.#claimEngine(leading).catch((thrown: unknown) => {
+      if (!leading.aborted) this.#forgetAdoption();
+      throw thrown;
+    });
+    const term = this.#term;
+    if (term?.leading !== leading) return;
+    if (term.reconciler !== null) return term.reconciler.reconcile(leadership);
+    term.reconciler = new Reconciler(this.#context);
+    await term.reconciler.reconcile(leadership).catch((thrown: unknown) => {
+      term.reconciler = null;
+      throw thrown;
+    });
+    await monitor.check();
+    leadership.accepting.throwIfAborted();
+    log('info', 'Adopted the containers.', {
+      containers: this.status().containers.length,
+      fencingToken: term.owner.token,
+    });
+  }
+
+  #forgetAdoption(): void {
+    if (this.#term !== null) this.#term.reconciler = null;
+  }
+
+  async #actAsWitness(): Promise<void> {
+    const { monitor, failures } = this.#context;
+    if (this.#term !== null) {
+      this.#formerLeader = new FormerLeader(this.#term.owner, 'demotion', this.#context);
+      this.#term = null;
+    }
+    if (!this.#hasReadFence && monitor.failure === null) await failures.attempt(() => this.#resumeEarlierClaim());
+    await this.#formerLeader?.proceed();
+  }
+
+  /** Takes up the duties of an earlier leadership of this agent, such as that of a process that crashed. */
+  async #resumeEarlierClaim(): Promise<void> {
+    const { environment, nodeId, role } = this.#options;
+    const owner = await latestOwner(await this.#context.monitor.connect(), environment);
+    if (this.#hasReadFence || role.amLeader()) return;
+    this.#hasReadFence = true;
+    if (owner?.nodeId === nodeId) this.#formerLeader = new FormerLeader(owner, 'restart', this.#context);
   }
 
   /** Records the token of the leadership that `leading` belongs to, and returns the means to act under it. */
-  async #claimEngine(engine: Engine, leading: AbortSignal): Promise<Leadership> {
-    const { environment, nodeId, role, log } = this.#options;
+  async #claimEngine(leading: AbortSignal): Promise<Leadership> {
+    const { environment, nodeId } = this.#options;
+    const { role, monitor, stopSeconds, log } = this.#context;
     const signal = AbortSignal.any([leading, this.#closing.signal]);
+    const accepting = AbortSignal.any([signal, this.#finishing.signal]);
     const confirm = (): void => {
       // This call checks the lease's deadline. The signal tells this leadership from a later one of the same agent.
       role.assertLeader();
       signal.throwIfAborted();
     };
-    const owner = { environment, nodeId, token: role.fencingToken()! };
-    confirm();
+    const owner = { environment, nodeId, token: role.fencingToken() ?? 0 };
+    accepting.throwIfAborted();
+    const engine = await monitor.connect();
     const prepare = (): Promise<void> => checkFence(engine.guardedBy({ confirm }), owner);
     await prepare();
     confirm();
-    this.#claim = { owner };
-    return { owner, engine: engine.guardedBy({ prepare, confirm }), signal, log };
+    this.#formerLeader?.cancel();
+    if (this.#term?.leading !== leading) this.#term = { owner, leading, reconciler: null };
+    this.#hasReadFence = true;
+    return { owner, engine: engine.guardedBy({ prepare, confirm }), stopSeconds, signal, accepting, log };
   }
+}
 
-  /** Adopts the environment's containers unless that is done, and refreshes the list of them. */
-  async #own(engine: Engine, leading: AbortSignal): Promise<void> {
-    const leadership = await this.#claimEngine(engine, leading).catch((thrown: unknown) => {
-      this.#adopted = null;
-      throw thrown;
-    });
-    const isNew = this.#adopted !== leading;
-    if (isNew)
-      await this.#forEach(
-        [...(await namesToRecover(leadership))].map((name) => [name, () => recover(leadership, name)]),
-      );
-    this.#containers = [...new Set((await ownContainers(leadership)).map(finalNameOf))].sort();
-    if (!isNew) return;
-    this.#adopted = leading;
-    const fields = { containers: this.#containers.length, fencingToken: leadership.owner.token };
-    leadership.log('info', 'Adopted the containers.', fields);
-  }
-
-  /** Ends the claim of a demoted leader. If it is to drain instead, returns the time until that is due. */
-  #giveUp(): number | null {
-    const { onDemotion = 'release', drainMs = 10_000, log } = this.#options;
-    const claim = this.#claim;
-    if (claim === null) return null;
-    if (onDemotion === 'release') {
-      this.#claim = null;
-      log('info', 'Released the containers, which keep running.', { fencingToken: claim.owner.token });
-      return null;
-    }
-    if (claim.drainAt === undefined) log('info', 'Draining the containers.', { drainMs });
-    claim.drainAt ??= performance.now() + drainMs;
-    return claim.drainAt - performance.now();
-  }
-
-  async #drain(engine: Engine, claim: Claim): Promise<void> {
-    const { role, log } = this.#options;
-    const { owner } = claim;
-    const confirm = (): void => {
-      if (role.amLeader()) throw new HyperSyncError(codes.staleFencingToken, `Agent "${owner.nodeId}" leads again.`);
-    };
-    const stop = async (id: string, container: string): Promise<void> => {
-      if (await drainContainer(engine, owner, id, { stopSeconds: this.#settings.stopSeconds, confirm }))
-        log('info', 'Stopped a drained container.', { container });
-    };
-    try {
-      const containers = await ownContainers({ engine, owner });
-      await this.#forEach(containers.map((one) => [finalNameOf(one), () => stop(one.id, one.name)]));
-    } catch (thrown) {
-      const { code, message: reason } = errorFrom(thrown);
-      if (code !== codes.staleFencingToken) throw thrown;
-      log('info', 'Left the containers to a newer leader.', { reason });
-    }
-    if (this.#claim === claim) this.#claim = null;
-  }
-
-  /** Queues each task under its container's name, waits for all of them, and throws the first failure. */
-  async #forEach(tasks: readonly (readonly [name: string, task: () => Promise<void>])[]): Promise<void> {
-    const outcomes = await Promise.allSettled(tasks.map(([name, task]) => this.#queue.run(name, task)));
-    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
-  }
+function shuttingDown(): HyperSyncError {
+  return new HyperSyncError(codes.handoverOff, 'The agent is shutting down.');
 }

@@ -1,0 +1,118 @@
+/** @file The objects of the Docker Engine API. Only the fields that the handover interprets are named. */
+
+export type Labels = Readonly<Record<string, string>>;
+
+/** The settings that an image can supply too. */
+export interface Config {
+  Image?: string;
+  Cmd?: readonly string[] | null;
+  Entrypoint?: readonly string[] | null;
+  Env?: readonly string[] | null;
+  Labels?: Labels | null;
+  ExposedPorts?: Readonly<Record<string, object>> | null;
+  Volumes?: Readonly<Record<string, object>> | null;
+  Healthcheck?: Readonly<Record<string, unknown>> | null;
+  Hostname?: string;
+  /** In seconds. A negative value means no limit. */
+  StopTimeout?: number | null;
+  [field: string]: unknown;
+}
+
+export interface RestartPolicy {
+  readonly Name: string;
+  readonly MaximumRetryCount?: number;
+}
+
+export interface HostConfig {
+  AutoRemove?: boolean;
+  Binds?: readonly string[] | null;
+  Mounts?: readonly MountSetting[] | null;
+  Tmpfs?: Readonly<Record<string, string>> | null;
+  Links?: readonly string[] | null;
+  NetworkMode?: string | undefined;
+  PortBindings?: Readonly<Record<string, unknown>> | null;
+  RestartPolicy?: RestartPolicy;
+  LogConfig?: { readonly Type: string; readonly Config?: Labels | null };
+  Memory?: number;
+  MemorySwap?: number;
+  NanoCpus?: number;
+  CpuQuota?: number;
+  CpuPeriod?: number;
+  PidsLimit?: number | null;
+  [field: string]: unknown;
+}
+
+/** A mount as it was requested. */
+export interface MountSetting {
+  readonly Type: string;
+  readonly Source?: string | undefined;
+  readonly Target: string;
+  readonly ReadOnly?: boolean | undefined;
+  readonly VolumeOptions?: {
+    readonly Labels?: Labels;
+    readonly Subpath?: string;
+    readonly DriverConfig?: { readonly Name?: string; readonly Options?: Labels };
+  };
+  readonly BindOptions?: object;
+  readonly TmpfsOptions?: object | undefined;
+}
+
+/** A mount that is in effect, whether it comes from the settings, the image or another container. */
+export interface MountPoint {
+  readonly Type: string;
+  readonly Name?: string;
+  readonly Source: string;
+  readonly Destination: string;
+  readonly RW: boolean;
+  readonly Propagation?: string;
+}
+
+/** A container's attachment to a network. */
+export interface Endpoint {
+  readonly Aliases?: readonly string[] | null | undefined;
+  readonly IPAMConfig?: unknown;
+  readonly Links?: unknown;
+  readonly DriverOpts?: unknown;
+  readonly GwPriority?: unknown;
+}
+
+export interface ListedContainer {
+  readonly Id: string;
+  readonly Names: readonly string[] | null;
+  readonly Image: string;
+  readonly Labels: Labels | null;
+  readonly State: string;
+  readonly Mounts?: readonly MountPoint[] | null;
+  readonly HostConfig?: HostConfig;
+}
+
+export interface InspectedContainer {
+  readonly Id: string;
+  readonly Name: string;
+  readonly Created: string;
+  readonly Image: string;
+  readonly RestartCount: number;
+  readonly Config: Config;
+  readonly HostConfig: HostConfig;
+  readonly Mounts?: readonly MountPoint[] | null;
+  readonly NetworkSettings?: { readonly Networks?: Readonly<Record<string, Endpoint>> | null };
+  readonly State: {
+    readonly Status: string;
+    readonly StartedAt: string;
+    readonly ExitCode: number;
+    readonly Error?: string;
+    readonly Health?: { readonly Status: string } | null;
+  };
+}
+
+export interface InspectedImage {
+  readonly Id: string;
+  readonly RepoDigests?: readonly string[] | null;
+  readonly Config?: Config | null;
+}
+
+export interface InspectedVolume {
+  readonly Name: string;
+  readonly Labels: Labels | null;
+  readonly Options?: Labels | null;
+}

@@ -1,0 +1,83 @@
+/** @file Stops a container in such a way that the stop can be undone. */
+import { isActive, type ContainerDetails } from '../engine/container.ts';
+import { isEngineFailure } from '../engine/engine.ts';
+import { isReservedLabel, LABELS, temporaryName, versionOf } from '../engine/labels.ts';
+import { createContainer, filterEntries } from '../spec/spec.ts';
+import { ownContainer, readSpec } from './inspect.ts';
+import type { Claim } from './leadership.ts';
+import { recover } from './recover.ts';
+import {
+  recordStop,
+  stopRecords,
+  stopTimeout,
+  withdrawStop,
+  type StopReason,
+  type StopRecord,
+} from './stop-records.ts';
+
+export interface Stop {
+  readonly record: StopRecord;
+  /** The ID of the copy of a container that the engine removes when it stops. */
+  readonly copyId: string | null;
+}
+
+/**
+ * Records a stop, and then stops the container within its own stop timeout.
+ * @param onRecorded Runs before the container is changed.
+ */
+export async function stopContainer(
+  claim: Claim,
+  container: ContainerDetails,
+  reason: StopReason,
+  onRecorded?: (stop: Stop) => Promise<void>,
+): Promise<Stop> {
+  const { engine } = claim;
+  const copyId = container.host.AutoRemove === true ? await createCopy(claim, container) : null;
+  const record = await recordStop(claim, container, reason);
+  try {
+    await onRecorded?.({ record, copyId });
+    if (record.restartPolicy !== null) await engine.setRestartPolicy(container.id, { Name: 'unless-stopped' });
+    await engine.stop(container.id, stopTimeout(claim, container));
+  } catch (thrown) {
+    // A stop that the guard refused was not sent, so nobody need wait for it.
+    if (!isEngineFailure(thrown)) await withdrawStop({ engine: engine.guardedBy(null) }, record);
+    throw thrown;
+  }
+  return { record, copyId };
+}
+
+/**
+ * Creates a copy of a container that was started with `--rm`. The copy can take its place, and keeps the engine from
+ * deleting its anonymous volumes. It has no `--rm` itself, because an engine that restarts would remove it.
+ */
+async function createCopy(claim: Claim, container: ContainerDetails): Promise<string> {
+  const { engine } = claim;
+  const spec = await readSpec(claim, container);
+  const tagged = await engine.inspectImage(container.image);
+  const image = tagged?.Id === container.imageId ? container.image : container.imageId;
+  const labels = {
+    ...filterEntries(container.labels, isReservedLabel),
+    [LABELS.copyOf]: container.name,
+    [LABELS.version]: String(versionOf(container)),
+  };
+  const host = { ...spec.host, AutoRemove: false };
+  return createContainer(engine, { ...spec, host }, { name: temporaryName(container.name, 'copy'), image, labels });
+}
+
+/** Leaves at most one container of this name, which does not run. Returns whether it had to be stopped. */
+export async function ensureStopped(claim: Claim, name: string, reason: StopReason): Promise<boolean> {
+  await recover(claim, name, 'none');
+  const container = await ownContainer(claim, name);
+  if (container === null || !isActive(container)) return false;
+  const { copyId } = await stopContainer(claim, container, reason);
+  if (copyId !== null) await recover(claim, name, 'none');
+  return true;
+}
+
+/** Stops and removes the container of this name. Its volumes stay. */
+export async function removeContainer(claim: Claim, name: string): Promise<void> {
+  await ensureStopped(claim, name, 'removal');
+  const container = await ownContainer(claim, name);
+  if (container !== null) await claim.engine.removeStopped(container.id);
+  for (const { volume } of await stopRecords(claim, name)) await claim.engine.removeVolume(volume);
+}

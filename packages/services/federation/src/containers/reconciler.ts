@@ -1,0 +1,197 @@
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { isActive, type Container, type ContainerDetails } from './engine/container.ts';
+import { finalNameOf, versionOf } from './engine/labels.ts';
+import type { FailureLog } from './failure-log.ts';
+import type { KeyedQueue } from './keyed-queue.ts';
+import { deploy, type DeployContext } from './lifecycle/deploy.ts';
+import { ownContainer, ownContainers } from './lifecycle/inspect.ts';
+import type { Leadership } from './lifecycle/leadership.ts';
+import { namesToRecover, recover, recoverForDeploy, startFailure } from './lifecycle/recover.ts';
+import { removeContainer } from './lifecycle/stop.ts';
+import { changeFromRecord, describeContainer, isStopped, supersedes } from './records/convert.ts';
+import type { RecordCache } from './records/record-cache.ts';
+import type { DeploymentRecord, RecordedContainer } from './records/record.ts';
+
+export interface ReconcilerContext extends DeployContext {
+  readonly records: RecordCache;
+  readonly queue: KeyedQueue;
+  readonly failures: FailureLog;
+  readonly checkMs: number;
+}
+
+const MAX_RETRY_DELAY_MS = 300_000;
+
+/** Brings the engine and the records into agreement during one leadership. Of the two, the newer version wins. */
+export class Reconciler {
+  readonly #context: ReconcilerContext;
+  /** The names that are queued or in progress. */
+  readonly #pending = new Set<string>();
+  /** The version of each container that has run here. It is not started again, since an operator may have ended it. */
+  readonly #started = new Map<string, number>();
+  readonly #retries = new Map<string, { readonly delayMs: number; readonly dueAt: number }>();
+
+  constructor(context: ReconcilerContext) {
+    this.#context = context;
+  }
+
+  /** Makes one pass. Passes may overlap, so that a slow container does not hold up the retries of another. */
+  async reconcile(leadership: Leadership): Promise<void> {
+    const { records, queue, failures } = this.#context;
+    const hasRecords = (await records.refresh(leadership)) === 'available';
+    const containers = await ownContainers(leadership);
+    const interrupted = await namesToRecover(leadership, containers);
+    const names = new Set([...interrupted, ...(hasRecords ? this.#compareWithRecords(containers) : [])]);
+    const due = [...names].filter((name) => !this.#pending.has(name));
+    const tasks = due.map(async (name) => {
+      const task = async (): Promise<void> => {
+        leadership.accepting.throwIfAborted();
+        if (hasRecords && records.isRecordable(name)) await this.#reconcileContainer(leadership, name);
+        else await recover(leadership, name, 'all');
+      };
+      this.#pending.add(name);
+      await queue.run(name, () => failures.attempt(task, name));
+      this.#pending.delete(name);
+    });
+    await Promise.all(tasks);
+  }
+
+  /** Notes that a request has started the recorded version of a container. */
+  noteDeploy(name: string): void {
+    const record = this.#context.records.get(name);
+    if (record !== undefined) this.#started.set(name, record.version);
+  }
+
+  /** Notes the containers that run as recorded, and returns the names that need a closer look. */
+  #compareWithRecords(containers: readonly Container[]): readonly string[] {
+    const { records } = this.#context;
+    const byName = new Map(containers.map((container) => [container.name, container]));
+    const running = containers.filter(isActive).map(finalNameOf);
+    const differing = running.filter((name) => records.isRecordable(name) && records.get(name) === undefined);
+    for (const name of records.names()) {
+      const record = records.get(name);
+      const local = byName.get(name);
+      if (!record?.isUsable || record.needsRewrite || !describes(record, local)) differing.push(name);
+      else if (local !== undefined) this.#started.set(name, record.version);
+    }
+    return differing;
+  }
+
+  async #reconcileContainer(leadership: Leadership, name: string): Promise<void> {
+    const { records } = this.#context;
+    const record = records.get(name);
+    if (record?.isUsable) await this.#follow(leadership, name, record);
+    else await recover(leadership, name, 'all');
+    await this.#repairRecord(leadership, name);
+  }
+
+  /** Changes the engine as the record requires. */
+  async #follow(leadership: Leadership, name: string, record: DeploymentRecord): Promise<void> {
+    const { version, container: recorded } = record;
+    // A drained container may be outdated, so it does not start yet.
+    await recoverForDeploy(leadership, name);
+    const local = await ownContainer(leadership, name);
+    const isOutdated = supersedes(record, local);
+    if (local !== null && versionOf(local) > version) return recover(leadership, name, 'all');
+    if (recorded === null) {
+      await removeContainer(leadership, name);
+      if (local !== null) leadership.log('info', 'Removed a container.', { container: name });
+      return;
+    }
+    if (recorded.isStopped && recorded.id !== local?.id) return;
+    if (this.#started.get(name) === version) return recover(leadership, name, 'all');
+
+    const isDeployed = isOutdated && (await this.#deployIfDue(leadership, name, version, recorded));
+    // If the recorded version cannot start, an older one that was drained is better than none.
+    await recover(leadership, name, 'all');
+    if (isOutdated && !isDeployed) return;
+    if (!isOutdated) await startUnlessStoppedHere(leadership, name, recorded);
+    this.#started.set(name, version);
+    if (recorded.id !== local?.id) warnOfLocalData(leadership, name, recorded);
+  }
+
+  /** Returns whether it deployed. Retries become rarer, because each one can interrupt an older container. */
+  async #deployIfDue(
+    leadership: Leadership,
+    name: string,
+    version: number,
+    recorded: RecordedContainer,
+  ): Promise<boolean> {
+    const retry = this.#retries.get(name);
+    if (retry !== undefined && performance.now() < retry.dueAt) return false;
+    const fields = { container: name, image: recorded.image };
+    try {
+      await deploy(leadership, changeFromRecord(leadership, name, version, recorded), this.#context);
+      this.#retries.delete(name);
+      leadership.log('info', 'Started a container that the environment should run.', fields);
+      return true;
+    } catch (thrown) {
+      leadership.accepting.throwIfAborted();
+      const { code, message: error, hint } = errorFrom(thrown);
+      const { checkMs } = this.#context;
+      const longestMs = code === codes.containerStartFailed ? MAX_RETRY_DELAY_MS : 4 * checkMs;
+      const delayMs = Math.min(retry === undefined ? checkMs : 2 * retry.delayMs, longestMs);
+      this.#retries.set(name, { delayMs, dueAt: performance.now() + delayMs });
+      leadership.log('error', 'Cannot start a container that the environment should run.', {
+        ...fields,
+        code,
+        error,
+        hint,
+        retryInMs: delayMs,
+      });
+      return false;
+    }
+  }
+
+  /** Changes the record to describe the container on this engine, unless the record is newer. */
+  async #repairRecord(leadership: Leadership, name: string): Promise<void> {
+    const { records } = this.#context;
+    const record = records.get(name);
+    const local = await ownContainer(leadership, name);
+    if (local !== null && record?.isUsable && record.container !== null && versionOf(local) === record.version) {
+      const container = { ...record.container, ...observe(local, record.container) };
+      const hasChanged = container.id !== record.container.id || container.isStopped !== record.container.isStopped;
+      if (hasChanged || record.needsRewrite) await records.put(leadership, name, { ...record, container });
+    } else if (local !== null && versionOf(local) >= (record?.version ?? 1)) {
+      await records.put(leadership, name, await describeContainer(leadership, local));
+    } else if (record?.isUsable === false) {
+      throw new HyperSyncError(
+        codes.deploymentRecordsUnavailable,
+        `The record of ${name} is unusable. ${record.problem}`,
+      );
+    } else if (record?.needsRewrite) {
+      await records.put(leadership, name, record);
+    }
+  }
+}
+
+function describes({ container }: DeploymentRecord, local: Container | undefined): boolean {
+  if (container === null) return local === undefined;
+  return container.id === local?.id && container.isStopped !== isActive(local);
+}
+
+/** Returns the state to record. A container that was stopped elsewhere and has not run here since changes nothing. */
+function observe(local: ContainerDetails, recorded: RecordedContainer): Pick<RecordedContainer, 'id' | 'isStopped'> {
+  return recorded.isStopped && !isActive(local) ? recorded : { id: local.id, isStopped: isStopped(local) };
+}
+
+/** A stop by hand counts only if no leader has run the container on another engine since. */
+async function startUnlessStoppedHere(
+  leadership: Leadership,
+  name: string,
+  recorded: RecordedContainer,
+): Promise<void> {
+  const local = await ownContainer(leadership, name);
+  if (local === null || isActive(local) || (recorded.id === local.id && isStopped(local))) return;
+  const refusal = await leadership.engine.start(local.id);
+  if (refusal !== null) throw startFailure(name, refusal);
+  leadership.log('info', 'Started a container that the environment should run.', {
+    container: name,
+    image: local.image,
+  });
+}
+
+function warnOfLocalData({ log }: Leadership, container: string, { spec }: RecordedContainer): void {
+  const targets = spec.mounts.filter(({ Type }) => Type !== 'tmpfs').map(({ Target }) => Target);
+  if (targets.length > 0)
+    log('warn', 'The data in volumes does not move between hosts.', { container, targets: targets.join(', ') });
+}

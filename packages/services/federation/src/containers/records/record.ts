@@ -1,0 +1,159 @@
+/**
+ * @file The stored description of a container. Its text is a JSON object with `format` (1), `version`, and either
+ * `container` or `sealed`. The latter is the same value under AES-256-GCM, as the nonce, the tag and the ciphertext in
+ * base64. The environment, the container's name and the version are authenticated with it.
+ */
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
+import type { Seals } from '../../protocol/seal.ts';
+import { parseImageReference } from '../engine/image-reference.ts';
+import {
+  checkBoolean,
+  checkName,
+  checkText,
+  listOf,
+  objectOf,
+  oneOf,
+  orNull,
+  wholeNumber,
+  type Check,
+} from '../spec/checks.ts';
+import { checkPortableSpec } from '../spec/portable.ts';
+import type { ContainerSpec } from '../spec/spec.ts';
+
+export interface RecordedContainer {
+  readonly image: string;
+  readonly imageId: string;
+  /** The image's reference with its digest, if it came from a registry. */
+  readonly pinnedImage: string | null;
+  readonly mayPull: boolean;
+  readonly spec: ContainerSpec;
+  /** The names of the settings that it needs, but that only the operator of each host can give it. */
+  readonly requires: readonly string[];
+  readonly isAdopted: boolean;
+  /** The ID of the container on the engine of the leader that wrote the record. */
+  readonly id: string;
+  /** Whether it had ended there, or an operator had stopped it. */
+  readonly isStopped: boolean;
+}
+
+export interface DeploymentRecord {
+  readonly version: number;
+  /** Null if the container was removed from the environment. */
+  readonly container: RecordedContainer | null;
+}
+
+/** A record as it was found in the store. It needs rewriting if an older seal encrypts it, for example. */
+export type StoredRecord =
+  | (DeploymentRecord & { readonly isUsable: true; readonly needsRewrite: boolean })
+  | { readonly isUsable: false; readonly version: number; readonly problem: string };
+
+export interface RecordContext {
+  readonly environment: string;
+  readonly name: string;
+  readonly seals: Seals | undefined;
+}
+
+interface Envelope {
+  readonly version: number;
+  readonly container?: unknown;
+  readonly sealed?: unknown;
+}
+
+const FORMAT = 1;
+const KEY_PURPOSE = 'deployment records';
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
+/** Leaves room for the versions that follow. */
+const MAX_VERSION = 2 ** 52;
+
+const checkImage: Check = (value, path) => {
+  checkText(value, path);
+  parseImageReference(String(value));
+};
+
+const CONTAINER_FIELDS: Readonly<Record<keyof RecordedContainer, Check>> = {
+  image: checkImage,
+  imageId: checkText,
+  pinnedImage: orNull(checkImage),
+  mayPull: checkBoolean,
+  spec: checkPortableSpec,
+  requires: listOf(checkName),
+  isAdopted: checkBoolean,
+  id: checkText,
+  isStopped: checkBoolean,
+};
+const checkContainer = orNull(objectOf(CONTAINER_FIELDS, Object.keys(CONTAINER_FIELDS)));
+
+export function encodeRecord({ version, container }: DeploymentRecord, context: RecordContext): string {
+  const key = context.seals?.deriveKeys(KEY_PURPOSE)[0];
+  if (key === undefined) return JSON.stringify({ format: FORMAT, version, container });
+  const nonce = randomBytes(NONCE_BYTES);
+  const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(associatedData(context, version));
+  const ciphertext = Buffer.concat([cipher.update(JSON.stringify(container)), cipher.final()]);
+  const sealed = Buffer.concat([nonce, cipher.getAuthTag(), ciphertext]).toString('base64');
+  return JSON.stringify({ format: FORMAT, version, sealed });
+}
+
+/** Decrypts and validates a record. One whose version is unreadable too has the version 0. */
+export function decodeRecord(text: string, context: RecordContext): StoredRecord {
+  let version = 0;
+  try {
+    if (Buffer.byteLength(text) > LIMITS.deploymentRecordBytes)
+      throw unusable(`It exceeds ${LIMITS.deploymentRecordBytes} bytes.`);
+    const envelope = (parseQuietly(text) ?? {}) as Envelope & { readonly format?: unknown };
+    wholeNumber(0, MAX_VERSION)(envelope.version, 'version');
+    version = envelope.version;
+    oneOf(FORMAT)(envelope.format, 'format');
+    const { container, needsRewrite } = open(envelope, context);
+    checkContainer(container, 'container');
+    return { isUsable: true, version, container: container as RecordedContainer | null, needsRewrite };
+  } catch (thrown) {
+    return { isUsable: false, version, problem: errorFrom(thrown).message };
+  }
+}
+
+function open(
+  { version, container, sealed }: Envelope,
+  context: RecordContext,
+): { container: unknown; needsRewrite: boolean } {
+  const keys = context.seals?.deriveKeys(KEY_PURPOSE) ?? [];
+  if (typeof sealed !== 'string') {
+    if (keys.length > 0) throw unusable('It is not encrypted, but this agent has a seal.');
+    return { container, needsRewrite: false };
+  }
+  for (const [index, key] of keys.entries()) {
+    const plaintext = decrypt(Buffer.from(sealed, 'base64'), key, associatedData(context, version));
+    if (plaintext !== null) return { container: parseQuietly(plaintext), needsRewrite: index > 0 };
+  }
+  throw unusable('No seal of this agent decrypts it.');
+}
+
+function decrypt(sealed: Buffer, key: Buffer, associated: Buffer): string | null {
+  try {
+    const decipher = createDecipheriv('aes-256-gcm', key, sealed.subarray(0, NONCE_BYTES), {
+      authTagLength: TAG_BYTES,
+    });
+    decipher.setAAD(associated).setAuthTag(sealed.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES));
+    return Buffer.concat([decipher.update(sealed.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()]).toString();
+  } catch {
+    return null;
+  }
+}
+
+function associatedData({ environment, name }: RecordContext, version: number): Buffer {
+  return Buffer.from(JSON.stringify([FORMAT, environment, name, version]));
+}
+
+/** Drops the parser's message, because it may quote a secret. */
+function parseQuietly(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw unusable('It is not valid JSON.');
+  }
+}
+
+function unusable(problem: string): HyperSyncError {
+  return new HyperSyncError(codes.deploymentRecordsUnavailable, problem);
+}

@@ -1,0 +1,82 @@
+import type { Engine } from '../engine/engine.ts';
+import { isReservedVolume, LABELS } from '../engine/labels.ts';
+import { boundLimits, checkLabels, matchesAny, outOfBounds, validateBounds, type DeployBounds } from './bounds.ts';
+import { HostPaths } from './host-paths.ts';
+import { isSameMount, type ContainerSpec, type Mount } from './spec.ts';
+
+const VOLUMES_SETTING = 'BRH_HANDOVER_ALLOWED_VOLUMES';
+
+/** Applies this host's bounds to a deploy, whether it comes from a request or a record. A refusal is HS-2552. */
+export class Admission {
+  readonly #environment: string;
+  readonly #bounds: DeployBounds;
+  readonly #hostPaths: HostPaths;
+
+  /** @throws HS-1007 if a bound is unusable. */
+  constructor(environment: string, bounds: DeployBounds, isEngineLocal: boolean) {
+    validateBounds(bounds);
+    this.#environment = environment;
+    this.#bounds = bounds;
+    this.#hostPaths = new HostPaths(bounds.hostPaths ?? [], isEngineLocal);
+  }
+
+  /** Returns the settings to create the container with. `previous` are those of the container on this engine. */
+  async admit(engine: Engine, spec: ContainerSpec, previous: ContainerSpec): Promise<ContainerSpec> {
+    checkLabels(spec, previous, this.#bounds);
+    const host = boundLimits(spec, previous, this.#bounds);
+    const mounts: Mount[] = [];
+    for (const mount of spec.mounts) {
+      const inherited = previous.mounts.find((other) => isSameMount(other, mount));
+      mounts.push(inherited ?? (await this.#admitMount(engine, mount)));
+    }
+    return { ...spec, host, mounts };
+  }
+
+  /** Checks the host paths between creation and start, so that concurrent deploys see each other. */
+  async checkCreated(engine: Engine, spec: ContainerSpec, previous: ContainerSpec): Promise<void> {
+    const binds = spec.mounts.filter(({ Type }) => Type === 'bind');
+    if (binds.length === 0) return;
+    const containers = await engine.containers({});
+    const deployable = containers.filter(({ labels }) => LABELS.environment in labels);
+    for (const mount of binds) {
+      const { Source = '', ReadOnly = false } = mount;
+      if (previous.mounts.some((other) => isSameMount(other, mount))) {
+        await this.#hostPaths.checkStillInside(Source);
+      } else {
+        await this.#hostPaths.checkNesting(mount, deployable);
+        await this.#hostPaths.admit(Source, ReadOnly);
+      }
+    }
+  }
+
+  async #admitMount(engine: Engine, mount: Mount): Promise<Mount> {
+    const { Type, Source, ReadOnly = false } = mount;
+    if (Source === undefined) return mount;
+    if (Type === 'bind') return { ...mount, Source: await this.#hostPaths.admit(Source, ReadOnly) };
+    await this.#checkVolume(engine, Source, ReadOnly);
+    // The engine applies the label only if it has to create the volume.
+    return { ...mount, VolumeOptions: { Labels: { [LABELS.environment]: this.#environment } } };
+  }
+
+  async #checkVolume(engine: Engine, name: string, isReadOnly: boolean): Promise<void> {
+    const { volumes: patterns } = this.#bounds;
+    if (isReservedVolume(name)) throw outOfBounds(`The volume name ${name} is reserved for the agent.`);
+    if (patterns !== undefined && !matchesAny(patterns, name))
+      throw outOfBounds(`The volume ${name} is not allowed.`, VOLUMES_SETTING);
+    const volume = await engine.inspectVolume(name);
+    if (volume === null || patterns?.includes(name)) return;
+    if (Object.keys(volume.options).length > 0)
+      throw outOfBounds(
+        `The volume ${name} has driver options, which can name a host path, so it must be allowed by its full name.`,
+        VOLUMES_SETTING,
+      );
+    if (patterns !== undefined || volume.labels[LABELS.environment] === this.#environment) return;
+    const containers = await engine.containers({ [LABELS.environment]: this.#environment });
+    const mounts = containers.flatMap((container) => container.mounts);
+    if (!mounts.some(({ Name, RW }) => Name === name && (RW || isReadOnly)))
+      throw outOfBounds(
+        `The volume ${name} exists and does not belong to the environment "${this.#environment}".`,
+        VOLUMES_SETTING,
+      );
+  }
+}

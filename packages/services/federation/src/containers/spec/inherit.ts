@@ -1,0 +1,123 @@
+/** @file Derives from an existing container the settings that its replacement keeps. */
+import { posix } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { Config, Endpoint, HostConfig, MountPoint } from '../engine/api.ts';
+import type { ContainerDetails } from '../engine/container.ts';
+import { isReservedLabel, LABELS } from '../engine/labels.ts';
+import { filterEntries, omit, primaryNetwork, variableName, type ContainerSpec, type Mount } from './spec.ts';
+
+/**
+ * Returns a container's settings, given the defaults of its image. Fields that this code does not know are kept.
+ * @throws HS-2553 if a mount cannot be repeated.
+ */
+export function inheritSpec(container: ContainerDetails, defaults: Readonly<Config>): ContainerSpec {
+  return {
+    config: inheritConfig(container, defaults),
+    host: inheritHostConfig(container),
+    mounts: inheritMounts(container),
+    detached: parseList(container.labels[LABELS.detached]),
+    networks: inheritNetworks(container),
+  };
+}
+
+/** The engine reports the container's settings merged with the image's, which must not override the next image's. */
+function inheritConfig(container: ContainerDetails, defaults: Readonly<Config>): Config {
+  const merged = container.config;
+  const explicit = new Set(parseList(container.labels[LABELS.explicit]));
+  const isOwn = (name: string, value: unknown, byDefault: unknown): boolean =>
+    explicit.has(name) || !isDeepStrictEqual(value, byDefault);
+
+  const plain = omit(merged, ['Image', 'Volumes', 'Healthcheck', 'OnBuild', 'ArgsEscaped']);
+  const config: Config = filterEntries(
+    plain,
+    (field, value) => value !== null && value !== '' && isOwn(field, value, defaults[field]),
+  );
+  config.Env = (merged.Env ?? []).filter(
+    (entry) => explicit.has(`Env.${variableName(entry)}`) || !defaults.Env?.includes(entry),
+  );
+  config.Labels = filterEntries(
+    merged.Labels,
+    (key, value) => !isReservedLabel(key) && isOwn(`Labels.${key}`, value, defaults.Labels?.[key]),
+  );
+  const impliedPorts = Object.keys({ ...defaults.ExposedPorts, ...container.host.PortBindings });
+  config.ExposedPorts = omit(merged.ExposedPorts ?? {}, impliedPorts);
+  const healthCheck = filterEntries(merged.Healthcheck, (key, value) =>
+    isOwn(`Healthcheck.${key}`, value, defaults.Healthcheck?.[key]),
+  );
+  if (Object.keys(healthCheck).length > 0) config.Healthcheck = healthCheck;
+
+  // One empty argument turns off the image's entry point. With an entry point of its own, no command is inherited.
+  if (!merged.Entrypoint?.length && defaults.Entrypoint?.length) config.Entrypoint = [''];
+  if (config.Entrypoint?.length && merged.Cmd) config.Cmd = merged.Cmd;
+
+  if (merged.Hostname === shortId(container)) delete config.Hostname;
+  const sharesHostname =
+    primaryNetwork(container.host).startsWith('container:') || container.host['UTSMode'] === 'host';
+  return sharesHostname ? omit(config, ['Hostname', 'Domainname']) : config;
+}
+
+function inheritHostConfig(container: ContainerDetails): HostConfig {
+  const host: HostConfig = omit(container.host, ['Binds', 'Mounts', 'VolumesFrom', 'ContainerIDFile']);
+  // The engine reports a link as /other:/container/alias.
+  if (host.Links) host.Links = host.Links.map((link) => link.replace(/^\/(.+):.*\//, '$1:'));
+  // The network mode may be an ID, or name a network that the container has since left.
+  const attached = Object.keys(container.networks);
+  if (attached.length > 0 && !attached.includes(primaryNetwork(host))) host.NetworkMode = attached[0];
+  return host;
+}
+
+/** Names the source of every mount, including anonymous volumes and the mounts taken from other containers. */
+function inheritMounts({ name, host, mounts: inEffect }: ContainerDetails): readonly Mount[] {
+  const mounts = new Map<string, Mount>();
+  for (const setting of host.Mounts ?? []) {
+    const target = posix.resolve('/', setting.Target);
+    mounts.set(target, { ...setting, Target: target });
+  }
+  for (const point of inEffect) {
+    const target = posix.resolve('/', point.Destination);
+    const setting = mounts.get(target);
+    if (setting !== undefined) {
+      if (point.Type === 'volume') mounts.set(target, { ...setting, Source: point.Name });
+    } else if (point.Type === 'volume' || point.Type === 'bind') {
+      mounts.set(target, repeatMount(point, target, host.Binds ?? []));
+    } else if (host.Tmpfs?.[point.Destination] === undefined) {
+      const message = `The ${point.Type} mount at ${target} of ${name} cannot be given to another container.`;
+      throw new HyperSyncError(codes.settingsNotKept, message, { hint: 'Replace the container with Docker.' });
+    }
+  }
+  return [...mounts.values()];
+}
+
+function repeatMount(point: MountPoint, target: string, binds: readonly string[]): Mount {
+  const source = point.Type === 'volume' ? point.Name : point.Source;
+  const mount = { Type: point.Type, Source: source, Target: target, ReadOnly: !point.RW };
+  const bind = binds.find((entry) => posix.resolve('/', entry.split(':')[1] ?? '') === target);
+  if (bind !== undefined) return { ...mount, bind };
+  if (point.Type === 'bind' && point.Propagation) return { ...mount, BindOptions: { Propagation: point.Propagation } };
+  return mount;
+}
+
+/** Leaves out the addresses and the alias that the engine generated. */
+function inheritNetworks(container: ContainerDetails): Record<string, Endpoint> {
+  const endpoints = Object.entries(container.networks).map(([network, endpoint]) => {
+    const { IPAMConfig, Links, DriverOpts, GwPriority } = endpoint;
+    const Aliases = endpoint.Aliases?.filter((alias) => alias !== shortId(container));
+    return [network, { Aliases, IPAMConfig, Links, DriverOpts, GwPriority }] as const;
+  });
+  return Object.fromEntries(endpoints);
+}
+
+function shortId({ id }: ContainerDetails): string {
+  return id.slice(0, 12);
+}
+
+/** Reads a label that holds a JSON list. An operator may have put anything there. */
+function parseList(text = '[]'): readonly string[] {
+  try {
+    const list: unknown = JSON.parse(text);
+    return Array.isArray(list) ? list.filter((entry) => typeof entry === 'string') : [];
+  } catch {
+    return [];
+  }
+}
