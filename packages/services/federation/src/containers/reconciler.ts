@@ -24,8 +24,8 @@ const MAX_RETRY_DELAY_MS = 300_000;
 /** Brings the engine and the records into agreement during one leadership. Of the two, the newer version wins. */
 export class Reconciler {
   readonly #context: ReconcilerContext;
-  /** The names that are queued or in progress. */
-  readonly #pending = new Set<string>();
+  /** The work that is queued or in progress, by container name. */
+  readonly #pending = new Map<string, Promise<void>>();
   /** The version of each container that has run here. It is not started again, since an operator may have ended it. */
   readonly #started = new Map<string, number>();
   readonly #retries = new Map<string, { readonly delayMs: number; readonly dueAt: number }>();
@@ -41,18 +41,17 @@ export class Reconciler {
     const containers = await ownContainers(leadership);
     const interrupted = await namesToRecover(leadership, containers);
     const names = new Set([...interrupted, ...(hasRecords ? this.#compareWithRecords(containers) : [])]);
-    const due = [...names].filter((name) => !this.#pending.has(name));
-    const tasks = due.map(async (name) => {
+    for (const name of names) {
+      if (this.#pending.has(name)) continue;
       const task = async (): Promise<void> => {
         leadership.accepting.throwIfAborted();
         if (hasRecords && records.isRecordable(name)) await this.#reconcileContainer(leadership, name);
         else await recover(leadership, name, 'all');
       };
-      this.#pending.add(name);
-      await queue.run(name, () => failures.attempt(task, name));
-      this.#pending.delete(name);
-    });
-    await Promise.all(tasks);
+      const done = queue.run(name, () => failures.attempt(task, name)).finally(() => this.#pending.delete(name));
+      this.#pending.set(name, done);
+    }
+    await Promise.all(this.#pending.values());
   }
 
   /** Notes that a request has started the recorded version of a container. */
