@@ -24,7 +24,10 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
   beforeAll(async () => void (cluster = await serveCluster('raft', 1, { featureVersion })));
   afterAll(() => cluster[Symbol.asyncDispose]());
 
-  const removals = { ...REMOVALS, ...(featureVersion >= 3 && { 'all leases are revoked': revokeAll }) };
+  const removals: typeof REMOVALS = {
+    ...REMOVALS,
+    ...(featureVersion >= 3 && { 'all leases are revoked': revokeAll }),
+  };
   const untilQueued = ({ kv }: Client, name: string, count: number) =>
     expect.poll(() => kv.count({ prefix: `${name}/` })).toMatchObject({ count });
 
