@@ -17,6 +17,8 @@ export interface Act {
   /** The token of the agent's latest claim or container, and so of the leadership under which it acted. */
   readonly token: number;
   readonly action: string;
+  /** Whether it advances a deploy. A former leader may still roll its interrupted deploy back on its own engine. */
+  readonly needsLeadership: boolean;
 }
 
 const DEPLOY_TOKEN = 'the-deploy-token-of-the-federation-test';
@@ -147,9 +149,11 @@ export class Agent {
 export function actsOf(agents: readonly Agent[]): Act[] {
   const acts = agents.flatMap((agent) => {
     let token = 0;
-    return agent.engine.calls.map(({ at, action, labels }) => {
+    return agent.engine.calls.map(({ at, action, labels, target }) => {
       if (action === 'create' || action === 'create-volume') token = Number(labels[LABELS.token]);
-      return { at, agent, token, action };
+      const startsNew = action === 'start' && target.includes('.next-');
+      const needsLeadership = startsNew || ['pull', 'create', 'create-volume'].includes(action);
+      return { at, agent, token, action, needsLeadership };
     });
   });
   return acts.sort((a, b) => a.at - b.at);
@@ -159,6 +163,7 @@ export function actsOf(agents: readonly Agent[]): Act[] {
 export function overlapsIn(acts: readonly Act[]): string[] {
   let newest: Act | undefined;
   return acts.flatMap((act) => {
+    if (!act.needsLeadership) return [];
     if (newest === undefined || act.token > newest.token) newest = act;
     if (act.token === newest.token && act.agent === newest.agent) return [];
     return `${act.agent.id} did ${act.action} with token ${act.token} after ${newest.agent.id} with ${newest.token}`;

@@ -159,6 +159,16 @@ export const LIMITS = {
   deploymentRecordBytes: 256 * KIB,
   /** The leader changes and the deploys of one environment that a cluster keeps, each. */
   federationClusterHistory: 1000,
+  /** The body of a request to the forge that carries a workload or a deployment record. */
+  forgeUploadBytes: 2 * MIB,
+  /** The characters of a name, image or state in a workload. */
+  forgeWorkloadText: 512,
+  /** The list of containers that the forge keeps for one agent. */
+  forgeAgentContainerBytes: 64 * KIB,
+  /** The containers in one status answer of the forge, and its deploys, each. */
+  forgeStatusListBytes: MIB,
+  /** The deployment records of all environments of one forge. */
+  forgeDeploymentBytes: 1024 * MIB,
   /** What one forge keeps: environments, agents in all of them, unexpired nonces, history and unforwarded entries. */
   forgeEnvironments: 1000,
   forgeAgents: 10_000,

@@ -6,6 +6,8 @@ export { signedDeployTarget } from './containers/deploy-auth.ts';
 export type { DeployRequest, PublishedPort } from './containers/deploy-request.ts';
 export { engineAddressFrom, type EngineAddress } from './containers/engine-address.ts';
 export { openHandover, type Handover, type HandoverOptions, type HandoverStatus } from './containers/handover.ts';
+export type { DeployBounds } from './containers/spec/bounds.ts';
+export type { ResourceLimits, VolumeMount } from './containers/spec/request.ts';
 export { clusterDeploymentStore } from './election/cluster/deployment-store.ts';
 export {
   readClusterHistory,

@@ -8,7 +8,7 @@ const matches = (text: string, pattern: RegExp): string[] => [...text.matchAll(p
 
 it('the quick reference lists exactly the messages that agents and the forge log', () => {
   const files = globSync(
-    ['services/federation/src/!(generated|view)/*.ts', 'runtime/cli/src/commands/federation/*.ts'],
+    ['services/federation/src/!(generated|view)/**/*.ts', 'runtime/cli/src/commands/federation/*.ts'],
     {
       cwd: PACKAGES,
     },

@@ -178,6 +178,11 @@ function withEngine(engine: Workload['engine']) {
   return { ...EAGER, state, workload: () => state };
 }
 
+it('an agent takes over a registration that a restore has left without a lease', async () => {
+  await cluster.client().kv.put(`federation/${environment()}/candidates/a`, 'restored');
+  expect((await lead('a')).role.amLeader()).toBe(true);
+});
+
 it('a healthy leader stays when an agent of equal priority and an earlier node ID joins', async () => {
   const b = await lead('b', EAGER);
   await join('a', EAGER);

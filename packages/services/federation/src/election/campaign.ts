@@ -70,7 +70,7 @@ export class Campaign {
     const { register, settings } = this.#deps;
     const { signal } = this.#ending;
     try {
-      const lock = await register.campaign(signal, (waitMs) => this.#onDelay(waitMs));
+      const lock = await register.campaign(signal, (waitMs, lease) => this.#onDelay(waitMs, lease));
       if (!signal.aborted) await this.#lead(lock);
       await lock.release({ timeoutMs: RELEASE_TIMEOUT_MS }).catch((error: unknown) => {
         settings.log('warn', 'Could not release the lease. It will expire.', { error: errorFrom(error).message });
@@ -82,8 +82,8 @@ export class Campaign {
     }
   }
 
-  #onDelay(waitMs: number): void {
-    const fields = { waitMs: Math.ceil(waitMs) };
+  #onDelay(waitMs: number, lease: number): void {
+    const fields = { waitMs: Math.ceil(waitMs), lease };
     if (!this.#wasDelayed)
       this.#deps.settings.log('warn', 'Waiting until the previous leader must have stopped.', fields);
     this.#wasDelayed = true;
@@ -99,7 +99,12 @@ export class Campaign {
       this.#cause ??= HISTORY_REASONS[reason];
     });
     this.#lock = lock;
-    role.setLeader(self.nodeId, { address: self.address, fencingToken, remainingMs: () => lock.remainingMs });
+    role.setLeader(self.nodeId, {
+      address: self.address,
+      fencingToken,
+      remainingMs: () => lock.remainingMs,
+      renewsUntilSettled: true,
+    });
     onChange();
     const started = this.#record(history.recordStart(lock, self.nodeId));
     await untilAborted(AbortSignal.any([role.signal, lock.signal]));

@@ -49,7 +49,8 @@ export class CandidateRegister {
     const claim = this.#claims + this.self.instanceId;
     const register = this.#client.kv
       .txn()
-      .if(compare.createRevision(this.#key, '=', 0))
+      // A key without a lease, which a restore can leave, belongs to no running agent.
+      .if(compare.lease(this.#key, '=', 0))
       .success(op.put(this.#key, { ...this.self, ...state }, { lease }), op.delete(claim));
     for (let hasClaimed = false; ; hasClaimed = true) {
       const attempt = register.failure(op.get(this.#key), hasClaimed ? op.get(claim) : op.put(claim, '', { lease }));
@@ -103,7 +104,7 @@ export class CandidateRegister {
   }
 
   /** Waits for the lock. Aborting `signal` leaves the queue. */
-  campaign(signal: AbortSignal, onDelay: (ms: number) => void): Promise<Lock> {
+  campaign(signal: AbortSignal, onDelay: (ms: number, lease: number) => void): Promise<Lock> {
     const { ttlSeconds } = this.self;
     return this.#client.election(this.#keys.lock).campaign(this.self, { ttlSeconds, signal, onDelay });
   }

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { errorFrom, LIMITS } from '@hypersync/base';
 import type { ForgeClient } from '../protocol/forge-client.ts';
-import { FORGE_LIMITS } from '../protocol/limits.ts';
 import type { AgentIdentity, HeartbeatAnswer, WorkloadReport } from '../protocol/messages.ts';
 import type { Settings } from './settings.ts';
 
@@ -58,6 +57,6 @@ export class ForgeWorkloadReporter {
 
 /** Keeps one unusual name from making the forge refuse the whole report. */
 function withPrintableNames<T extends { readonly name: string; readonly image: string }>(item: T): T {
-  const printable = (text: string): string => text.slice(0, FORGE_LIMITS.forgeWorkloadText).replaceAll(/[^ -~]/g, '?');
+  const printable = (text: string): string => text.slice(0, LIMITS.forgeWorkloadText).replaceAll(/[^ -~]/g, '?');
   return { ...item, name: printable(item.name), image: printable(item.image) };
 }

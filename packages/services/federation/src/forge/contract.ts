@@ -1,6 +1,5 @@
 /** @file The forge's operations. Requests are validated against the same schemas that the OpenAPI document shows. */
 import { LIMITS } from '@hypersync/base';
-import { FORGE_LIMITS } from '../protocol/limits.ts';
 import type * as m from '../protocol/messages.ts';
 import {
   ELECTION_METHODS,
@@ -32,7 +31,7 @@ const address = about(nullable({ type: 'string', pattern: '^[!-~]{1,512}$' }), "
 const term = about(count, 'The fencing token of the current or last leader.');
 
 /** Has no control characters, because terminals display it. */
-const printable: Schema = { type: 'string', pattern: `^[ -~]{0,${FORGE_LIMITS.forgeWorkloadText}}$` };
+const printable: Schema = { type: 'string', pattern: `^[ -~]{0,${LIMITS.forgeWorkloadText}}$` };
 const containerName: Schema = { type: 'string', pattern: '^[A-Za-z0-9][A-Za-z0-9._-]{0,254}$' };
 const engine: Schema = { type: 'string', enum: ENGINE_STATES };
 const container = object<ContainerSummary>({ name: printable, image: printable, state: printable });
@@ -187,7 +186,7 @@ export const OPERATIONS = {
       containers: { ...list(container), maxItems: LIMITS.federationContainers },
       deploys: { ...list(deploy), maxItems: LIMITS.federationDeploys },
     }),
-    maxBodyBytes: FORGE_LIMITS.forgeUploadBytes,
+    maxBodyBytes: LIMITS.forgeUploadBytes,
     answer: acknowledgement,
   },
   listDeployments: {
@@ -209,7 +208,7 @@ export const OPERATIONS = {
       name: containerName,
       record: about(nullable(text), 'Null deletes the record.'),
     }),
-    maxBodyBytes: FORGE_LIMITS.forgeUploadBytes,
+    maxBodyBytes: LIMITS.forgeUploadBytes,
     answer: acknowledgement,
   },
   leader: {

@@ -1,5 +1,4 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { FORGE_LIMITS } from '../protocol/limits.ts';
 import type { DeploymentPage, DeploymentQuery } from '../protocol/messages.ts';
 import type { DeploySummary } from '../protocol/workload.ts';
 import type { Database } from './database.ts';
@@ -17,7 +16,7 @@ export class DeploymentTables {
   readonly #database: Database;
   readonly #maxBytes: number;
 
-  constructor(database: Database, maxBytes: number = FORGE_LIMITS.forgeDeploymentBytes) {
+  constructor(database: Database, maxBytes: number = LIMITS.forgeDeploymentBytes) {
     this.#database = database;
     this.#maxBytes = maxBytes;
   }

@@ -1,5 +1,4 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { FORGE_LIMITS } from '../protocol/limits.ts';
 import type {
   Acknowledgement,
   AgentIdentity,
@@ -77,7 +76,7 @@ export class Resolver {
   recordWorkload({ containers, deploys, ...identity }: WorkloadReport): Acknowledgement {
     const member = this.#get(identity.environment)?.find(identity);
     if (!member) return { accepted: false };
-    const kept = new ByteBudget(FORGE_LIMITS.forgeAgentContainerBytes).take(containers);
+    const kept = new ByteBudget(LIMITS.forgeAgentContainerBytes).take(containers);
     member.containers = { kept, total: containers.length };
     // A deploy that a wrong clock has dated in the future would otherwise stay the newest.
     const now = this.#deps.clock.now();
@@ -121,7 +120,7 @@ export class Resolver {
   /** The environments get equal shares of the room for containers and deploys. */
   status(only: string | undefined): EnvironmentStatus[] {
     const listed = this.current().filter(({ name }) => only === undefined || name === only);
-    const shareBytes = FORGE_LIMITS.forgeStatusListBytes / listed.length;
+    const shareBytes = LIMITS.forgeStatusListBytes / listed.length;
     return listed
       .sort((a, b) => (a.name < b.name ? -1 : 1))
       .map((environment) => ({

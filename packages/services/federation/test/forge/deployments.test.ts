@@ -3,7 +3,6 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { Database } from '../../src/forge/database.ts';
 import { DEPLOYMENT_SCHEMA, DeploymentTables } from '../../src/forge/deployment-tables.ts';
 import { forgeDeploymentStore } from '../../src/protocol/forge-deployment-store.ts';
-import { FORGE_LIMITS } from '../../src/protocol/limits.ts';
 import { NEWER_ROUTES } from '../../src/protocol/messages.ts';
 import { beat, deploySummary, temporaryDirectory, testForge, vote, WEB } from './fixture.ts';
 
@@ -103,7 +102,7 @@ describe('workloads', () => {
     await Promise.all(heartbeats.map((heartbeat) => client.heartbeat(heartbeat)));
     await Promise.all(heartbeats.map((identity) => client.reportWorkload({ ...identity, containers, deploys: [] })));
     const { nodes } = await status();
-    expect(JSON.stringify(nodes).length).toBeLessThan(1.1 * FORGE_LIMITS.forgeStatusListBytes);
+    expect(JSON.stringify(nodes).length).toBeLessThan(1.1 * LIMITS.forgeStatusListBytes);
     expect(nodes.slice(-2)).toMatchObject([{ omittedContainers: 200 }, { role: 'leader', omittedContainers: 80 }]);
   });
 });
