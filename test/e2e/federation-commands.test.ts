@@ -19,7 +19,9 @@ it(
   { tags: ['slow'], timeout: 180_000 },
   async () => {
     const [config = ''] = await host.configure('cluster', { ids: ['n1'] });
-    await host.serve(config);
+    const { api } = (await host.serve(config)).first;
+    // The commands find the API through the file.
+    writeFileSync(config, readFileSync(config, 'utf8').replace(/(?<=^ +api_address: ).*/m, `"${new URL(api).host}"`));
     const hypersync = async (...args: string[]) => {
       const result = await host.hypersync(...args);
       expect(result, args.join(' ')).toMatchObject({ code: 0 });
