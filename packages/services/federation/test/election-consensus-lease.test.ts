@@ -308,7 +308,7 @@ describe('the cluster', () => {
     expect(await readClusterStatus(client)).toContainEqual(await status());
   });
 
-  it('lists the containers of running agents, and each deploy once', async () => {
+  it('lists the containers of running agents, and each deploy once', { timeout: 60_000 }, async () => {
     const engine = withEngine('available');
     const a = await lead('a', engine);
     const deploy = {
@@ -325,6 +325,11 @@ describe('the cluster', () => {
     await expect
       .poll(status)
       .toMatchObject({ nodes: [{ containers: engine.state.containers }], deploys: [{ id: '1' }] });
+    // A restore can bring back an older list.
+    await cluster.client().kv.put(`federation/${environment()}/workload/containers/a`, '[]', { lease: 'keep' });
+    await expect
+      .poll(status, { timeout: 30_000, interval: 250 })
+      .toMatchObject({ nodes: [{ containers: engine.state.containers }] });
     engine.state.deploys = [{ ...deploy, id: '2' }, ...engine.state.deploys];
     await a.election.stop();
     expect(await status()).toMatchObject({ nodes: [], deploys: engine.state.deploys });

@@ -63,7 +63,7 @@ export const CONTAINER_ERRORS = {
   'HS-2548': {
     title: 'Image not available',
     cause: 'The Docker engine could not pull the image, or lacks an image that it may not pull. No container changed.',
-    hint: 'Check the name and tag of the image. For a private registry, add "auth" to the request.',
+    hint: 'Check the name and tag of the image, and that "pull" is not "never". For a private registry, add "auth" to the request.',
     exit: 69,
     http: 502,
   },

@@ -26,7 +26,7 @@ export const ELECTION_ERRORS = {
   'HS-2523': {
     title: 'Switchover is refused',
     cause: 'The chosen agent is not an active candidate, its engine is down, or an agent is too old to take part.',
-    hint: 'Choose an agent that `hypersync federation status` lists as active.',
+    hint: 'Choose an agent that `hypersync federation status` lists as active, and whose engine is not unavailable.',
     exit: 65,
     http: 409,
   },

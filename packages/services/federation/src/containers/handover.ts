@@ -180,7 +180,8 @@ class EngineHandover implements Handover {
   workload(): Workload {
     const { monitor } = this.#context;
     if (!monitor.isAvailable) return { engine: 'unavailable', containers: [], deploys: this.#deploys };
-    const containers = monitor.containers
+    const missing = this.#term?.leading.aborted === false ? (this.#term.reconciler?.missing() ?? []) : [];
+    const containers = [...monitor.containers, ...missing]
       .map(({ name, image, state }) => ({ name, image, state }))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
       .slice(0, LIMITS.federationContainers);

@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { MISSING, type ContainerSummary } from '../protocol/workload.ts';
 import { isActive, type Container, type ContainerDetails } from './engine/container.ts';
 import { finalNameOf, versionOf } from './engine/labels.ts';
 import type { FailureLog } from './failure-log.ts';
@@ -52,6 +53,15 @@ export class Reconciler {
       this.#pending.set(name, done);
     }
     await Promise.all(this.#pending.values());
+  }
+
+  /** Returns the recorded containers that this leader has failed to start. */
+  missing(): ContainerSummary[] {
+    return [...this.#retries.keys()].flatMap((name) => {
+      const record = this.#context.records.get(name);
+      if (!record?.isUsable || record.container === null || this.#started.get(name) === record.version) return [];
+      return { name, image: record.container.image, state: MISSING };
+    });
   }
 
   /** Notes that a request has started the recorded version of a container. */

@@ -6,11 +6,14 @@ export type EngineState = (typeof ENGINE_STATES)[number];
 
 export const DEPLOY_OUTCOMES = ['deployed', 'failed', 'removed'] as const;
 
+/** The state of a container that the environment should run, but that its leader cannot start. */
+export const MISSING = 'missing';
+
 /** A container of the environment on an agent's engine. */
 export interface ContainerSummary {
   readonly name: string;
   readonly image: string;
-  /** The engine's word for it, such as `running` or `exited`. */
+  /** The engine's word for it, such as `running` or `exited`, or else `MISSING`. */
   readonly state: string;
 }
 

@@ -93,8 +93,11 @@ describe('a leader', () => {
     const b = await two.leader('b', 4, { deployments, checkMs: 50 });
     await b.logged('Cannot start a container that the environment should run.');
     await expect.poll(() => two.app()).toMatchObject({ image: IMAGE, state: 'running' });
+    const missing = () => b.handover.workload().containers.filter(({ state }) => state === 'missing');
+    expect(missing()).toMatchObject([{ name: two.appName, image: 'local/app:2' }]);
     standIn.intercept = () => {};
     await expect.poll(() => two.app()).toMatchObject({ image: 'local/app:2', state: 'running' });
+    await expect.poll(missing).toEqual([]);
   });
 
   it('applies a request to the recorded settings if it could not start the record', async () => {

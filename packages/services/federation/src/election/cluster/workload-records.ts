@@ -4,6 +4,9 @@ import { DEPLOY_OUTCOMES, type ContainerSummary, type DeploySummary, type Worklo
 import { Journal } from './journal.ts';
 import { decodeList, is, keysOf, type Shape } from './keys.ts';
 
+/** How long a list is assumed to stay as it was written. A restore or a delete can change it. */
+const VERIFY_MS = 5000;
+
 const CONTAINER: Shape<ContainerSummary> = { name: is.text, image: is.text, state: is.text };
 const DEPLOY: Shape<DeploySummary> = {
   id: is.text,
@@ -21,8 +24,8 @@ export class WorkloadRecords {
   readonly #client: Client;
   readonly #prefix: string;
   readonly #deploys: Journal<DeploySummary>;
-  /** The list of containers that was last written under each lease. */
-  readonly #published = new WeakMap<Lease, string>();
+  /** The list of containers that the cluster was last known to have. */
+  #published: { readonly list: string; readonly lease: Lease; readonly at: number } | undefined;
   #lastDeployId: string | undefined;
 
   constructor(client: Client, environment: string) {
@@ -34,11 +37,7 @@ export class WorkloadRecords {
 
   /** Writes what has changed since the last call. The containers are listed for as long as `lease` lasts. */
   async publish(nodeId: string, { containers, deploys }: Workload, lease: Lease): Promise<void> {
-    const list = JSON.stringify(containers);
-    if (list !== (this.#published.get(lease) ?? '[]')) {
-      await this.#client.kv.put(this.#prefix + encodeURIComponent(nodeId), list, { lease });
-      this.#published.set(lease, list);
-    }
+    await this.#publishContainers(this.#prefix + encodeURIComponent(nodeId), JSON.stringify(containers), lease);
     const oldestFirst = deploys.toReversed();
     const written = oldestFirst.findIndex(({ id }) => id === this.#lastDeployId) + 1;
     for (const deploy of oldestFirst.slice(written)) {
@@ -55,5 +54,15 @@ export class WorkloadRecords {
   /** Returns the latest deploys, newest first. */
   async deploys(): Promise<DeploySummary[]> {
     return (await this.#deploys.read(LIMITS.federationDeploys)).map(({ record }) => record);
+  }
+
+  async #publishContainers(key: string, list: string, lease: Lease): Promise<void> {
+    const last = this.#published;
+    if (last?.list === list && last.lease === lease && performance.now() < last.at + VERIFY_MS) return;
+    const stored = await this.#client.kv.get(key);
+    const isCurrent =
+      stored === undefined ? list === '[]' : stored.lease === lease.id && Buffer.from(list).equals(stored.value.bytes);
+    if (!isCurrent) await this.#client.kv.put(key, list, { lease });
+    this.#published = { list, lease, at: performance.now() };
   }
 }
