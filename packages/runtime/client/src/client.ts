@@ -299,7 +299,7 @@ export class Client {
   }
 
   #lockDeps(name: string): LockDeps {
-    return { store: this, kv: this.kv, leases: this.leases, queue: new LockQueue(this.kv, name) };
+    return { kv: this.kv, leases: this.leases, queue: new LockQueue(this.kv, name) };
   }
 
   async #write(request: Omit<ProposeRequest, 'session'>, { timeoutMs }: WriteOptions): Promise<CommittedAnswer> {

@@ -1,6 +1,7 @@
 import { codes, errorFrom, type Random } from '@hypersync/base';
 import type { LeaseInfo } from '@hypersync/kv-model';
 import { Lease, sentNow, type Renewal } from './lease.ts';
+import { LockClaim } from './lock-claim.ts';
 import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
 import { Value } from './value.ts';
 
@@ -32,6 +33,11 @@ export class Leases {
   constructor(store: StoreAccess, random: Random) {
     this.#store = store;
     this.#random = random;
+  }
+
+  /** @internal Prepares the claim on a lock for one of these leases. */
+  static createClaim(leases: Leases, lock: string, lease: Lease): LockClaim {
+    return new LockClaim(leases.#store, lock, lease);
   }
 
   /** Grants a lease, and keeps it alive until it is stopped, revoked or lost, or the client is closed. */

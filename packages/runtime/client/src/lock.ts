@@ -6,10 +6,10 @@ import { abortable } from './abort.ts';
 import type { KeyValueStore } from './key-value-store.ts';
 import { keyBytes, type Entry } from './keys.ts';
 import { sentNow, type Lease, type SendTime } from './lease.ts';
-import type { Leases } from './leases.ts';
-import { LockClaim } from './lock-claim.ts';
+import { Leases } from './leases.ts';
+import type { LockClaim } from './lock-claim.ts';
 import { persist, type LockQueue } from './lock-queue.ts';
-import type { CommandOptions, StoreAccess } from './store-access.ts';
+import type { CommandOptions } from './store-access.ts';
 import { compare, op } from './transaction.ts';
 import type { Writable } from './value.ts';
 
@@ -28,7 +28,6 @@ export interface LockOptions {
 }
 
 export interface LockDeps {
-  readonly store: StoreAccess;
   readonly kv: KeyValueStore;
   readonly leases: Leases;
   readonly queue: LockQueue;
@@ -76,7 +75,7 @@ export class Lock implements AsyncDisposable {
       );
       throw error;
     });
-    const claim = new LockClaim(deps.store, deps.queue.name, lease);
+    const claim = Leases.createClaim(deps.leases, deps.queue.name, lease);
     const key = deps.queue.keyFor(lease.id);
     const ended = AbortSignal.any([lease.signal, ...(signal === undefined ? [] : [signal])]);
     try {

@@ -3,7 +3,7 @@ export { startAgent, type Agent } from './agent/agent.ts';
 export { DEFAULT_AGENT_LISTEN, type AgentOptions } from './agent/options.ts';
 export { fetchAgentStatus, type AgentMode, type AgentStatus } from './agent/status.ts';
 export { signedDeployTarget } from './containers/deploy-auth.ts';
-export type { DeployRequest, PublishedPort } from './containers/deploy-request.ts';
+export type { DeployPatch, DeployRequest, PublishedPort } from './containers/deploy-request.ts';
 export { engineAddressFrom, type EngineAddress } from './containers/engine-address.ts';
 export { openHandover, type Handover, type HandoverOptions, type HandoverStatus } from './containers/handover.ts';
 export type { DeployBounds } from './containers/spec/bounds.ts';

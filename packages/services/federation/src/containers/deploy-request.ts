@@ -21,9 +21,9 @@ import {
   type Check,
 } from './spec/checks.ts';
 import { SETTING_NAMES } from './spec/portable.ts';
-import { toBytes, type Deployment, type DeployRequest } from './spec/request.ts';
+import { toBytes, type Deployment, type DeployPatch } from './spec/request.ts';
 
-export type { DeployRequest, PublishedPort } from './spec/request.ts';
+export type { DeployPatch, DeployRequest, PublishedPort } from './spec/request.ts';
 
 const MAX_CPUS = 4096;
 const MAX_STOP_SECONDS = 3600;
@@ -83,7 +83,7 @@ const checkRequest = objectOf(
     reset: checkReset,
     pull: oneOf('missing', 'always', 'never'),
     auth: objectOf({ username: checkText, password: checkText }, ['username', 'password']),
-  } satisfies Record<keyof DeployRequest, Check>,
+  } satisfies Record<keyof DeployPatch, Check>,
   ['image'],
 );
 
@@ -93,7 +93,7 @@ const checkRequest = objectOf(
  */
 export function parseDeployRequest(body: unknown): Deployment {
   checkRequest(body, '');
-  const request = body as DeployRequest;
+  const request = body as DeployPatch;
   const image = parseImageReference(request.image);
   const name = request.name ?? image.repository.split('/').at(-1)!;
   if (name.length > MAX_NAME_LENGTH)

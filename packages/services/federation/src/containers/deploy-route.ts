@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { Log } from '../protocol/log.ts';
 import type { Role } from '../role/role.ts';
 import { DeployAuthenticator, type DeployAuthOptions } from './deploy-auth.ts';
-import type { DeployRequest } from './deploy-request.ts';
+import type { DeployPatch } from './deploy-request.ts';
 import type { Handover } from './handover.ts';
 
 export interface DeployRouteOptions extends DeployAuthOptions {
@@ -39,9 +39,9 @@ export function addDeployRoute(app: FastifyInstance, options: DeployRouteOptions
 }
 
 /** Parses the JSON, which the handover validates. The parser's message is dropped because it may quote a secret. */
-function parseBody(body: Buffer): DeployRequest {
+function parseBody(body: Buffer): DeployPatch {
   try {
-    return parseJson(body, { maxBytes: LIMITS.deployBytes, maxDepth: 8, source: 'body' }) as unknown as DeployRequest;
+    return parseJson(body, { maxBytes: LIMITS.deployBytes, maxDepth: 8, source: 'body' }) as unknown as DeployPatch;
   } catch (cause) {
     const message = 'The deploy request is not valid JSON in UTF-8, repeats a key, or is nested too deeply.';
     throw new HyperSyncError(codes.invalidDeployRequest, message, { cause });

@@ -4,7 +4,7 @@ import type { Log } from '../protocol/log.ts';
 import type { Seals } from '../protocol/seal.ts';
 import type { DeploymentStore, DeploySummary, Workload } from '../protocol/workload.ts';
 import type { Demotion, Role } from '../role/role.ts';
-import { parseDeployRequest, type DeployRequest } from './deploy-request.ts';
+import { parseDeployRequest, type DeployPatch } from './deploy-request.ts';
 import type { EngineAddress } from './engine/address.ts';
 import { checkFence, latestOwner } from './engine/fence.ts';
 import { containerName, finalNameOf, type Owner } from './engine/labels.ts';
@@ -73,7 +73,7 @@ export interface Handover {
    * Validates the request, and creates or replaces its container.
    * @throws NotLeaderError if the agent does not lead, or its leadership ends during the deploy.
    */
-  deploy(request: DeployRequest): Promise<DeployResult>;
+  deploy(request: DeployPatch): Promise<DeployResult>;
   /**
    * Removes a container from the environment, and keeps its volumes.
    * @throws NotLeaderError if the agent does not lead, or HS-2554 if the environment has no such container.
@@ -188,7 +188,7 @@ class EngineHandover implements Handover {
     return { engine: 'available', containers, deploys: this.#deploys };
   }
 
-  async deploy(body: DeployRequest): Promise<DeployResult> {
+  async deploy(body: DeployPatch): Promise<DeployResult> {
     const { environment, log } = this.#options;
     const request = parseDeployRequest(body);
     const fencingToken = this.#admitRequest();

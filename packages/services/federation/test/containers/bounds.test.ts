@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { DeployRequest } from '../../src/containers/deploy-request.ts';
+import type { DeployPatch } from '../../src/containers/deploy-request.ts';
 import { LABELS } from '../../src/containers/engine/labels.ts';
 import type { DeployBounds } from '../../src/containers/spec/bounds.ts';
 import { HostPaths } from '../../src/containers/spec/host-paths.ts';
@@ -13,8 +13,8 @@ const MIB = 2 ** 20;
 async function within(bounds: DeployBounds) {
   const { rig, standIn } = await standInRig();
   const { handover } = await rig.leader('a', 1, { bounds });
-  const deploy = (fields: Partial<DeployRequest>) => handover.deploy({ image: IMAGE, ...fields });
-  const expectRefusal = async (fields: Partial<DeployRequest>, reason: RegExp): Promise<void> => {
+  const deploy = (fields: Partial<DeployPatch>) => handover.deploy({ image: IMAGE, ...fields });
+  const expectRefusal = async (fields: Partial<DeployPatch>, reason: RegExp): Promise<void> => {
     const before = structuredClone(standIn.containers);
     await expect(deploy(fields)).rejects.toMatchObject(failure('HS-2552', reason));
     expect(standIn.containers).toEqual(before);

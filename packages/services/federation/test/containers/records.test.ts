@@ -1,7 +1,7 @@
 /** @file The records of what an environment should run, when the store fails or its content cannot be trusted. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
-import type { DeployRequest } from '../../src/containers/deploy-request.ts';
+import type { DeployPatch } from '../../src/containers/deploy-request.ts';
 import { decodeRecord } from '../../src/containers/records/record.ts';
 import { Seals } from '../../src/protocol/seal.ts';
 import { failure, IMAGE, standInRig } from './handover-rig.ts';
@@ -9,7 +9,7 @@ import { MemoryStore } from './memory-store.ts';
 import { leave } from './two-host-cases.ts';
 
 /** Deploys on one host, and returns its agent, the record and another host. */
-async function afterDeploy(fields: Partial<DeployRequest> = {}, seals?: Seals) {
+async function afterDeploy(fields: Partial<DeployPatch> = {}, seals?: Seals) {
   const { rig: one } = await standInRig();
   const { rig: two, standIn } = await standInRig(one.environment);
   const deployments = new MemoryStore();

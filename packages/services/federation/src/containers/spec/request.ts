@@ -28,7 +28,7 @@ export interface ResourceLimits {
 }
 
 /** The body of `POST /deploy`. A setting that is left out keeps its previous value, and null restores its default. */
-export interface DeployRequest {
+export interface DeployPatch {
   readonly image: string;
   /** Identifies the container within its environment. The default is the last component of the image's path. */
   readonly name?: string;
@@ -54,8 +54,17 @@ export interface DeployRequest {
   readonly auth?: RegistryCredentials;
 }
 
+/** A request whose basic settings are never null. */
+export interface DeployRequest extends DeployPatch {
+  readonly command?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  readonly ports?: readonly PublishedPort[];
+  readonly network?: string;
+  readonly restart?: 'no' | 'on-failure' | 'unless-stopped';
+}
+
 /** A validated request. */
-export interface Deployment extends Omit<DeployRequest, 'image'> {
+export interface Deployment extends Omit<DeployPatch, 'image'> {
   readonly image: ImageReference;
   readonly name: string;
 }
