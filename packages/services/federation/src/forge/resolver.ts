@@ -117,7 +117,7 @@ export class Resolver {
     return { ...(await this.#leaderOf(environment, asker)), ...request };
   }
 
-  /** The environments get equal shares of the room for containers and deploys. */
+  /** The environments get equal shares of the size limit for containers and deploys. */
   status(only: string | undefined): EnvironmentStatus[] {
     const listed = this.current().filter(({ name }) => only === undefined || name === only);
     const shareBytes = LIMITS.forgeStatusListBytes / listed.length;
