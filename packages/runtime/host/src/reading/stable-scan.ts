@@ -5,6 +5,7 @@ import { isWithin, Memtable, merged, type Bounds, type IndexEntry } from '../sto
 import { DELETED, SEGMENT_SPAN, type Key, type LogRecord, type Version } from '../store/record.ts';
 import { Refusal } from '../store/refusal.ts';
 import { StepMeter, visitKeys } from '../store/scans.ts';
+import { countAt } from './count-at.ts';
 import type { HeldLog } from './held-log.ts';
 
 /** Each step yields the keys that it has found, in order. The store may change between steps. */
@@ -19,6 +20,27 @@ const NONE: readonly IndexEntry[] = [];
  * @throws Refusal if the revision was compacted before the log was held.
  */
 export function* scanRange(log: HeldLog, range: KeyRange, revision: number, written: readonly KeyRange[]): Scan {
+  for (const part of partsOf(range, revision, written)) yield* scanBounds(log, part.bounds, part.revision);
+}
+
+/** Counts the keys that `scanRange` finds, in steps between which the store may change. */
+export function* countRange(
+  log: HeldLog,
+  range: KeyRange,
+  revision: number,
+  written: readonly KeyRange[],
+): Generator<void, number, void> {
+  let count = 0;
+  for (const part of partsOf(range, revision, written)) count += yield* countBounds(log, part.bounds, part.revision);
+  return count;
+}
+
+/** Divides a range into the parts that are each read at one revision, in order. */
+function* partsOf(
+  range: KeyRange,
+  revision: number,
+  written: readonly KeyRange[],
+): Generator<{ readonly bounds: Bounds; readonly revision: number }> {
   const later = written.map(boundsOf).sort((a, b) => (a.from < b.from ? -1 : 1));
   for (const part of aroundReserved(range) ?? [range]) {
     const { from: start, to } = boundsOf(part);
@@ -26,13 +48,30 @@ export function* scanRange(log: HeldLog, range: KeyRange, revision: number, writ
     for (const bounds of later) {
       if (from === null || (to !== null && bounds.from >= to)) break;
       if (bounds.to !== null && bounds.to <= from) continue;
-      if (bounds.from > from) yield* scanBounds(log, { from, to: bounds.from }, revision);
+      if (bounds.from > from) yield { bounds: { from, to: bounds.from }, revision };
       const end = to === null || (bounds.to !== null && bounds.to < to) ? bounds.to : to;
-      yield* scanBounds(log, { from: bounds.from > from ? bounds.from : from, to: end }, revision + 1);
+      yield { bounds: { from: bounds.from > from ? bounds.from : from, to: end }, revision: revision + 1 };
       from = end;
     }
-    if (from !== null) yield* scanBounds(log, { from, to }, revision);
+    if (from !== null) yield { bounds: { from, to }, revision };
   }
+}
+
+function* countBounds(log: HeldLog, bounds: Bounds, revision: number): Generator<void, number, void> {
+  const { keyspace } = log;
+  const steps = countAt(keyspace, bounds, revision);
+  while (revision >= keyspace.state.compactRevision) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    yield;
+  }
+  // The index no longer knows the revision.
+  let count = 0;
+  for (const page of scanBounds(log, bounds, revision)) {
+    count += page.length;
+    yield;
+  }
+  return count;
 }
 
 function* scanBounds(log: HeldLog, bounds: Bounds, revision: number): Scan {
@@ -113,7 +152,7 @@ class UndoneChanges {
     const { kind, key, modRevision } = change;
     if ((kind !== 'put' && kind !== 'delete') || modRevision <= this.#revision) return;
     if (isWithin(this.#bounds, key) && this.versions.get(key) === undefined)
-      this.versions.set(key, this.#replacedBy(change), false, 0);
+      this.versions.set(key, this.#replacedBy(change), 0);
   }
 
   #replacedBy({ locator, space, modRevision, version, previous }: LogRecord): Version {

@@ -4,7 +4,7 @@ import { Refusal } from '../store/refusal.ts';
 import type { Store } from '../store/store.ts';
 import { HeldLog, type StoredEntry } from './held-log.ts';
 import type { Pacer } from './pacer.ts';
-import { scanRange, type Scan } from './stable-scan.ts';
+import { countRange, scanRange, type Scan } from './stable-scan.ts';
 
 /**
  * A long read from this node's copy of the store. A scan finds the locators of entries, and their values can then be
@@ -59,6 +59,11 @@ export class StoreReader {
    */
   scan(range: KeyRange, revision: number, written: readonly KeyRange[] = []): Scan {
     return scanRange(this.#log, range, revision, written);
+  }
+
+  /** Counts the keys that `scan` finds, without visiting them. Each call of `next` is one step. */
+  count(range: KeyRange, revision: number, written: readonly KeyRange[] = []): Generator<void, number, void> {
+    return countRange(this.#log, range, revision, written);
   }
 
   /** Declares that all locators have been found, so that later segments need not be kept. */

@@ -33,6 +33,8 @@ export interface BlockRef {
   /** The lowest and the highest revision of a deleted key. Both are 0 if there is none. */
   readonly oldestDelete: number;
   readonly newestDelete: number;
+  /** The highest create revision of a key that is not deleted. */
+  readonly newestCreate: number;
 }
 
 export type BlockSummary = Omit<BlockRef, 'id' | 'checksum'>;
@@ -100,6 +102,7 @@ export class Block {
       live: this.#number(),
       oldestDelete: this.#number(),
       newestDelete: this.#number(),
+      newestCreate: this.#number(),
     };
   }
 
@@ -113,8 +116,23 @@ export class Block {
     return { locator: this.#number(), space, createRevision, modRevision, version, lease, size };
   }
 
+  /** Counts the keys that are not deleted, in and below the entries before `end`. */
+  liveBefore(end: number): number {
+    let live = 0;
+    for (let index = 0; index < end; index++) {
+      this.#seek(index);
+      if (this.level > 0) {
+        this.#number(); // The ID.
+        this.#number(); // The checksum.
+        live += this.#number();
+      } else if (this.bytes[this.#at] !== 0) live++;
+    }
+    return live;
+  }
+
   summarize(): BlockSummary {
     let live = 0;
+    let newestCreate = 0;
     let oldestDelete = 0;
     let newestDelete = 0;
     for (let index = 0; index < this.count; index++) {
@@ -125,15 +143,21 @@ export class Block {
         live += child.live;
         oldest = child.oldestDelete;
         newest = child.newestDelete;
+        newestCreate = Math.max(newestCreate, child.newestCreate);
       } else {
         this.#seek(index);
-        if (this.bytes[this.#at++] === 0) oldest = newest = this.#number();
-        else live++;
+        const isDeleted = this.#number() === 0;
+        const modRevision = this.#number();
+        if (isDeleted) oldest = newest = modRevision;
+        else {
+          live++;
+          newestCreate = Math.max(newestCreate, this.#number());
+        }
       }
       if (oldest !== 0 && (oldestDelete === 0 || oldest < oldestDelete)) oldestDelete = oldest;
       if (newest > newestDelete) newestDelete = newest;
     }
-    return { live, oldestDelete, newestDelete };
+    return { live, oldestDelete, newestDelete, newestCreate };
   }
 
   #compare(index: number, key: Key): number {
@@ -202,13 +226,14 @@ export class BlockBuilder {
     this.#addNumber(locator);
   }
 
-  addChild(firstKey: Key, { id, checksum, live, oldestDelete, newestDelete }: BlockRef): void {
+  addChild(firstKey: Key, { id, checksum, live, oldestDelete, newestDelete, newestCreate }: BlockRef): void {
     this.#addKey(firstKey);
     this.#addNumber(id);
     this.#addNumber(checksum);
     this.#addNumber(live);
     this.#addNumber(oldestDelete);
     this.#addNumber(newestDelete);
+    this.#addNumber(newestCreate);
   }
 
   /** Empties the builder. Each block is valid only during the call that receives it. */

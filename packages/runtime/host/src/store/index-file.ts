@@ -4,7 +4,7 @@ import { Block, hasDeleteBefore, type BlockRef } from './index-block.ts';
 import { IndexDatabase, ROOT_ID, type ReportDamage } from './index-database.ts';
 import { decodeRoot, encodeRoot, isInUse, withChecksum, withoutChecksum } from './index-root.ts';
 import type { IndexProgress, IndexRoot, Obsolete, SpaceTrees } from './index-root.ts';
-import { findLeaf, leaves, updateTree } from './index-tree.ts';
+import { countBefore, findLeaf, leaves, updateTree } from './index-tree.ts';
 import type { BlockStorage, Change, ReadBlock, SubtreeFilter } from './index-tree.ts';
 import type { Bounds, IndexEntry } from './memtable.ts';
 import { DELETED, type Key, type Version } from './record.ts';
@@ -124,6 +124,13 @@ export class IndexFile {
     return this.#entries(this.#treesOf(space)?.keys, space, bounds, isWanted);
   }
 
+  /** Counts the keys within the bounds that are not deleted. */
+  count(space: number, { from, to }: Bounds): number {
+    const root = this.#treesOf(space)?.keys;
+    if (root === undefined) return 0;
+    return (to === null ? root.live : countBefore(this.#read, root, to)) - countBefore(this.#read, root, from);
+  }
+
   /** Yields the keys that have this lease in any space. */
   *leased(lease: number): Generator<Key> {
     const bounds = { from: leasePrefix(lease), to: leasePrefix(lease + 1) };
@@ -144,8 +151,7 @@ export class IndexFile {
       write: (block, id = nextBlock++) => {
         this.#cache.delete(id);
         database.put('blocks', id, block.bytes);
-        const { live, oldestDelete, newestDelete } = block.summarize();
-        return { id, checksum: crc32(block.bytes), live, oldestDelete, newestDelete };
+        return { id, checksum: crc32(block.bytes), ...block.summarize() };
       },
       remove: (id) => {
         this.#cache.delete(id);

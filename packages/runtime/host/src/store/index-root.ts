@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import type { BlockRef } from './index-block.ts';
 
-const FORMAT = 1;
+const FORMAT = 2;
 
 /** What the index no longer needs, as of some checkpoint. */
 export interface Obsolete {

@@ -28,6 +28,18 @@ export function findLeaf(read: ReadBlock, root: BlockRef, key: Key): Block {
   return block;
 }
 
+/** Counts the keys before this one that are not deleted. It reads one block of each level. */
+export function countBefore(read: ReadBlock, root: BlockRef, key: Key): number {
+  let count = 0;
+  let block = read(root);
+  while (block.level > 0) {
+    const index = block.childIndex(key);
+    count += block.liveBefore(index);
+    block = read(block.child(index));
+  }
+  return count + block.liveBefore(block.lowerBound(key));
+}
+
 /** Yields the leaves that may have keys within the bounds, in order. `end` is the first key after this subtree. */
 export function* leaves(
   read: ReadBlock,

@@ -6,7 +6,8 @@ import { endOfTurn } from '../primitives/time.ts';
 import { IndexFile } from './index-file.ts';
 import { isInUse, type IndexProgress, type Obsolete } from './index-root.ts';
 import type { Change } from './index-tree.ts';
-import { Memtable, merged, type Bounds, type IndexEntry, type Selection } from './memtable.ts';
+import { isCreatedOrDeletedAfter, Memtable, merged } from './memtable.ts';
+import type { Bounds, IndexEntry, IsStored, Selection } from './memtable.ts';
 import { DELETED, SEGMENT_SPAN, versionOf, type Key, type Version } from './record.ts';
 import type { Segment, SegmentLog } from './segment-log.ts';
 import type { Geometry } from './settings.ts';
@@ -20,6 +21,8 @@ const SLICE_ENTRIES = 1024;
 const BATCH_SEGMENTS = 16;
 /** The removal of obsolete entries gives way to a batch after this many slices, which is twice what a batch adds. */
 const REMOVAL_SLICES = 128;
+/** Chunks of a memtable whose keys are looked up in the file per turn of the event loop. */
+const SLICE_CHUNKS = 8;
 
 /**
  * Maps each key to its latest record, which may be a delete. Recent entries are in memory, and move to the index file
@@ -51,6 +54,7 @@ export class KeyIndex {
   #isRemovalQueued = false;
   #damage: HyperSyncError | null = null;
   #isClosed = false;
+  #isCatchingUp = false;
 
   /** @param currentObsolete Returns what the state no longer needs. */
   constructor(blobs: BlobStore, { records }: Geometry, currentObsolete: () => Obsolete) {
@@ -65,12 +69,10 @@ export class KeyIndex {
   }
 
   set(key: Key, version: Version): void {
-    const { space, size, locator } = version;
-    const stored = size === DELETED ? this.#file?.get(space, key) : undefined;
+    const { space, locator } = version;
     let memtable = this.#memtables.get(space);
-    if (memtable === undefined) this.#memtables.set(space, (memtable = new Memtable()));
-    const hides = stored !== undefined && stored.size !== DELETED;
-    if (memtable.set(key, version, hides, Math.floor(locator / SEGMENT_SPAN) * SEGMENT_SPAN)) this.#added++;
+    if (memtable === undefined) this.#memtables.set(space, (memtable = new Memtable(this.#isStored)));
+    if (memtable.set(key, version, Math.floor(locator / SEGMENT_SPAN) * SEGMENT_SPAN)) this.#added++;
   }
 
   /**
@@ -91,6 +93,23 @@ export class KeyIndex {
       const [key, { size, modRevision }] = entry;
       if (size === DELETED ? modRevision > revision : !memtable.hides(key)) yield entry;
     }
+  }
+
+  /** Counts the keys whose latest version is not a delete. Its cost does not depend on their number. */
+  count(space: number, bounds: Bounds): number {
+    this.#checkUsable();
+    return (this.#file?.count(space, bounds) ?? 0) + (this.#memtables.get(space)?.gain(bounds) ?? 0);
+  }
+
+  /** Like `scan`, for the keys that were created or deleted after a revision. It skips runs of others. */
+  createdOrDeletedAfter(space: number, bounds: Bounds, revision: number): Iterable<IndexEntry> {
+    this.#checkUsable();
+    const recent = (this.#memtables.get(space) ?? EMPTY_MEMTABLE).createdOrDeletedAfter(bounds, revision);
+    if (this.#file === null) return recent;
+    const stored = this.#file
+      .scan(space, bounds, ({ newestCreate, newestDelete }) => Math.max(newestCreate, newestDelete) > revision)
+      .filter(([, version]) => isCreatedOrDeletedAfter(version, revision));
+    return merged(recent, stored);
   }
 
   /** Returns a superset of the keys that have this lease, sorted. */
@@ -186,6 +205,10 @@ export class KeyIndex {
     if (this.#isClosed) throw new HyperSyncError(codes.nodeNotRunning, 'The key index has been closed.');
   }
 
+  /** A write has just looked its key up, so the file remembers the answer. A record that is replayed has not. */
+  readonly #isStored: IsStored = (space, key) =>
+    !this.#isCatchingUp && (this.#file?.get(space, key)?.size ?? DELETED) !== DELETED;
+
   /** Deletes the file at once, so that even a restart does not open it again. */
   readonly #damaged = (what: string): HyperSyncError => {
     if (this.#damage !== null) return this.#damage;
@@ -220,6 +243,7 @@ export class KeyIndex {
     this.#batched = through;
     this.#added = 0;
     this.#markDurable(log.segments.at(-1)!, obsolete);
+    this.#isCatchingUp = true;
     for (const segment of log.segments.filter(({ number }) => number > through)) {
       for (const record of log.records(segment.number))
         if (isInUse(obsolete, record.space)) this.set(record.key, versionOf(record, record.locator));
@@ -227,6 +251,19 @@ export class KeyIndex {
       await endOfTurn();
       if (this.#added >= 2 * this.#batchEntries) await this.#writeBatchNow(segment);
       this.#checkUsable();
+    }
+    this.#isCatchingUp = false;
+    if (this.#file !== null) await this.#lookUpReplayedKeys();
+  }
+
+  /** Tells the memtables which of their keys the file has. In key order, that reads each block once. */
+  async #lookUpReplayedKeys(): Promise<void> {
+    let chunks = 0;
+    for (const memtable of this.#memtables.values()) {
+      for (const _ of memtable.recheckStored()) {
+        if (++chunks % SLICE_CHUNKS === 0) await endOfTurn();
+        this.#checkUsable();
+      }
     }
   }
 

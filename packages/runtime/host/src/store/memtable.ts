@@ -14,6 +14,13 @@ export const isWithin = ({ from, to }: Bounds, key: Key): boolean => key >= from
 const mayExistAt = ({ size, modRevision }: Version, revision: number): boolean =>
   size !== DELETED || modRevision > revision;
 
+/** Whether a key whose latest version is this one was created or deleted after a revision. */
+export const isCreatedOrDeletedAfter = ({ size, createRevision, modRevision }: Version, revision: number): boolean =>
+  (size === DELETED ? modRevision : createRevision) > revision;
+
+/** Returns whether a key exists according to the index file. */
+export type IsStored = (space: number, key: Key) => boolean;
+
 /** A chunk is split when it reaches this size, which bounds the cost of an insertion. */
 const CHUNK_ENTRIES = 256;
 
@@ -28,15 +35,24 @@ interface Entry {
   version: Version;
   /** The last version in each earlier segment, newest first. */
   earlier: Earlier | null;
-  /** Whether this is the delete of a key that exists according to the index file. */
-  hides: boolean;
+  /** Whether the key exists according to the index file. */
+  isStored: boolean;
 }
+
+/** Whether an entry is the delete of a key that exists according to the index file. */
+const isHiding = ({ version, isStored }: Entry): boolean => isStored && version.size === DELETED;
+
+/** Returns what an entry adds to the number of keys in the index file: 1, 0 or -1. */
+const gainOf = ({ version, isStored }: Entry): number => Number(version.size !== DELETED) - Number(isStored);
 
 /** Consecutive entries, with a summary that lets a scan skip them. */
 class Chunk {
   readonly entries: Entry[];
   live = 0;
   hiding = 0;
+  gain = 0;
+  /** An upper bound on the create revisions of its keys. */
+  newestCreate = 0;
   /** Bounds on the revisions of its deletes. They stay as they are when a delete is overwritten. */
   oldestDelete = Number.POSITIVE_INFINITY;
   newestDelete = 0;
@@ -46,12 +62,15 @@ class Chunk {
     for (const entry of entries) this.count(entry, 1);
   }
 
-  count({ version, hides }: Entry, sign: 1 | -1): void {
+  count(entry: Entry, sign: 1 | -1): void {
+    const { version, isStored } = entry;
+    this.gain += sign * gainOf(entry);
     if (version.size !== DELETED) {
       this.live += sign;
+      this.newestCreate = Math.max(this.newestCreate, version.createRevision);
       return;
     }
-    if (hides) this.hiding += sign;
+    if (isStored) this.hiding += sign;
     this.oldestDelete = Math.min(this.oldestDelete, version.modRevision);
     this.newestDelete = Math.max(this.newestDelete, version.modRevision);
   }
@@ -86,7 +105,13 @@ export class Memtable {
   /** The lowest key that belongs in each chunk. */
   readonly #starts: Key[] = [''];
   readonly #leased = new Map<number, Set<Key>>();
+  readonly #isStored: IsStored;
   #hiding = 0;
+
+  /** @param isStored Called once for each key that is added. */
+  constructor(isStored: IsStored = () => false) {
+    this.#isStored = isStored;
+  }
 
   get size(): number {
     return this.#entries.size;
@@ -94,7 +119,8 @@ export class Memtable {
 
   /** Whether it has deleted a key that exists according to the index file. */
   hides(key: Key): boolean {
-    return this.#hiding > 0 && this.#entries.get(key)?.hides === true;
+    const entry = this.#hiding > 0 ? this.#entries.get(key) : undefined;
+    return entry !== undefined && isHiding(entry);
   }
 
   get(key: Key): Version | undefined {
@@ -104,39 +130,54 @@ export class Memtable {
   /**
    * Returns whether the key is new.
    *
-   * @param hides Whether this deletes a key that exists according to the index file.
    * @param segmentStart The locator at which the version's segment starts.
    */
-  set(key: Key, version: Version, hides: boolean, segmentStart: Locator): boolean {
+  set(key: Key, version: Version, segmentStart: Locator): boolean {
     const entry = this.#entries.get(key);
     this.#moveLease(key, entry?.version.lease ?? 0, version.lease);
     if (entry === undefined) {
-      this.#insert({ key, version, earlier: null, hides });
+      this.#insert({ key, version, earlier: null, isStored: this.#isStored(version.space, key) });
       return true;
     }
     if (entry.version.locator < segmentStart) entry.earlier = { version: entry.version, earlier: entry.earlier };
     // Overwriting a key that exists changes no summary, so it needs no search.
     const chunk = entry.version.size === DELETED || version.size === DELETED ? this.#chunks[this.#chunkOf(key)] : null;
-    this.#hiding += Number(hides) - Number(entry.hides);
+    this.#hiding -= Number(isHiding(entry));
     chunk?.count(entry, -1);
     entry.version = version;
-    entry.hides = hides;
     chunk?.count(entry, 1);
+    this.#hiding += Number(isHiding(entry));
     return false;
   }
 
   /** Yields the keys that may have existed at a revision, in order. The table must not change meanwhile. */
-  *scan({ from, to }: Bounds, revision: number): Generator<IndexEntry> {
+  scan(bounds: Bounds, revision: number): Generator<IndexEntry> {
+    return this.#scan(bounds, revision, ({ live, newestDelete }) => live > 0 || newestDelete > revision, mayExistAt);
+  }
+
+  /** Like `scan`, for the keys that were created or deleted after a revision. */
+  createdOrDeletedAfter(bounds: Bounds, revision: number): Generator<IndexEntry> {
+    const hasAny = (chunk: Chunk): boolean => Math.max(chunk.newestCreate, chunk.newestDelete) > revision;
+    return this.#scan(bounds, revision, hasAny, isCreatedOrDeletedAfter);
+  }
+
+  /** Returns by how much the number of keys within the bounds exceeds that of the index file. */
+  gain({ from, to }: Bounds): number {
     const first = this.#chunkOf(from);
     const last = to === null ? this.#chunks.length - 1 : this.#chunkOf(to);
-    for (let at = first; at <= last; at++) {
-      const chunk = this.#chunks[at]!;
-      if (chunk.live === 0 && chunk.newestDelete <= revision) continue;
-      const end = at === last && to !== null ? chunk.lowerBound(to) : chunk.entries.length;
-      for (let index = at === first ? chunk.lowerBound(from) : 0; index < end; index++) {
-        const { key, version } = chunk.entries[index]!;
-        if (mayExistAt(version, revision)) yield [key, version];
-      }
+    let gain = -this.#gainBefore(first, from);
+    for (let at = first; at < last; at++) gain += this.#chunks[at]!.gain;
+    return gain + (to === null ? this.#chunks[last]!.gain : this.#gainBefore(last, to));
+  }
+
+  /** Asks again for each key whether the index file has it. It pauses after each chunk; nothing may change meanwhile. */
+  *recheckStored(): Generator<void> {
+    for (const [at, { entries, hiding }] of this.#chunks.entries()) {
+      for (const entry of entries) entry.isStored = this.#isStored(entry.version.space, entry.key);
+      const chunk = new Chunk(entries);
+      this.#chunks[at] = chunk;
+      this.#hiding += chunk.hiding - hiding;
+      yield;
     }
   }
 
@@ -184,6 +225,25 @@ export class Memtable {
     return next;
   }
 
+  *#scan(
+    { from, to }: Bounds,
+    revision: number,
+    hasAny: (chunk: Chunk) => boolean,
+    isWanted: (version: Version, revision: number) => boolean,
+  ): Generator<IndexEntry> {
+    const first = this.#chunkOf(from);
+    const last = to === null ? this.#chunks.length - 1 : this.#chunkOf(to);
+    for (let at = first; at <= last; at++) {
+      const chunk = this.#chunks[at]!;
+      if (!hasAny(chunk)) continue;
+      const end = at === last && to !== null ? chunk.lowerBound(to) : chunk.entries.length;
+      for (let index = at === first ? chunk.lowerBound(from) : 0; index < end; index++) {
+        const { key, version } = chunk.entries[index]!;
+        if (isWanted(version, revision)) yield [key, version];
+      }
+    }
+  }
+
   /** Forgets a version that the file now has, and all earlier ones. Returns whether a later one remains. */
   #forget(entry: Entry, written: Version | undefined): boolean {
     if (written === undefined) return true;
@@ -195,7 +255,7 @@ export class Memtable {
     let successor: Earlier = entry;
     while (successor.earlier !== null && successor.earlier.version !== written) successor = successor.earlier;
     successor.earlier = null;
-    entry.hides = entry.version.size === DELETED && written.size !== DELETED;
+    entry.isStored = written.size !== DELETED;
     return true;
   }
 
@@ -205,7 +265,7 @@ export class Memtable {
     this.#entries.set(entry.key, entry);
     chunk.entries.splice(chunk.lowerBound(entry.key), 0, entry);
     chunk.count(entry, 1);
-    if (entry.hides) this.#hiding++;
+    if (isHiding(entry)) this.#hiding++;
     if (chunk.entries.length >= CHUNK_ENTRIES) this.#replaceChunks(at, at + 1, chunk.entries);
   }
 
@@ -240,8 +300,16 @@ export class Memtable {
     const end = chunk.lowerBound(key);
     if (chunk.hiding === chunk.entries.length) return end;
     let hiding = 0;
-    for (let index = 0; index < end; index++) if (chunk.entries[index]!.hides) hiding++;
+    for (let index = 0; index < end; index++) if (isHiding(chunk.entries[index]!)) hiding++;
     return hiding;
+  }
+
+  /** Adds up the gains of the entries of a chunk that come before a key. */
+  #gainBefore(at: number, key: Key): number {
+    const chunk = this.#chunks[at]!;
+    let gain = 0;
+    for (let index = chunk.lowerBound(key) - 1; index >= 0; index--) gain += gainOf(chunk.entries[index]!);
+    return gain;
   }
 
   #moveLease(key: Key, from: number, to: number): void {

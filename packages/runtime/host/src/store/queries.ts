@@ -13,7 +13,7 @@ import type { Work } from '../state/work.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { boundsOf, entryOf } from './keyspace.ts';
 import { bytesOfKey, keyOf, type Key, type Version } from './record.ts';
-import { ResponseBudget, StepMeter, visitKeys, visitPage, visitRange } from './scans.ts';
+import { ResponseBudget, StepMeter, visitKeys, visitPage } from './scans.ts';
 
 /**
  * Reads one page of a range, without counting.
@@ -31,21 +31,6 @@ export function* readPage(keyspace: IsolatedKeyspace, request: RangeRequest): Wo
     entries.push(entryOf(key, record ?? version, keysOnly ? undefined : record?.value));
   });
   return { type: 'range', entries, more, revision };
-}
-
-/**
- * Reads one page of a range, and counts all its keys if the request says so.
- *
- * @throws Refusal if the revision is not available.
- */
-export function* readRange(keyspace: IsolatedKeyspace, request: RangeRequest): Work<StoreResponse<RangeRequest>> {
-  const page = yield* readPage(keyspace, request);
-  if (request.count !== true) return page;
-  if (!page.more) return { ...page, count: page.entries.length };
-  let count = 0;
-  const scope = { revision: request.revision || page.revision, skipsReserved: true };
-  yield* visitRange(keyspace, request, scope, () => ++count > 0);
-  return { ...page, count };
 }
 
 /** Counts the keys of a range, up to a limit. */

@@ -130,7 +130,8 @@ function nearVersion(keyspace: IsolatedKeyspace, from: Version, revision: number
   return record;
 }
 
-function* versionAt(
+/** Returns the version that a key had at a revision, given a later one. Returns null if it had none. */
+export function* versionAt(
   keyspace: IsolatedKeyspace,
   from: Version,
   revision: number,
@@ -138,8 +139,8 @@ function* versionAt(
 ): Work<Version | null> {
   let version: Version | null = from;
   while (version !== null && version.modRevision > revision) {
-    yield;
     version = nearVersion(keyspace, version, revision, meter);
+    if (version !== null && version.modRevision > revision) yield;
   }
   return version;
 }
