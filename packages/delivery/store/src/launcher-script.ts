@@ -16,6 +16,21 @@ export const OWN_NODE = 'nodejs';
 /** SIGHUP asks a node to reload, so it must not end one that is still starting. */
 const IGNORE_HANGUP = `[ "$1" != serve ] || trap '' HUP\n`;
 
+/** The files that hold a container's memory limit, under cgroup v2 and v1. */
+export const MEMORY_LIMIT_FILES = '/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes';
+
+/** Below this limit, the larger heap would leave a busy node too little room for large responses. */
+const MIN_THROUGHPUT_BYTES = 768 * 2 ** 20;
+
+/** Sets `optimize`, the default of HYPERSYNC_OPTIMIZE. Only a node gains from a larger heap. */
+const CHOOSE_DEFAULT = `optimize=memory
+if [ "$1" = serve ]; then
+  optimize=throughput
+  for file in ${MEMORY_LIMIT_FILES}; do
+    { read -r limit <"$file" && [ "$limit" -lt ${MIN_THROUGHPUT_BYTES} ]; } 2>/dev/null && optimize=memory
+  done
+fi`;
+
 /** Returns the script that runs the active generation. `entry` is relative to the runtime's tree. */
 export function runtimeScript(node: LauncherNode, entry: string): string {
   return `${prelude('hypersync', 'Runs the active generation.', node, `current/runtime/${entry}`, IGNORE_HANGUP)}
@@ -23,7 +38,8 @@ export function runtimeScript(node: LauncherNode, entry: string): string {
   printf 'hypersync: no generation is active in %s.\\nnext: hyper-install status --root "%s"\\n' "$root" "$root" >&2
   exit 78
 }
-case \${HYPERSYNC_OPTIMIZE:-memory} in
+${CHOOSE_DEFAULT}
+case \${HYPERSYNC_OPTIMIZE:-$optimize} in
 memory) mapped=131072 heap='--max-semi-space-size=2' ;;
 throughput) mapped=8388608 heap='--max-semi-space-size=8 --initial-old-space-size=128 --no-memory-reducer' ;;
 *)
@@ -31,7 +47,7 @@ throughput) mapped=8388608 heap='--max-semi-space-size=8 --initial-old-space-siz
   exit 78
   ;;
 esac
-# With the glibc and V8 defaults, a busy node uses about 100 MB more memory.
+# With its defaults, glibc keeps much of the memory that a busy node has freed.
 export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_:-$mapped}"
 # Collecting a young generation this small takes less time than waking helper threads.
 young='--no-parallel-scavenge --no-concurrent-array-buffer-sweeping'

@@ -1,10 +1,20 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '@hypersync/base';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { nodeFileSystem, openStore } from '../src/index.ts';
+import { MEMORY_LIMIT_FILES } from '../src/launcher-script.ts';
 
 let box = '';
 let root = '';
@@ -68,6 +78,26 @@ it('gives the node a larger heap if asked to, and refuses an unknown choice', as
   expect(start('').stdout).toBe('131072 --max-semi-space-size=2\n');
   expect(start('throughput').stdout).toBe('8388608 --max-semi-space-size=8\n');
   expect(start('fast')).toMatchObject({ status: 78, stderr: expect.stringContaining('memory or throughput') });
+});
+
+it.each([
+  { command: 'serve', limit: null, choice: '', megabytes: 8 },
+  { command: 'serve', limit: 'max', choice: '', megabytes: 8 },
+  { command: 'serve', limit: 2 ** 30, choice: '', megabytes: 8 },
+  { command: 'serve', limit: 2 ** 29, choice: '', megabytes: 2 },
+  { command: 'serve', limit: 2 ** 29, choice: 'throughput', megabytes: 8 },
+  { command: 'serve', limit: 'max', choice: 'memory', megabytes: 2 },
+  { command: 'status', limit: 'max', choice: '', megabytes: 2 },
+])('gives $command $megabytes MB with the memory limit $limit and the choice $choice', async (row) => {
+  await keep('/bin/echo');
+  install();
+  const limitFile = join(root, 'memory.max');
+  if (row.limit !== null) writeFileSync(limitFile, `${row.limit}\n`);
+  writeFileSync(launcher(), readFileSync(launcher(), 'utf8').replace(MEMORY_LIMIT_FILES, `"${limitFile}"`));
+  const env = { HYPERSYNC_OPTIMIZE: row.choice };
+  const { stdout, stderr } = spawnSync(launcher(), [row.command], { env, encoding: 'utf8' });
+  expect(stdout).toContain(`--max-semi-space-size=${row.megabytes} `);
+  expect(stderr).toBe('');
 });
 
 it('reports that no generation is installed', async () => {
