@@ -19,6 +19,7 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   'sandbox-overhead': async () => (await import('./sandbox.ts')).sandboxRows(),
   record: async () => (await import('./sandbox.ts')).recordRows(),
   cluster: async () => (await import('./cluster/cluster.ts')).clusterRows(),
+  applications: async () => (await import('./applications/applications.ts')).applicationRows(),
   migration: async () => (await import('./cluster/migration.ts')).migrationRows(),
   security: async () => (await import('./cluster/security.ts')).securityRows(),
   state: async () => (await import('./cluster/state.ts')).stateRows(),

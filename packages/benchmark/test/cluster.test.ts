@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { putRequest, rangeResponse } from '../src/cluster/etcd-messages.ts';
-import { MECHANISM_IDS, planOf, SCENARIOS, type System } from '../src/cluster/plan.ts';
-import { scenarioRows, type Series } from '../src/cluster/report.ts';
-import { discrepancy } from '../src/cluster/rounds.ts';
+import { planOf, SCENARIOS } from '../src/cluster/plan.ts';
+import { scenarioRows } from '../src/cluster/report.ts';
+import { discrepancy, type Series } from '../src/cluster/rounds.ts';
+import { MECHANISM_IDS, type System } from '../src/cluster/systems.ts';
 import { percentile } from '../src/result.ts';
 
 /** In each round the servers take 1,000 µs, the client takes 100 µs, and there are ten requests of 1 ms. */
@@ -54,6 +55,27 @@ describe('the report', () => {
   ])('evaluates the target for %i PBFT writes a second against %i of etcd', (mine, theirs, met) => {
     expect(comparisons('writes-256', series('pbft', [mine]), series('etcd-tls', [theirs]))).toEqual([
       ['pbft against etcd-tls', mine / theirs, met],
+    ]);
+  });
+
+  it("gives PBFT's reads as a share of Raft's rate", () => {
+    const all = [series('raft', [100]), series('raft/etcd-api', [80]), series('pbft', [40]), series('hotstuff', [10])];
+    expect(comparisons('reads-1', ...all)).toEqual([
+      ['pbft against raft', 0.4, false],
+      ['hotstuff against raft', 0.1, undefined],
+    ]);
+  });
+
+  it('compares a heap setting only with the default', () => {
+    const all = [
+      series('raft', [10]),
+      series('raft/memory', [8]),
+      series('paxos/memory', [1]),
+      series('etcd-tls', [5]),
+    ];
+    expect(comparisons('many-keys', ...all)).toEqual([
+      ['raft against etcd-tls', 2, undefined],
+      ['raft/memory against raft', 0.8, undefined],
     ]);
   });
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { constants, createServer, type ServerHttp2Stream, type Settings } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
-import { Server, ServerCredentials, status, type handleUnaryCall } from '@grpc/grpc-js';
+import { Server, ServerCredentials, status, type handleBidiStreamingCall, type handleUnaryCall } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
 import { GrpcConnection } from '../src/cluster/grpc-client.ts';
 
@@ -13,7 +13,7 @@ function connectTo(port: number): GrpcConnection {
   return connection;
 }
 
-/** Connects to a grpc-js server with the methods `/t/echo`, `/t/reverse` and `/t/refuse`. */
+/** Connects to a grpc-js server with the methods `/t/echo`, `/t/reverse` and `/t/refuse`, and the stream `/t/echoes`. */
 async function grpcServer(): Promise<GrpcConnection> {
   const methods: Record<string, handleUnaryCall<Buffer, Buffer>> = {
     echo: ({ request }, reply) => reply(null, request),
@@ -23,6 +23,9 @@ async function grpcServer(): Promise<GrpcConnection> {
   const server = new Server();
   const same = (bytes: Buffer): Buffer => bytes;
   for (const [name, handle] of Object.entries(methods)) server.register(`/t/${name}`, handle, same, same, 'unary');
+  const echoes: handleBidiStreamingCall<Buffer, Buffer> = (call) =>
+    void call.on('data', (message: Buffer) => call.write(message));
+  server.register('/t/echoes', echoes, same, same, 'bidi');
   onTestFinished(() => server.forceShutdown());
   return connectTo(await promisify(server.bindAsync.bind(server))('127.0.0.1:0', ServerCredentials.createInsecure()));
 }
@@ -61,6 +64,28 @@ it('gives each of many concurrent calls its own reply, across methods and beyond
 it.each([0, 16_379, 16_380, 40_000])('sends and receives a message of %i bytes', async (size) => {
   const [connection, request] = [await grpcServer(), randomBytes(size)];
   expect((await connection.call('/t/echo', request)).equals(request)).toBe(true);
+});
+
+it("exchanges messages on a stream in order, beyond the stream's first window", async () => {
+  const connection = await grpcServer();
+  const requests = Array.from({ length: 60 }, (_, i) => randomBytes(i % 3 === 0 ? 20_000 : i - 1));
+  const replies: Buffer[] = [];
+  await new Promise<void>((resolve, reject) => {
+    const onMessage = (reply: Buffer): void => {
+      if (replies.push(reply) === requests.length) resolve();
+    };
+    const send = connection.stream('/t/echoes', { onMessage, onEnd: reject });
+    for (const request of requests) send(request);
+  });
+  expect(replies.map((bytes) => bytes.toString('hex'))).toEqual(requests.map((bytes) => bytes.toString('hex')));
+});
+
+it('separates messages that share a frame, or whose prefix is split between frames', async () => {
+  const bytes = Buffer.concat([REPLY, REPLY, Buffer.of(0, 0, 0, 0, 1, 9)]);
+  const connection = await http2Server((stream) =>
+    stream.write(bytes.subarray(0, 16), () => stream.end(bytes.subarray(16))),
+  );
+  expect(await connection.call('/t/any', REPLY)).toEqual(Buffer.of(9));
 });
 
 it('rejects a refused, an unknown and an oversized call, and stays usable', async () => {

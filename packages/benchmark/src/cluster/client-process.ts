@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { askProcess } from '../ask-process.ts';
 import type { Contestant } from './contestants.ts';
 import { environmentFor, isRunning } from './processes.ts';
+import type { Timed } from './timing.ts';
 
 const LOAD = fileURLToPath(new URL('cluster-load.ts', import.meta.url));
 export const VALUE_BYTES = 256;
@@ -22,13 +23,7 @@ export interface Load {
   readonly keys?: number;
 }
 
-export interface Measured {
-  /** Per second. */
-  readonly rate: number;
-  /** The latency of each acknowledged request, in ms. */
-  readonly latencies: Float64Array;
-  /** The client's own CPU time, in µs. */
-  readonly cpu: number;
+export interface Measured extends Timed {
   /** The last key that was used. */
   readonly key: string;
   /** The value of all writes. It is different in each load. */
@@ -47,7 +42,8 @@ export type Order =
   /** Opens this many connections and closes any others, so that a load does not include handshakes. */
   | { readonly action: 'connect'; readonly connections: number }
   | { readonly action: 'inspect'; readonly key: string }
-  | { readonly action: 'failover'; readonly pid: number }
+  /** Kills a member, makes this many writes in sequence, and returns the time in ms that the slowest one took. */
+  | { readonly action: 'failover'; readonly pid: number; readonly writes: number }
   /** Writes this many keys with values of this size. */
   | { readonly action: 'fill'; readonly keys: number; readonly bytes: number }
   /** Starts to overwrite those keys in the background. */
@@ -55,15 +51,18 @@ export type Order =
   /** Returns the longest time in ms without an acknowledged background write, since the last such order. */
   | { readonly action: 'gap' };
 
-/** One `cluster-load.ts`. */
+/** One load generator. */
 export class ClientProcess implements AsyncDisposable {
   readonly #cluster: Contestant;
   readonly #child: ChildProcess;
 
-  /** @param profiles The directory for its CPU profile. */
-  constructor(cluster: Contestant, profiles?: string) {
+  /**
+   * @param profiles The directory for its CPU profile.
+   * @param program The load generator. One other than `cluster-load.ts` takes its orders through `ask`.
+   */
+  constructor(cluster: Contestant, profiles?: string, program = LOAD) {
     this.#cluster = cluster;
-    this.#child = fork(LOAD, [cluster.kind], { serialization: 'advanced', env: environmentFor(profiles) });
+    this.#child = fork(program, [cluster.kind], { serialization: 'advanced', env: environmentFor(profiles) });
   }
 
   async measure(load: Load, place: number): Promise<Measured> {
@@ -75,6 +74,10 @@ export class ClientProcess implements AsyncDisposable {
   }
 
   order(order: Order, places: readonly number[]): Promise<unknown> {
+    return this.ask(order, places);
+  }
+
+  ask(order: object, places: readonly number[]): Promise<unknown> {
     return askProcess(this.#child, [order, this.#cluster.target(places)]);
   }
 

@@ -3,11 +3,12 @@
  * runs one `Order` at a time.
  */
 import { randomBytes, randomInt } from 'node:crypto';
-import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { FEW_KEYS, VALUE_BYTES, type Load, type Measured, type Order } from './client-process.ts';
 import type { Contestant } from './contestants.ts';
 import { TARGETS, type Target } from './load-targets.ts';
+import { requireSockets } from './sockets.ts';
+import { RoundTimer } from './timing.ts';
 
 /** The interval between attempts while a cluster does not accept writes. */
 const ASK_MS = 50;
@@ -28,24 +29,16 @@ const keyAt = (i: number): string => `key-${(Math.imul(i, 2_654_435_761) >>> 0).
 async function measure({ action, depth, ms, connections = 1, keys = FEW_KEYS }: Load, pool: Pool): Promise<Measured> {
   const targets = Array.from({ length: depth }, (_, i) => connectionAt(pool, i % connections));
   const value = randomBytes(VALUE_BYTES);
-  const latencies: number[] = [];
   let key = '';
-  const [start, used] = [performance.now(), process.cpuUsage()];
-  const work = async (target: Target): Promise<void> => {
-    for (let called = start; called < start + ms;) {
-      key = keyAt(Math.floor(Math.random() * keys));
-      if (action !== 'read') await target[action](key, value);
-      else if ((await target.read(key))?.length !== VALUE_BYTES)
-        throw new Error('A read did not return the stored value.');
-      const now = performance.now();
-      latencies.push(now - called);
-      called = now;
-    }
+  const request = async (target: Target): Promise<void> => {
+    key = keyAt(Math.floor(Math.random() * keys));
+    if (action !== 'read') await target[action](key, value);
+    else if ((await target.read(key))?.length !== VALUE_BYTES)
+      throw new Error('A read did not return the stored value.');
   };
-  await Promise.all(targets.map(work));
-  const rate = (1000 * latencies.length) / (performance.now() - start);
-  const { user, system } = process.cpuUsage(used);
-  return { rate, latencies: Float64Array.from(latencies), cpu: user + system, key, value };
+  const timer = new RoundTimer(ms);
+  await Promise.all(targets.map((target) => timer.repeat(() => request(target))));
+  return { ...timer.result(), key, value };
 }
 
 async function connect(pool: Pool, count: number): Promise<null> {
@@ -57,49 +50,30 @@ async function connect(pool: Pool, count: number): Promise<null> {
     pool.open.push(...added);
     await Promise.all(added.map(({ read }) => read('key')));
   }
-  // A gRPC library may share one connection among its clients.
-  const sockets = socketsTo(pool.addresses[0]!);
-  if (sockets < count) throw new Error(`${count} clients use only ${sockets} TCP connections.`);
+  requireSockets(pool.addresses[0]!, count);
   return null;
 }
 
-/** Counts the TCP connections of this process to the port of an address. */
-function socketsTo(address: string): number {
-  const port = Number(address.split(':')[1]);
-  // One of the listed descriptors is that of the listing, which is closed by now.
-  const files = readdirSync('/proc/self/fd').map((fd) => {
-    try {
-      return readlinkSync(`/proc/self/fd/${fd}`);
-    } catch {
-      return null;
-    }
-  });
-  const rows = readFileSync('/proc/self/net/tcp', 'utf8').trim().split('\n').slice(1);
-  return rows
-    .map((row) => row.trim().split(/\s+/))
-    .filter((row) => Number.parseInt(row[2]!.split(':')[1]!, 16) === port && files.includes(`socket:[${row[9]}]`))
-    .length;
+async function failover({ write }: Target, pid: number, writes: number): Promise<number> {
+  const value = randomBytes(VALUE_BYTES);
+  process.kill(pid, 'SIGKILL');
+  let longest = 0;
+  for (let i = 0; i < writes; i++) {
+    const start = performance.now();
+    await untilAccepted(() => write('key', value));
+    longest = Math.max(longest, performance.now() - start);
+  }
+  return longest;
 }
 
-/**
- * Kills the leader and times the next successful write. Keeps sending, because an early request may hang while a later
- * one succeeds.
- */
-async function failover({ write }: Target, pid: number): Promise<number> {
-  const value = randomBytes(VALUE_BYTES);
-  await write('key', value);
-  process.kill(pid, 'SIGKILL');
-  const start = performance.now();
-  await new Promise<void>((resolve) => {
-    const ask = (): void =>
-      void write('key', value).then(
-        () => resolve(),
-        () => {},
-      );
-    setInterval(ask, ASK_MS);
-    ask();
-  });
-  return performance.now() - start;
+/** Keeps sending until one request succeeds, because an early request may hang while a later one is accepted. */
+async function untilAccepted(request: () => Promise<unknown>): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<unknown>();
+  const ask = (): void => void request().then(resolve, () => {});
+  const asking = setInterval(ask, ASK_MS);
+  ask();
+  await promise;
+  clearInterval(asking);
 }
 
 const KEYS_PER_TRANSACTION = 32;
@@ -156,7 +130,7 @@ function perform(order: Order, pool: Pool): unknown {
     case 'inspect':
       return connectionAt(pool, 0).inspect(order.key);
     case 'failover':
-      return failover(connectionAt(pool, 0), order.pid);
+      return failover(connectionAt(pool, 0), order.pid, order.writes);
     case 'fill':
       return fill(connectionAt(pool, 0), order.keys, randomBytes(order.bytes));
     case 'keep-writing':
@@ -170,7 +144,7 @@ function perform(order: Order, pool: Pool): unknown {
   }
 }
 
-const connectTo = TARGETS[process.argv[2] as Contestant['kind']];
+const connectTo = TARGETS[process.argv[2] as keyof typeof TARGETS];
 const pools = new Map<string, Pool>();
 
 async function carryOut(order: Order, [list, folder]: ReturnType<Contestant['target']>): Promise<void> {

@@ -21,7 +21,7 @@ const ETCD_START_LIMIT_MS = 300_000;
 /** A cluster of processes on this machine. */
 export interface Contestant {
   /** The protocol that its clients speak. */
-  readonly kind: 'hypersync' | 'etcd';
+  readonly kind: 'hypersync' | 'etcd' | 'rest';
   readonly processes: ChildProcess[];
   /** Starts the member with this index and waits until it responds. */
   readonly start: (place: number) => Promise<ChildProcess>;
@@ -45,6 +45,8 @@ export interface OurStore extends Store {
   readonly target: (places: readonly number[]) => readonly [addresses: string, folder: string];
   /** The same processes as etcd clients see them. It needs `servesEtcdApi`. */
   readonly etcdApi: Contestant;
+  /** The same processes as REST clients see them. An address is a URL without TLS. */
+  readonly restApi: Contestant;
 }
 
 export interface OurOptions {
@@ -55,11 +57,13 @@ export interface OurOptions {
   readonly servesEtcdApi?: boolean;
   /** The directory in which each member gets a directory for its CPU profiles. */
   readonly profiles?: string | undefined;
+  /** Environment variables of the members. */
+  readonly environment?: NodeJS.ProcessEnv | undefined;
 }
 
 /** A cluster run from the installation in `root`. */
 export async function ours(root: string, folder: string, options: OurOptions = {}): Promise<OurStore> {
-  const { members = NODES, mechanism = 'raft', servesEtcdApi = false, profiles } = options;
+  const { members = NODES, mechanism = 'raft', servesEtcdApi = false, profiles, environment } = options;
   const names = [...members, 'joiner'];
   const peers = await freeAddresses(names.length);
   const clients = await freeAddresses(names.length);
@@ -83,7 +87,7 @@ export async function ours(root: string, folder: string, options: OurOptions = {
     command.push('--data-dir', join(folder, `data-${node}`), '--client-address', clients[place]!);
     command.push('--api-address', '127.0.0.1:0', ...(servesEtcdApi ? ['--etcd-address', etcdClients[place]!] : []));
     const files = { log: join(folder, `${node}.log`), profiles: profiles && join(profiles, node) };
-    return startServer(command, files, async (child) => {
+    return startServer(command, { ...files, environment }, async (child) => {
       const [line] = (await once(createInterface({ input: child.stdout! }), 'line')) as [string];
       const { api } = JSON.parse(line) as { readonly api?: string };
       if (api === undefined) throw new Error(`${node} did not start: ${line}`);
@@ -104,6 +108,7 @@ export async function ours(root: string, folder: string, options: OurOptions = {
     },
     target: (places) => [places.map((place) => clients[place]).join(), credentials],
     etcdApi: { ...shared, kind: 'etcd', target: (places) => [etcdClients[places[0]!]!, credentials] },
+    restApi: { ...shared, kind: 'rest', target: (places) => [apis.get(places[0]!)!, null] },
   };
 }
 

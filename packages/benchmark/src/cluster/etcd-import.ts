@@ -3,10 +3,11 @@ import { execFile } from 'node:child_process';
 import { existsSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { cleanEnvironment, cpuSeconds, megabytesOf, mustRun, withLab } from '../lab.ts';
+import { cleanEnvironment, cpuSeconds, megabytesOf } from '../lab.ts';
 import type { BenchmarkRow } from '../result.ts';
 import { ClientProcess } from './client-process.ts';
 import { etcd, isEtcdInstalled, ours } from './contestants.ts';
+import { installCheckout } from './installation.ts';
 import { stop } from './processes.ts';
 
 const MEBIBYTES = Number(process.env['BENCH_IMPORT_MIB'] ?? 2048);
@@ -24,13 +25,10 @@ export async function etcdImportRows(): Promise<readonly BenchmarkRow[]> {
     console.error("bench: etcd-import is skipped; install Debian's etcd-server and etcd-client");
     return [];
   }
-  return withLab(async ({ folder, installer, licenses }) => {
-    const root = join(folder, 'import-host');
-    mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]);
-    const file = KEPT_FILE ?? join(folder, 'etcd.db');
-    if (!existsSync(file)) await saveFilledEtcd(join(folder, 'import-etcd'), file);
-    return measure(root, join(folder, 'import'), file);
-  });
+  const { root, folder } = await installCheckout();
+  const file = KEPT_FILE ?? join(folder, 'etcd.db');
+  if (!existsSync(file)) await saveFilledEtcd(join(folder, 'import-etcd'), file);
+  return measure(root, join(folder, 'import'), file);
 }
 
 async function saveFilledEtcd(folder: string, file: string): Promise<void> {

@@ -1,7 +1,6 @@
-/** @file The few protobuf messages of etcd's KV and Watch services that the benchmark uses. */
+/** @file The few protobuf messages of etcd's KV and Watch services that several groups use. */
 import type { Inspected } from './client-process.ts';
-
-const [VARINT, LENGTH_DELIMITED] = [0, 2];
+import { field, FieldReader } from './protobuf.ts';
 
 export const putRequest = (key: string, value: Buffer): Buffer =>
   Buffer.concat([field(1, Buffer.from(key)), field(2, value)]);
@@ -20,32 +19,11 @@ export const prefixRequest = (name: string): Buffer =>
 export const watchRequest = (key: string): Buffer => field(1, field(1, Buffer.from(key)));
 
 export function rangeResponse(message: Buffer): Inspected {
-  const [header, entry] = [fieldOf(message, 1), fieldOf(message, 2)] as [Buffer, Buffer?];
-  return { revision: fieldOf(header, 3) as number, value: entry && (fieldOf(entry, 5) as Buffer | undefined) };
+  const value = new FieldReader(message).find(2)?.nested().find(5)?.bytes();
+  return { revision: revisionOf(message), value };
 }
 
-function field(number: number, bytes: Buffer): Buffer {
-  const prefix = [(number << 3) | LENGTH_DELIMITED];
-  let rest = bytes.length;
-  for (; rest >= 128; rest >>= 7) prefix.push((rest & 127) | 128);
-  return Buffer.concat([Buffer.of(...prefix, rest), bytes]);
-}
-
-/** Returns the first field with this number. etcd's replies have only integers and length-delimited fields. */
-function fieldOf(message: Buffer, number: number): Buffer | number | undefined {
-  let at = 0;
-  const varint = (): number => {
-    for (let [value, scale] = [0, 1]; ; scale *= 128) {
-      const byte = message.readUInt8(at++);
-      value += (byte & 127) * scale;
-      if (byte < 128) return value;
-    }
-  };
-  while (at < message.length) {
-    const [tag, value] = [varint(), varint()];
-    const isInteger = (tag & 7) === VARINT;
-    if (tag >> 3 === number) return isInteger ? value : message.subarray(at, at + value);
-    if (!isInteger) at += value;
-  }
-  return undefined;
+/** Returns the revision in the header of a response. */
+export function revisionOf(message: Buffer): number {
+  return new FieldReader(message).find(1)?.nested().find(3)?.integer ?? 0;
 }

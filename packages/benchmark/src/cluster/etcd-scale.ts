@@ -4,9 +4,10 @@ import { writeFileSync } from 'node:fs';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
-import { megabytesOf, mustRun, withLab } from '../lab.ts';
+import { megabytesOf } from '../lab.ts';
 import type { BenchmarkRow } from '../result.ts';
 import { credentialsIn, ours } from './contestants.ts';
+import { installCheckout } from './installation.ts';
 import { prefixRequest, putRequest, txnRequest, watchRequest } from './etcd-messages.ts';
 import { stop } from './processes.ts';
 
@@ -25,15 +26,12 @@ interface Server {
   readonly connect: () => ClientHttp2Session;
 }
 
-export function etcdScaleRows(): Promise<readonly BenchmarkRow[]> {
-  return withLab(async ({ folder, installer, licenses }) => {
-    const root = join(folder, 'scale-host');
-    mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]);
-    const rows: BenchmarkRow[] = [];
-    for (const size of VALUE_SIZES)
-      rows.push(...(await withNode(root, join(folder, `ranges-${size}`), (server) => rangeRows(server, size))));
-    return [...rows, ...(await withNode(root, join(folder, 'watches'), watchRows))];
-  });
+export async function etcdScaleRows(): Promise<readonly BenchmarkRow[]> {
+  const { root, folder } = await installCheckout();
+  const rows: BenchmarkRow[] = [];
+  for (const size of VALUE_SIZES)
+    rows.push(...(await withNode(root, join(folder, `ranges-${size}`), (server) => rangeRows(server, size))));
+  return [...rows, ...(await withNode(root, join(folder, 'watches'), watchRows))];
 }
 
 async function withNode<T>(root: string, folder: string, measure: (server: Server) => Promise<T>): Promise<T> {

@@ -1,13 +1,13 @@
 /**
- * @file A minimal gRPC client for unary calls. It writes HTTP/2 frames itself, because `node:http2` spends more CPU on
- * a call than some servers do, and the benchmark's client shares its cores with the servers.
+ * @file A minimal gRPC client. It writes HTTP/2 frames itself, because `node:http2` spends more CPU on a call than some
+ * servers do, and the benchmark's client shares its cores with the servers.
  */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 
 const [DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE] = [0, 1, 3, 4, 6, 7, 8];
 const [END_STREAM, ACK, END_HEADERS] = [1, 1, 4];
-const MAX_CONCURRENT_STREAMS = 3;
+const [MAX_CONCURRENT_STREAMS, INITIAL_WINDOW_SIZE] = [3, 4];
 const FRAME_HEADER = 9;
 /** A gRPC message starts with a compression flag and its length. */
 const MESSAGE_HEADER = 5;
@@ -17,20 +17,37 @@ const WINDOW = 2 ** 30;
 /** The index of the newest entry in HPACK's dynamic table. */
 const FIRST_DYNAMIC = 62;
 
-interface Call {
+export interface Listener {
+  readonly onMessage: (message: Buffer) => void;
+  /** The error is null if the server ended the stream after a complete message, or without any. */
+  readonly onEnd: (error: Error | null) => void;
+}
+
+interface Call extends Listener {
   readonly path: string;
-  /** The message with its gRPC prefix. It is sent only when all of it fits the server's window. */
+  /** The ID of its stream, or 0 until its headers are sent. */
+  stream: number;
+  /** The server's window updates minus the bytes sent. */
+  credit: number;
+  unacknowledged: number;
+  /** The start of an incomplete message, and its size. */
+  chunks: Buffer[];
+  buffered: number;
+  /** The size at which the next prefix or message is complete. */
+  needed: number;
+}
+
+interface Outgoing {
+  readonly call: Call;
+  /** The message with its gRPC prefix. It is sent only when all of it fits the server's windows. */
   readonly body: Buffer;
-  readonly resolve: (message: Buffer) => void;
-  readonly reject: (error: Error) => void;
-  /** The bytes of the reply so far. */
-  reply: Buffer;
+  readonly isLast: boolean;
 }
 
 const EMPTY: Buffer = Buffer.alloc(0);
 
 /**
- * One connection. The calls of one turn of the event loop are sent in one write. It does not decode the server's
+ * One connection. The messages of one turn of the event loop are sent in one write. It does not decode the server's
  * headers: a unary call that fails has no reply message, so a call succeeds if its stream ends with a complete one. It
  * expects the default sizes of the header table and of a stream's window, or larger ones, and no padding.
  */
@@ -39,13 +56,14 @@ export class GrpcConnection {
   readonly #scheme: number;
   readonly #authority: string;
   readonly #open = new Map<number, Call>();
-  readonly #waiting: Call[] = [];
+  readonly #waiting: Outgoing[] = [];
   /** The names and values in the server's dynamic table, newest first. */
   readonly #table: string[] = [];
   readonly #blocks = new Map<string, Buffer>();
   #unread = EMPTY;
   #nextStream = 1;
   #sendWindow = DEFAULT_WINDOW;
+  #initialWindow = DEFAULT_WINDOW;
   #unacknowledged = 0;
   /** Null until the server's settings have arrived. */
   #maxStreams: number | null = null;
@@ -62,40 +80,61 @@ export class GrpcConnection {
     this.#socket
       .on('error', (error) => this.#fail(error))
       .on('close', () => this.#fail(new Error('The connection is closed.')));
-    const initialWindow = Buffer.concat([Buffer.of(0, 4), uint32(WINDOW)]);
+    const initialWindow = Buffer.concat([Buffer.of(0, INITIAL_WINDOW_SIZE), uint32(WINDOW)]);
     const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
     this.#socket.write(
       Buffer.concat([preface, frame(SETTINGS, 0, 0, initialWindow), frame(WINDOW_UPDATE, 0, 0, uint32(WINDOW))]),
     );
   }
 
+  /** Makes a unary call. */
   call(path: string, message: Buffer): Promise<Buffer> {
-    if (this.#failure !== null) return Promise.reject(this.#failure);
-    const body = Buffer.concat([Buffer.of(0), uint32(message.length), message]);
-    if (body.length > DEFAULT_WINDOW) return Promise.reject(new RangeError(`A request to ${path} is too large.`));
-    if (this.#waiting.length === 0) process.nextTick(this.#flush);
-    return new Promise((resolve, reject) => this.#waiting.push({ path, body, resolve, reject, reply: EMPTY }));
+    return new Promise((resolve, reject) => {
+      let reply: Buffer | undefined;
+      const call = newCall(path, {
+        onMessage: (received) => (reply = received),
+        onEnd: (error) => (error === null && reply ? resolve(reply) : reject(error ?? new Error(`${path} failed.`))),
+      });
+      this.#send(call, message, true);
+    });
+  }
+
+  /** Returns the function that sends on a bidirectional stream. The stream starts with its first message. */
+  stream(path: string, listener: Listener): (message: Buffer) => void {
+    const call = newCall(path, listener);
+    return (message) => this.#send(call, message, false);
   }
 
   close(): void {
     this.#socket.destroy();
   }
 
+  #send(call: Call, message: Buffer, isLast: boolean): void {
+    if (this.#failure !== null) throw this.#failure;
+    const body = Buffer.concat([Buffer.of(0), uint32(message.length), message]);
+    if (body.length > DEFAULT_WINDOW) throw new RangeError(`A request to ${call.path} is too large.`);
+    if (this.#waiting.length === 0) process.nextTick(this.#flush);
+    this.#waiting.push({ call, body, isLast });
+  }
+
   readonly #flush = (): void => {
     const frames: Buffer[] = [];
     let sent = 0;
-    for (const call of this.#waiting) {
-      const { path, body } = call;
-      if (body.length > this.#sendWindow || this.#open.size >= (this.#maxStreams ?? 0)) break;
-      const stream = this.#nextStream;
-      this.#nextStream += 2;
+    for (const { call, body, isLast } of this.#waiting) {
+      if (body.length > Math.min(this.#sendWindow, this.#initialWindow + call.credit)) break;
+      if (call.stream === 0) {
+        if (this.#open.size >= (this.#maxStreams ?? 0)) break;
+        call.stream = this.#nextStream;
+        this.#nextStream += 2;
+        this.#open.set(call.stream, call);
+        frames.push(frame(HEADERS, END_HEADERS, call.stream, this.#headerBlock(call.path)));
+      }
       this.#sendWindow -= body.length;
-      this.#open.set(stream, call);
-      frames.push(frame(HEADERS, END_HEADERS, stream, this.#headerBlock(path)));
-      for (let at = 0; at < body.length; at += MAX_FRAME)
-        frames.push(
-          frame(DATA, at + MAX_FRAME < body.length ? 0 : END_STREAM, stream, body.subarray(at, at + MAX_FRAME)),
-        );
+      call.credit -= body.length;
+      for (let at = 0; at < body.length; at += MAX_FRAME) {
+        const flags = isLast && at + MAX_FRAME >= body.length ? END_STREAM : 0;
+        frames.push(frame(DATA, flags, call.stream, body.subarray(at, at + MAX_FRAME)));
+      }
       sent++;
     }
     this.#waiting.splice(0, sent);
@@ -142,15 +181,16 @@ export class GrpcConnection {
   #onFrame(type: number, flags: number, stream: number, payload: Buffer): void {
     if (stream === 0) return this.#onConnectionFrame(type, flags, payload);
     const call = this.#open.get(stream);
-    if (type === DATA) this.#acknowledge(payload.length);
-    if (call === undefined || type === WINDOW_UPDATE) return;
-    if (type === DATA) call.reply = call.reply.length === 0 ? payload : Buffer.concat([call.reply, payload]);
+    if (type === DATA) this.#unacknowledged = this.#acknowledge(0, this.#unacknowledged + payload.length);
+    if (call === undefined) return;
+    if (type === WINDOW_UPDATE) call.credit += payload.readUInt32BE();
+    if (type === DATA) {
+      call.unacknowledged = this.#acknowledge(stream, call.unacknowledged + payload.length);
+      deliver(call, payload);
+    }
     if (type !== RST_STREAM && (flags & END_STREAM) === 0) return;
     this.#open.delete(stream);
-    const { reply } = call;
-    const isComplete = reply.length >= MESSAGE_HEADER && reply.length === MESSAGE_HEADER + reply.readUInt32BE(1);
-    if (isComplete && type !== RST_STREAM) call.resolve(reply.subarray(MESSAGE_HEADER));
-    else call.reject(new Error(`${call.path} failed.`));
+    call.onEnd(type === RST_STREAM || call.buffered > 0 ? new Error(`${call.path} failed.`) : null);
   }
 
   #onConnectionFrame(type: number, flags: number, payload: Buffer): void {
@@ -163,22 +203,56 @@ export class GrpcConnection {
 
   #onSettings(payload: Buffer): void {
     this.#maxStreams ??= Infinity;
-    for (let at = 0; at < payload.length; at += 6)
-      if (payload.readUInt16BE(at) === MAX_CONCURRENT_STREAMS) this.#maxStreams = payload.readUInt32BE(at + 2);
+    for (let at = 0; at < payload.length; at += 6) {
+      const setting = payload.readUInt16BE(at);
+      if (setting === MAX_CONCURRENT_STREAMS) this.#maxStreams = payload.readUInt32BE(at + 2);
+      if (setting === INITIAL_WINDOW_SIZE) this.#initialWindow = payload.readUInt32BE(at + 2);
+    }
   }
 
-  #acknowledge(bytes: number): void {
-    this.#unacknowledged += bytes;
-    if (this.#unacknowledged < WINDOW / 2) return;
-    this.#socket.write(frame(WINDOW_UPDATE, 0, 0, uint32(this.#unacknowledged)));
-    this.#unacknowledged = 0;
+  /** Reopens a window once half of it is used, and returns the bytes that are still unacknowledged. */
+  #acknowledge(stream: number, bytes: number): number {
+    if (bytes < WINDOW / 2) return bytes;
+    this.#socket.write(frame(WINDOW_UPDATE, 0, stream, uint32(bytes)));
+    return 0;
   }
 
   #fail(error: Error): void {
     this.#failure ??= error;
-    for (const { reject } of [...this.#open.values(), ...this.#waiting.splice(0)]) reject(this.#failure);
+    const calls = new Set([...this.#open.values(), ...this.#waiting.splice(0).map(({ call }) => call)]);
     this.#open.clear();
+    for (const { onEnd } of calls) onEnd(this.#failure);
   }
+}
+
+function newCall(path: string, { onMessage, onEnd }: Listener): Call {
+  return {
+    path,
+    onMessage,
+    onEnd,
+    stream: 0,
+    credit: 0,
+    unacknowledged: 0,
+    chunks: [],
+    buffered: 0,
+    needed: MESSAGE_HEADER,
+  };
+}
+
+/** Passes on the messages that a DATA frame completes. The frames of a large message are joined only once. */
+function deliver(call: Call, payload: Buffer): void {
+  call.chunks.push(payload);
+  call.buffered += payload.length;
+  if (call.buffered < call.needed) return;
+  let rest = call.chunks.length === 1 ? payload : Buffer.concat(call.chunks);
+  for (;;) {
+    call.needed = MESSAGE_HEADER + (rest.length < MESSAGE_HEADER ? 0 : rest.readUInt32BE(1));
+    if (rest.length < call.needed) break;
+    call.onMessage(rest.subarray(MESSAGE_HEADER, call.needed));
+    rest = rest.subarray(call.needed);
+  }
+  call.chunks = rest.length === 0 ? [] : [rest];
+  call.buffered = rest.length;
 }
 
 function uint32(value: number): Buffer {

@@ -5,27 +5,39 @@ import { median, type BenchmarkRow } from '../result.ts';
 import { ClientProcess, FEW_KEYS, VALUE_BYTES } from './client-process.ts';
 import type { Contestant } from './contestants.ts';
 import { stop } from './processes.ts';
-import { isComparedWith, row } from './report.ts';
+import { row } from './report.ts';
 import type { Side } from './sides.ts';
+import { isComparedWith } from './systems.ts';
 
 const TRIALS = 3;
 const IN_FLIGHT = 16;
 /** The duration of the load before and after an orderly stop. */
 const LOAD_MS = 1000;
+/** A write needs a new block, so in this many rounds of all members a rotating leader has several turns. */
+const ROTATIONS = 3;
+/** The time in which a cluster finishes the rounds that follow its last write. */
+const QUIET_MS = 300;
+const PBFT_FAILOVER_MS = 300;
 
-/** Measures the time from SIGKILL of the leader until another member acknowledges a write. */
+/** Measures the longest pause of writes at another member after SIGKILL of the leader. */
 export async function failoverRows(sides: readonly Side[]): Promise<readonly BenchmarkRow[]> {
   const delays = new Map(sides.map((side) => [side, [] as number[]]));
   for (let trial = 0; trial < TRIALS; trial++)
-    for (const [{ cluster }, results] of delays) results.push(await withLeaderLost(cluster, failover));
+    for (const [{ name, cluster }, results] of delays) {
+      console.error(`bench: killing the leader of ${name}`);
+      results.push(await withLeaderLost(cluster, failover));
+    }
   return [...delays].flatMap(([{ id, name }, mine]) => {
-    const plain = row(`from SIGKILL of the leader to the next write: ${name}`, 'ms', median(mine));
+    const each = mine.map((ms) => ms.toFixed(0)).join(', ');
+    const what = `longest write pause after SIGKILL of the leader: ${name}, median of ${each} ms`;
+    const limit = { words: `at most ${PBFT_FAILOVER_MS} ms`, met: median(mine) <= PBFT_FAILOVER_MS };
+    const plain = { ...row(what, 'ms', median(mine)), budget: id === 'pbft' ? limit : null };
     const compared = [...delays]
       .filter(([other]) => isComparedWith(id, other.id))
       .map(([other, theirs]) => {
         const peer = { name: other.name, value: median(theirs), ratio: pairedRatio(mine, theirs) };
         const hasBudget = id === 'raft' && other.id === 'etcd-tls';
-        return { ...plain, peer, budget: hasBudget ? { words: 'half of etcd', met: peer.ratio <= 0.5 } : null };
+        return { ...plain, peer, budget: hasBudget ? { words: 'half of etcd', met: peer.ratio <= 0.5 } : plain.budget };
       });
     return compared.length > 0 ? compared : [plain];
   });
@@ -40,29 +52,40 @@ export async function handoverRow({ name, cluster }: Side): Promise<BenchmarkRow
   return row(what, 'ms', Math.max(...stalls));
 }
 
-/** Ends the leader, which is the first of `places`, and returns a time in ms. */
-type Trial = (cluster: Contestant, client: ClientProcess, places: readonly number[]) => Promise<number>;
+/** Ends the leader, and returns its place and a time in ms. */
+type Trial = (cluster: Contestant, client: ClientProcess) => Promise<{ readonly leader: number; readonly ms: number }>;
 
-const failover: Trial = async ({ processes }, client, [leader, ...others]) =>
-  (await client.order({ action: 'failover', pid: processes[leader!]!.pid! }, others)) as number;
+/**
+ * A request can pass the turn to another member. So the client connects to all members first, and the leader is
+ * determined once the cluster is idle again.
+ */
+const failover: Trial = async (cluster, client) => {
+  const { processes } = cluster;
+  for (const place of processes.keys()) await client.order({ action: 'write', depth: 1, ms: 0 }, [place]);
+  await setTimeout(QUIET_MS);
+  const leader = await cluster.leader();
+  const order = { action: 'failover', pid: processes[leader]!.pid!, writes: ROTATIONS * processes.length } as const;
+  return { leader, ms: (await client.order(order, [(leader + 1) % processes.length])) as number };
+};
 
 /** The client starts at the leader, so the stall includes its move to another member. */
-const handover: Trial = async ({ processes }, client, places) => {
+const handover: Trial = async (cluster, client) => {
+  const { processes } = cluster;
+  const leader = await cluster.leader();
+  const places = processes.map((_, i) => (leader + i) % processes.length);
   await client.order({ action: 'keep-writing', keys: FEW_KEYS, bytes: VALUE_BYTES, depth: IN_FLIGHT }, places);
   await client.order({ action: 'write', depth: 1, ms: LOAD_MS }, places);
   await client.order({ action: 'gap' }, places);
-  await stop(processes[places[0]!]!, 'SIGTERM');
+  await stop(processes[leader]!, 'SIGTERM');
   // This returns only once writes succeed again, so the stall is never cut short.
   await client.order({ action: 'write', depth: 1, ms: LOAD_MS }, places);
-  return (await client.order({ action: 'gap' }, places)) as number;
+  return { leader, ms: (await client.order({ action: 'gap' }, places)) as number };
 };
 
 /** Runs a trial with a new client, and then restarts the old leader and waits until it has caught up. */
 async function withLeaderLost(cluster: Contestant, trial: Trial): Promise<number> {
   const { processes } = cluster;
-  const leader = await cluster.leader();
-  const places = processes.map((_, i) => (leader + i) % processes.length);
-  const ms = await withClient(cluster, (client) => trial(cluster, client, places));
+  const { leader, ms } = await withClient(cluster, (client) => trial(cluster, client));
   await stop(processes[leader]!);
   processes[leader] = await cluster.start(leader);
   await withClient(cluster, (client) => client.inspect(leader));

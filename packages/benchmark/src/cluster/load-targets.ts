@@ -37,9 +37,14 @@ function ours(addresses: readonly string[], folder: string | null): Target {
   };
 }
 
-function etcd([address = '']: readonly string[], folder: string | null): Target {
+/** Connects to the etcd API, with mutual TLS if there is a directory with credentials. */
+export function etcdConnection(address: string, folder: string | null): GrpcConnection {
   const credentials = folder === null ? null : credentialsIn(folder);
-  const connection = new GrpcConnection(address, credentials && { ...credentials, cert: credentials.certificate });
+  return new GrpcConnection(address, credentials && { ...credentials, cert: credentials.certificate });
+}
+
+function etcd([address = '']: readonly string[], folder: string | null): Target {
+  const connection = etcdConnection(address, folder);
   const range = (key: string): Promise<Buffer> => connection.call('/etcdserverpb.KV/Range', rangeRequest(key));
   const put: Target['put'] = (key, value) => connection.call('/etcdserverpb.KV/Put', putRequest(key, value));
   return {

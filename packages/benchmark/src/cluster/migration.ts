@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
 import { clientOf, ours } from './contestants.ts';
-import { mustRun, withLab } from '../lab.ts';
+import { installCheckout } from './installation.ts';
 import { median, type BenchmarkRow } from '../result.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4'];
@@ -13,20 +13,17 @@ const ROUNDS = 10;
 const SETTLE_MS = 2000;
 
 /** Four processes with mutual TLS and synced disks go from raft to pbft and back, while a client writes. */
-export function migrationRows(): Promise<readonly BenchmarkRow[]> {
-  return withLab(async ({ folder, installer, licenses }) => {
-    const root = join(folder, 'migration-host');
-    mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]);
-    const { start, target } = await ours(root, join(folder, 'migration'), { members: NODES });
-    const processes = await Promise.all(NODES.map((_, place) => start(place)));
-    const clients = NODES.map((_, place) => target([place])).map(([address, keys]) => clientOf([address], keys));
-    try {
-      return await thereAndBack(clients);
-    } finally {
-      for (const client of clients) client.close();
-      for (const child of processes) child.kill('SIGKILL');
-    }
-  });
+export async function migrationRows(): Promise<readonly BenchmarkRow[]> {
+  const { root, folder } = await installCheckout();
+  const { start, target } = await ours(root, join(folder, 'migration'), { members: NODES });
+  const processes = await Promise.all(NODES.map((_, place) => start(place)));
+  const clients = NODES.map((_, place) => target([place])).map(([address, keys]) => clientOf([address], keys));
+  try {
+    return await thereAndBack(clients);
+  } finally {
+    for (const client of clients) client.close();
+    for (const child of processes) child.kill('SIGKILL');
+  }
 }
 
 async function thereAndBack(clients: readonly Client[]): Promise<readonly BenchmarkRow[]> {

@@ -35,12 +35,19 @@ export function environmentFor(profiles?: string): NodeJS.ProcessEnv {
   return { ...cleanEnvironment(), ...profiling };
 }
 
+interface ServerOptions {
+  readonly log: string;
+  readonly profiles?: string | undefined;
+  /** Further environment variables. */
+  readonly environment?: NodeJS.ProcessEnv | undefined;
+}
+
 const servers: ChildProcess[] = [];
 
 /** Starts a server that ends with this process, and waits for `untilReady`. If it exits before, this throws its log. */
 export async function startServer(
   [program = '', ...args]: readonly string[],
-  { log, profiles }: { readonly log: string; readonly profiles?: string | undefined },
+  { log, profiles, environment }: ServerOptions,
   untilReady: (child: ChildProcess) => Promise<void>,
 ): Promise<ChildProcess> {
   if (servers.length === 0) {
@@ -50,7 +57,10 @@ export async function startServer(
       process.once(name, () => process.exit(128 + constants.signals[name]));
   }
   const file = openSync(log, 'a');
-  const child = spawn(program, args, { stdio: ['ignore', 'pipe', file], env: environmentFor(profiles) });
+  const child = spawn(program, args, {
+    stdio: ['ignore', 'pipe', file],
+    env: { ...environmentFor(profiles), ...environment },
+  });
   closeSync(file);
   servers.push(child);
   await Promise.race([untilReady(child), once(child, 'exit')]);

@@ -2,45 +2,55 @@
 import { pairedRatio } from '../paired.ts';
 import { median, percentile, type BenchmarkRow } from '../result.ts';
 import { VALUE_BYTES } from './client-process.ts';
-import { ETCD_SYSTEMS, type Scenario, type System, type Targets } from './plan.ts';
-import type { Round } from './rounds.ts';
+import type { Scenario, Targets } from './plan.ts';
+import type { Round, Series } from './rounds.ts';
+import { isComparedWith, MECHANISMS, type System } from './systems.ts';
 
 /** Row labels by Linux thread name. */
 const THREADS = { MainThread: 'main thread', WorkerThread: 'plugin', V8Worker: 'GC and JIT', 'libuv-worker': 'disk' };
-
-/** The rounds of one system. */
-export interface Series {
-  readonly id: System;
-  readonly name: string;
-  readonly rounds: readonly Round[];
-}
 
 export function row(what: string, unit: string, value: number): BenchmarkRow {
   return { group: 'cluster', what, unit, ours: value, peer: null, budget: null };
 }
 
-/** Whether the system `id` is compared with `peer`. */
-export function isComparedWith(id: System, peer: System): boolean {
-  if (id in ETCD_SYSTEMS || id.endsWith('/baseline')) return false;
-  return peer in ETCD_SYSTEMS || peer === `${id}/baseline`;
-}
-
 /** Returns one row with the rate and the costs of each system, and then one for each comparison. */
 export function scenarioRows(scenario: Scenario, all: readonly Series[]): readonly BenchmarkRow[] {
   const title = titleOf(scenario);
-  const ratesOf = ({ rounds }: Series): readonly number[] => rounds.map(({ rate }) => rate);
-  const costs = all.map((one) => row(`${title}: ${one.name}, ${costsOf(one.rounds)}`, '/s', median(ratesOf(one))));
+  // The reads of every other mechanism are also given as a share of Raft's rate.
+  const isShareOfRaft = (id: System, peer: System): boolean =>
+    scenario.action === 'read' && peer === 'raft' && id !== 'raft' && id in MECHANISMS;
   const comparisons = all.flatMap((one) =>
     all
-      .filter(({ id }) => isComparedWith(one.id, id))
+      .filter(({ id }) => isComparedWith(one.id, id) || isShareOfRaft(one.id, id))
       .map((other) => {
-        const [mine, theirs] = [ratesOf(one), ratesOf(other)];
-        const peer = { name: other.name, value: median(theirs), ratio: pairedRatio(mine, theirs) };
-        const budget = budgetOf(scenario.targets[one.id]?.[other.id as keyof Targets], median(mine), peer.ratio);
-        return { ...row(`${title}: ${one.name} against ${other.name}`, '/s', median(mine)), peer, budget };
+        const compared = rateComparison(title, one, other);
+        return {
+          ...compared,
+          budget: budgetOf(scenario.targets[one.id]?.[other.id], compared.ours, compared.peer.ratio),
+        };
       }),
   );
-  return [...costs, ...comparisons];
+  return [...all.map((one) => costRow(title, one)), ...comparisons];
+}
+
+const ratesOf = ({ rounds }: Series): readonly number[] => rounds.map(({ rate }) => rate);
+
+/** Returns the rate of a system, with its latency and CPU times in the description. */
+export function costRow(title: string, series: Series): BenchmarkRow {
+  const { p99, servers, client } = costsOf(series);
+  const micros = (time: number): string => `${Number(time.toFixed(time < 100 ? 1 : 0))} µs`;
+  const costs = `p99 ${p99.toFixed(1)} ms, CPU of servers ${micros(servers)}, of client ${micros(client)}`;
+  return row(`${title}: ${series.name}, ${costs}`, '/s', median(ratesOf(series)));
+}
+
+export function rateComparison(
+  title: string,
+  one: Series,
+  other: Series,
+): BenchmarkRow & { readonly peer: NonNullable<BenchmarkRow['peer']> } {
+  const [mine, theirs] = [ratesOf(one), ratesOf(other)];
+  const peer = { name: other.name, value: median(theirs), ratio: pairedRatio(mine, theirs) };
+  return { ...row(`${title}: ${one.name} against ${other.name}`, '/s', median(mine)), peer };
 }
 
 /** Breaks down the CPU time per request of a HyperSync cluster by thread. */
@@ -60,12 +70,17 @@ export function titleOf({ action, depth, connections, keys }: Scenario): string 
   return `${what}, ${load}, ${keys.toLocaleString('en-US')} keys`;
 }
 
-/** These cover all rounds together, because a median would hide work that happens in few rounds, such as snapshots. */
-function costsOf(rounds: readonly Round[]): string {
+/**
+ * Returns the p99 latency in ms and the CPU times per operation in µs. These cover all rounds together, because a
+ * median would hide work that happens in few rounds, such as snapshots.
+ */
+export function costsOf({ rounds }: Series): Record<'p99' | 'servers' | 'client', number> {
   const latencies = rounds.flatMap((round) => Array.from(round.latencies));
-  const servers = perRequest(rounds, ({ serverCpu }) => serverCpu).toFixed(0);
-  const client = perRequest(rounds, ({ clientCpu }) => clientCpu).toFixed(0);
-  return `p99 ${percentile(latencies, 0.99).toFixed(1)} ms, CPU of servers ${servers} µs, of client ${client} µs`;
+  return {
+    p99: percentile(latencies, 0.99),
+    servers: perRequest(rounds, ({ serverCpu }) => serverCpu),
+    client: perRequest(rounds, ({ clientCpu }) => clientCpu),
+  };
 }
 
 function budgetOf(target: Targets[keyof Targets], rate: number, ratio: number): BenchmarkRow['budget'] {

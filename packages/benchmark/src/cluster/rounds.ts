@@ -5,6 +5,7 @@ import { cpuSeconds } from '../lab.ts';
 import type { Inspected, Load, Measured } from './client-process.ts';
 import type { Contestant } from './contestants.ts';
 import { entryOf, type Side } from './sides.ts';
+import type { Timed } from './timing.ts';
 
 /**
  * The pause after a load. Work that a system defers, such as etcd's commit every 100 ms, then counts toward its own CPU
@@ -25,34 +26,53 @@ export interface Round {
   readonly threads: readonly [ThreadTimes, ThreadTimes];
 }
 
-/** Returns the rounds of each side. A shorter round warms up first, and the order reverses every round. */
-export async function inTurns(
-  sides: readonly Side[],
-  load: Load,
-  count: number,
-): Promise<ReadonlyMap<Side, readonly Round[]>> {
-  const rounds = new Map(sides.map((side) => [side, [] as Round[]]));
-  for (let i = 0; i <= count; i++)
-    for (const side of i % 2 === 0 ? sides : sides.toReversed()) {
-      const round = await runRound(side, i === 0 ? { ...load, ms: load.ms / 2 } : load);
-      if (i > 0) rounds.get(side)!.push(round);
-    }
-  return rounds;
+/** The rounds of one system. */
+export interface Series extends Pick<Side, 'id' | 'name'> {
+  readonly rounds: readonly Round[];
 }
 
-export async function runRound(side: Side, load: Load): Promise<Round> {
-  const { client, cluster } = side;
-  const pids = cluster.processes.map(({ pid }) => pid!);
+/** Returns the rounds of each side. A round that warms up comes first, and the order reverses every round. */
+export async function inTurns(
+  sides: readonly Side[],
+  count: number,
+  run: (side: Side, isWarmUp: boolean) => Promise<Round>,
+): Promise<readonly (Side & Series)[]> {
+  const all = sides.map((side) => ({ ...side, rounds: [] as Round[] }));
+  for (let i = 0; i <= count; i++)
+    for (const side of i % 2 === 0 ? all : all.toReversed()) {
+      const round = await run(side, i === 0);
+      if (i > 0) side.rounds.push(round);
+    }
+  return all;
+}
+
+/** The member that takes the load, and another one at which it is checked. */
+export interface Places {
+  readonly entry: number;
+  readonly other: number;
+}
+
+export async function placesOf(side: Side): Promise<Places> {
   const entry = await entryOf(side);
-  const other = (entry + 1) % pids.length;
-  await client.order({ action: 'connect', connections: load.connections ?? 1 }, [entry]);
-  const before = await client.inspect(other);
+  return { entry, other: (entry + 1) % side.cluster.processes.length };
+}
+
+/**
+ * Measures what a load costs the servers.
+ * @param check Says what is wrong with the store after the load, or returns null. It should make a linearizable read
+ * at the other member, which also waits for a member that lags.
+ */
+export async function measureRound<Result extends Timed>(
+  { name, cluster }: Side,
+  { entry, other }: Places,
+  load: () => Promise<Result>,
+  check: (result: Result) => Promise<string | null>,
+): Promise<Round> {
+  const pids = cluster.processes.map(({ pid }) => pid!);
   const [used, atEntry, atOther] = [serverCpu(cluster), threadTimes(pids[entry]!), threadTimes(pids[other]!)];
-  const measured = await client.measure(load, entry);
-  // This read also waits for a member that lags.
-  const [after] = await Promise.all([client.inspect(other, measured.key), setTimeout(SETTLE_MS)]);
-  const problem = load.action === 'read' ? null : discrepancy(before, measured, after);
-  if (problem !== null) throw new Error(`${side.name}: ${problem}`);
+  const measured = await load();
+  const [problem] = await Promise.all([check(measured), setTimeout(SETTLE_MS)]);
+  if (problem !== null) throw new Error(`${name}: ${problem}`);
   return {
     rate: measured.rate,
     latencies: measured.latencies,
@@ -62,10 +82,32 @@ export async function runRound(side: Side, load: Load): Promise<Round> {
   };
 }
 
-/** Says how the store differs from what a load of writes reports, or returns null. Each write makes one revision. */
+/** Runs one round of the `cluster` group. */
+export async function runRound(side: Side, load: Load): Promise<Round> {
+  const { client } = side;
+  const places = await placesOf(side);
+  await client.order({ action: 'connect', connections: load.connections ?? 1 }, [places.entry]);
+  const before = await client.inspect(places.other);
+  const check = async (measured: Measured): Promise<string | null> => {
+    const after = await client.inspect(places.other, measured.key);
+    if (load.action === 'read') return miscount(0, after.revision - before.revision);
+    return discrepancy(before, measured, after);
+  };
+  return measureRound(side, places, () => client.measure(load, places.entry), check);
+}
+
+/**
+ * Says how the store's new revisions differ from the acknowledged writes, or returns null. Each write makes one
+ * revision. A read makes none, whether or not it goes through the log.
+ */
+export function miscount(writes: number, revisions: number): string | null {
+  return writes === revisions ? null : `${writes} writes were acknowledged, but ${revisions} were applied.`;
+}
+
+/** Says how the store differs from what a load of writes reports, or returns null. */
 export function discrepancy(before: Inspected, { latencies, key, value }: Measured, after: Inspected): string | null {
-  const applied = after.revision - before.revision;
-  if (applied !== latencies.length) return `${latencies.length} writes were acknowledged, but ${applied} were applied.`;
+  const problem = miscount(latencies.length, after.revision - before.revision);
+  if (problem !== null) return problem;
   if (after.value === undefined || Buffer.compare(after.value, value) !== 0)
     return `The key ${key} does not have the value that was written.`;
   return null;

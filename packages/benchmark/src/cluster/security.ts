@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { codes, isHyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
-import { mustRun, withLab } from '../lab.ts';
 import { median, type BenchmarkRow } from '../result.ts';
 import { clientOf, ours } from './contestants.ts';
+import { installCheckout } from './installation.ts';
 
 const PLACES = [0, 1, 2];
 const ROUNDS = 8;
@@ -19,31 +19,28 @@ const group = 'security';
 type Change = (settings: object) => Promise<void>;
 
 /** Three Raft processes with mutual TLS and synced disks: the cost of auditing writes, and the delay of a policy. */
-export function securityRows(): Promise<readonly BenchmarkRow[]> {
-  return withLab(async ({ folder, installer, licenses }) => {
-    const root = join(folder, 'security-host');
-    mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]);
-    const { start, target, api, leader } = await ours(root, join(folder, 'security'));
-    const processes = await Promise.all(PLACES.map((place) => start(place)));
-    const clients = PLACES.map((place) => target([place])).map(([address, keys]) => clientOf([address], keys));
-    const change: Change = async (settings) => {
-      const request = { method: 'POST', headers: { 'content-type': 'application/json' } };
-      const response = await fetch(`${api(0)}/v1/cluster/security`, { ...request, body: JSON.stringify({ settings }) });
-      if (!response.ok) throw new Error(`The settings were not changed: ${await response.text()}`);
-    };
-    const atLeader = async (): Promise<Client> => clients[await leader()]!;
-    try {
-      await leader();
-      return [
-        await auditRow(change, atLeader, 256),
-        await auditRow(change, atLeader, 16),
-        await policyRow(change, clients),
-      ];
-    } finally {
-      for (const client of clients) client.close();
-      for (const child of processes) child.kill('SIGKILL');
-    }
-  });
+export async function securityRows(): Promise<readonly BenchmarkRow[]> {
+  const { root, folder } = await installCheckout();
+  const { start, target, api, leader } = await ours(root, join(folder, 'security'));
+  const processes = await Promise.all(PLACES.map((place) => start(place)));
+  const clients = PLACES.map((place) => target([place])).map(([address, keys]) => clientOf([address], keys));
+  const change: Change = async (settings) => {
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' } };
+    const response = await fetch(`${api(0)}/v1/cluster/security`, { ...request, body: JSON.stringify({ settings }) });
+    if (!response.ok) throw new Error(`The settings were not changed: ${await response.text()}`);
+  };
+  const atLeader = async (): Promise<Client> => clients[await leader()]!;
+  try {
+    await leader();
+    return [
+      await auditRow(change, atLeader, 256),
+      await auditRow(change, atLeader, 16),
+      await policyRow(change, clients),
+    ];
+  } finally {
+    for (const client of clients) client.close();
+    for (const child of processes) child.kill('SIGKILL');
+  }
 }
 
 async function auditRow(change: Change, atLeader: () => Promise<Client>, inFlight: number): Promise<BenchmarkRow> {

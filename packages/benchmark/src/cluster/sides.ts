@@ -2,9 +2,25 @@
 import { join } from 'node:path';
 import { mustRun } from '../lab.ts';
 import { ClientProcess } from './client-process.ts';
-import { clientOf, etcd, ours, type Contestant, type OurStore } from './contestants.ts';
-import { ETCD_SYSTEMS, MECHANISM_IDS, MECHANISMS, type Mechanism, type Plan, type System } from './plan.ts';
+import { clientOf, etcd, isEtcdInstalled, ours, type Contestant, type OurStore } from './contestants.ts';
+import type { Installation } from './installation.ts';
 import { stop } from './processes.ts';
+import {
+  APIS,
+  ETCD_IDS,
+  ETCD_SYSTEMS,
+  MECHANISM_IDS,
+  MECHANISMS,
+  VARIANT_IDS,
+  VARIANTS,
+  type Api,
+  type Etcd,
+  type Leadership,
+  type Mechanism,
+  type System,
+  type Variant,
+} from './systems.ts';
+import type { Plan } from './variables.ts';
 
 const SIGNATURE_BYTES = 64;
 
@@ -14,7 +30,7 @@ export interface Side {
   readonly name: string;
   readonly cluster: Contestant;
   readonly client: ClientProcess;
-  readonly hasStableLeader: boolean;
+  readonly leadership: Leadership;
   /** The time in which the last member started while the others were running. Only for HyperSync's clusters. */
   readonly startMs?: number;
   /** The size of a write's commit certificate. Only for PBFT. */
@@ -22,58 +38,67 @@ export interface Side {
 }
 
 /** Returns the member to which the load goes. That is the leader, so that no system pays for forwarding. */
-export const entryOf = async (side: Side): Promise<number> => (side.hasStableLeader ? side.cluster.leader() : 0);
+export const entryOf = async (side: Side): Promise<number> =>
+  side.leadership === 'stable' ? side.cluster.leader() : 0;
 
-/** What starting a system needs. `running` stops its processes. */
-export interface Setup {
-  readonly plan: Plan;
-  readonly root: string;
-  readonly folder: string;
-  readonly running: AsyncDisposableStack;
+/** Returns one side of each cluster. Several sides may reach the same processes through different APIs. */
+export function oneForEachCluster(sides: readonly Side[]): readonly Side[] {
+  return sides.filter((side) => sides.find(({ cluster }) => cluster.processes === side.cluster.processes) === side);
 }
 
+/** What starting a system needs. `running` stops its processes. */
+export interface Setup extends Installation {
+  readonly plan: Plan;
+  readonly running: AsyncDisposableStack;
+  /** The load generator, if it is not that of the `cluster` group. */
+  readonly program?: string;
+}
+
+/** Starts the plan's systems, but leaves out etcd if it is not installed. */
 export async function startSides(setup: Setup): Promise<readonly Side[]> {
-  const { systems, baseline } = setup.plan;
   const sides: Side[] = [];
-  for (const mechanism of MECHANISM_IDS) {
-    const [etcdApi, earlier] = [`${mechanism}/etcd-api`, `${mechanism}/baseline`] as const;
-    if (systems.includes(mechanism) || systems.includes(etcdApi)) {
-      const { cluster, ...facts } = await startOurs(setup, mechanism, mechanism, systems.includes(etcdApi));
-      if (systems.includes(mechanism)) sides.push(withClient(setup, { ...facts, id: mechanism, cluster }));
-      const name = `${mechanism} through the etcd API`;
-      if (systems.includes(etcdApi))
-        sides.push(withClient(setup, { ...facts, id: etcdApi, name, cluster: cluster.etcdApi }));
-    }
-    if (systems.includes(earlier)) {
-      const started = await startOurs({ ...setup, root: baseline! }, earlier, mechanism, false);
-      sides.push(withClient(setup, { ...started, id: earlier, name: `${mechanism} of the baseline` }));
-    }
-  }
-  for (const id of ['etcd-tls', 'etcd-plain'] as const)
-    if (systems.includes(id)) {
+  for (const mechanism of MECHANISM_IDS)
+    for (const variant of VARIANT_IDS) sides.push(...(await startOurSides(setup, mechanism, variant)));
+  for (const id of ETCD_IDS)
+    if (setup.plan.systems.includes(id) && isEtcdInstalled()) {
       const cluster = await startEtcd(setup, id);
-      sides.push(withClient(setup, { id, name: ETCD_SYSTEMS[id], cluster, hasStableLeader: true }));
+      sides.push(withClient(setup, { id, name: ETCD_SYSTEMS[id], cluster, leadership: 'stable' }));
     }
   return sides;
 }
 
-function withClient({ plan: { profiles }, running }: Setup, side: Omit<Side, 'client'>): Side {
-  return {
-    ...side,
-    client: running.use(new ClientProcess(side.cluster, profiles && join(profiles, side.id, 'client'))),
-  };
+/** Starts one cluster if the plan needs it, and a client for each of its APIs that the plan names. */
+async function startOurSides(setup: Setup, mechanism: Mechanism, variant: Variant): Promise<readonly Side[]> {
+  const idOf = (api: Api): System => `${mechanism}${api}${variant}`;
+  const apis = (Object.keys(APIS) as Api[]).filter((api) => setup.plan.systems.includes(idOf(api)));
+  if (apis.length === 0) return [];
+  const { cluster, name, ...facts } = await startOurs(setup, mechanism, variant, apis.includes('/etcd-api'));
+  const views: Record<Api, Contestant> = { '': cluster, '/etcd-api': cluster.etcdApi, '/rest': cluster.restApi };
+  const { words } = VARIANTS[variant];
+  return apis.map((api) =>
+    withClient(setup, { ...facts, id: idOf(api), name: name + words + APIS[api], cluster: views[api] }),
+  );
+}
+
+function withClient({ plan: { profiles }, running, program }: Setup, side: Omit<Side, 'client'>): Side {
+  const client = new ClientProcess(side.cluster, profiles && join(profiles, side.id, 'client'), program);
+  return { ...side, client: running.use(client) };
 }
 
 async function startOurs(
   { plan, root, folder, running }: Setup,
-  id: System,
   mechanism: Mechanism,
+  variant: Variant,
   servesEtcdApi: boolean,
 ): Promise<Omit<Side, 'id' | 'client'> & { readonly cluster: OurStore }> {
-  const { size, hasStableLeader } = MECHANISMS[mechanism];
+  const { size, leadership } = MECHANISMS[mechanism];
+  const { environment } = VARIANTS[variant];
+  const id = mechanism + variant;
   const members = Array.from({ length: size }, (_, i) => `n${i + 1}`);
   const profiles = plan.profiles && join(plan.profiles, id);
-  const cluster = await ours(root, join(folder, id.replace('/', '-')), { members, mechanism, servesEtcdApi, profiles });
+  const options = { members, mechanism, servesEtcdApi, profiles, environment };
+  const installation = variant === '/baseline' ? plan.baseline! : root;
+  const cluster = await ours(installation, join(folder, id.replace('/', '-')), options);
   const { processes, start } = cluster;
   // Node writes a profile only if it exits by itself.
   const signal = profiles === undefined ? 'SIGKILL' : 'SIGTERM';
@@ -82,7 +107,7 @@ async function startOurs(
   const begun = performance.now();
   processes.push(await start(size - 1));
   const startMs = performance.now() - begun;
-  const side = { name: mechanism, cluster, hasStableLeader, startMs };
+  const side = { name: mechanism, cluster, leadership, startMs };
   if (mechanism !== 'pbft') return side;
   return { ...side, name: 'pbft with signatures', certificateBytes: await signedCertificateBytes(cluster) };
 }
@@ -104,7 +129,7 @@ async function signedCertificateBytes(cluster: OurStore): Promise<number> {
   return certificate.length;
 }
 
-async function startEtcd({ root, folder, running }: Setup, id: keyof typeof ETCD_SYSTEMS): Promise<Contestant> {
+async function startEtcd({ root, folder, running }: Setup, id: Etcd): Promise<Contestant> {
   const home = join(folder, id);
   // etcd gets the same kind of certificate as HyperSync.
   const nodes = 'n1=127.0.0.1:2380';

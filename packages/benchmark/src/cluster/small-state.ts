@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { ClientProcess } from './client-process.ts';
 import { ours, type Contestant } from './contestants.ts';
-import { mustRun, withLab, withReleasedLab, type Lab, type ReleasedLab } from '../lab.ts';
+import { installCheckout, type Installation } from './installation.ts';
+import { mustRun, withReleasedLab, type ReleasedLab } from '../lab.ts';
 import { pairedRatio } from '../paired.ts';
 import { median, type BenchmarkRow } from '../result.ts';
 
@@ -10,20 +11,21 @@ const ROUND_MS = 1000;
 const WARM_UP_MS = 4000;
 
 /** Compares the write rate with that of the first release, which kept the state in memory. */
-export function smallStateRows(): Promise<readonly BenchmarkRow[]> {
-  return withLab((lab) => withReleasedLab((released) => measure(lab, released)));
+export async function smallStateRows(): Promise<readonly BenchmarkRow[]> {
+  const installation = await installCheckout();
+  return withReleasedLab((released) => measure(installation, released));
 }
 
-async function measure({ folder, installer, licenses }: Lab, released: ReleasedLab): Promise<readonly BenchmarkRow[]> {
-  const installations = [
-    [installer, '--license', licenses.PRO],
-    [released.installer, '--license', released.license, '--registry', released.registry],
-  ];
+async function measure(
+  { root: current, folder }: Installation,
+  released: ReleasedLab,
+): Promise<readonly BenchmarkRow[]> {
+  const earlier = join(folder, 'released-host');
+  const source = ['--license', released.license, '--registry', released.registry];
+  mustRun([process.execPath, released.installer, ...source, '--tier', 'PRO', '--root', earlier]);
   await using running = new AsyncDisposableStack();
   const sides: { cluster: Contestant; client: ClientProcess }[] = [];
-  for (const [i, words] of installations.entries()) {
-    const root = join(folder, `host-${i}`);
-    mustRun([process.execPath, ...words, '--tier', 'PRO', '--root', root]);
+  for (const [i, root] of [current, earlier].entries()) {
     const cluster = await ours(root, join(folder, `cluster-${i}`));
     running.defer(() => cluster.processes.forEach((one) => one.kill('SIGKILL')));
     cluster.processes.push(...(await Promise.all([0, 1, 2].map((place) => cluster.start(place)))));

@@ -1,0 +1,61 @@
+import { fileURLToPath } from 'node:url';
+import { installCheckout } from '../cluster/installation.ts';
+import { inTurns, measureRound, miscount, placesOf, type Round } from '../cluster/rounds.ts';
+import { entryOf, oneForEachCluster, startSides, type Side } from '../cluster/sides.ts';
+import type { BenchmarkRow } from '../result.ts';
+import type { Completed, Order } from './orders.ts';
+import { planOf, SCENARIOS, type ApplicationPlan, type RowId } from './plan.ts';
+import { comparedRows } from './report.ts';
+
+const LOAD_GENERATOR = fileURLToPath(new URL('load-generator.ts', import.meta.url));
+
+/** Compares HyperSync with etcd in what applications do: lists, watches, transactions, leases, and a mix of them. */
+export async function applicationRows(): Promise<readonly BenchmarkRow[]> {
+  const plan = planOf(process.env);
+  const installation = await installCheckout(plan.root);
+  await using running = new AsyncDisposableStack();
+  const sides = await startSides({ ...installation, plan, running, program: LOAD_GENERATOR });
+  for (const prefix of new Set(plan.rows.flatMap((id) => SCENARIOS[id].prefix ?? []))) {
+    console.error(`bench: writing the keys of ${prefix}`);
+    for (const side of oneForEachCluster(sides))
+      await send(side, { action: 'fill', collection: { prefix, keys: plan.sizes.keys } });
+  }
+  const rows: BenchmarkRow[] = [];
+  for (const id of plan.rows) rows.push(...(await measure(plan, id, sides)));
+  return rows;
+}
+
+async function measure(plan: ApplicationPlan, row: RowId, all: readonly Side[]): Promise<readonly BenchmarkRow[]> {
+  const { sizes, rounds, roundMs, warmUpMs } = plan;
+  const { title, kinds, hasCpuBudget = false } = SCENARIOS[row];
+  const sides = all.filter(({ cluster }) => kinds.includes(cluster.kind));
+  console.error(`bench: ${title(sizes)}`);
+  const entries = new Map<Side['id'], number>();
+  for (const side of sides) {
+    entries.set(side.id, await entryOf(side));
+    await send(side, { action: 'open', row, sizes });
+  }
+  const series = await inTurns(sides, rounds, async (side, isWarmUp) => {
+    // The workload's connections stay with their member, which would now pay for forwarding.
+    if (entries.get(side.id) !== (await entryOf(side))) throw new Error(`${side.name}: The leader has changed.`);
+    return runRound(side, isWarmUp ? warmUpMs : roundMs);
+  });
+  for (const side of sides) await send(side, { action: 'close' });
+  return comparedRows(title(sizes), hasCpuBudget, series);
+}
+
+async function runRound(side: Side, ms: number): Promise<Round> {
+  const places = await placesOf(side);
+  const readRevision = async (): Promise<number> => (await send(side, { action: 'revision' }, places.other)) as number;
+  const before = await readRevision();
+  const load = async (): Promise<Completed> => (await send(side, { action: 'run', ms }, places.entry)) as Completed;
+  return measureRound(side, places, load, async ({ writes }) => miscount(writes, (await readRevision()) - before));
+}
+
+/** @param place By default, the member that takes the load. */
+async function send(side: Side, order: Order, place?: number): Promise<unknown> {
+  const answer = side.client.ask(order, [place ?? (await entryOf(side))]);
+  return answer.catch((cause: unknown) => {
+    throw new Error(`The client of ${side.name} has failed.`, { cause });
+  });
+}
