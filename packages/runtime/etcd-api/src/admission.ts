@@ -43,39 +43,43 @@ export function authenticated(
   const accounts = new Accounts({ requests: settings.clientRequests, ...limits }, time);
   const watchAccounts = new Accounts({ requests: settings.clientWatches }, time);
   const memory = new ResponseMemory(settings.responseMemoryBytes);
+  const known = new WeakMap<Socket, ExchangeDeps>();
+  /** The calls of a connection share what depends only on their client, for as long as that is the same. */
+  const depsFor = (client: ClientIdentity, socket: Socket): ExchangeDeps => {
+    const last = known.get(socket);
+    if (last?.client.name === client.name && last.client.role === client.role) return last;
+    const deps: ExchangeDeps = {
+      account: accounts.of(client.name),
+      watchQuota: () => watchAccounts.of(client.name).quota,
+      memory,
+      backend,
+      client,
+      guard: guardOf(policy, client, socket, refusals),
+      refused: (code, what) => refusals.add(code, what, socket.remoteAddress),
+    };
+    known.set(socket, deps);
+    return deps;
+  };
   return (path, handler) => {
     const [counts, isLasting] = [metrics.add(path), LASTING.test(path)];
     return (call) => {
       const { socket } = call.connection;
       const token = call.header('token') || call.header('authorization');
-      const refused: ExchangeDeps['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
       let client: ClientIdentity;
       try {
         client = access.identify(token, socket);
       } catch (thrown) {
-        refused(codes.clientUnauthenticated, errorFrom(thrown).message);
+        refusals.add(codes.clientUnauthenticated, errorFrom(thrown).message, socket.remoteAddress);
         const { code, message } = etcdError(token === '' ? 'userEmpty' : 'invalidToken');
         counts.begin();
         counts.end(code);
         return call.fail(code, message);
       }
       call.connection.markAuthenticated();
-      const guard = guardOf(policy, client, socket, refusals);
-      const account = accounts.of(client.name);
-      const exchange = new Exchange(call, {
-        account,
-        watchQuota: () => watchAccounts.of(client.name).quota,
-        memory,
-        counts,
-        backend,
-        client,
-        guard,
-        refused,
-        closed: calls.remove,
-      });
+      const exchange = new Exchange(call, counts, depsFor(client, socket));
       const isStillValid = (): boolean => access.isStillValid(client, token, socket);
       try {
-        calls.add(exchange, { isStillValid, isLasting });
+        calls.add({ exchange, isStillValid, isLasting });
         handler(exchange);
       } catch (thrown) {
         exchange.fail(thrown);

@@ -15,13 +15,10 @@ export interface ExchangeDeps {
   /** Watches have their own quota, so that any number of them leaves the client's other calls alone. */
   readonly watchQuota: () => Account['quota'];
   readonly memory: ResponseMemory;
-  readonly counts: MethodCounts;
   readonly backend: Backend;
   readonly client: ClientIdentity;
   readonly guard: AccessGuard;
   readonly refused: (code: ErrorCode, what: string) => void;
-  /** Called when the transport is done with the call. */
-  readonly closed: (exchange: Exchange) => void;
 }
 
 /** A stream takes no further request while this many responses wait for the end of a turn. */
@@ -37,6 +34,7 @@ export class Exchange implements Holder {
   readonly guard: AccessGuard;
   readonly memory: ResponseMemory;
   readonly #deps: ExchangeDeps;
+  readonly #counts: MethodCounts;
   #cleanups: Set<() => void> | null = null;
   #outcome: status | null = null;
   /** The size of the responses that the transport has not taken yet, and since when it has taken none. */
@@ -52,18 +50,18 @@ export class Exchange implements Holder {
   #taken = 0;
   readonly #waiting: { readonly until: number; readonly resolve: () => void }[] = [];
 
-  constructor(call: Call, deps: ExchangeDeps) {
+  constructor(call: Call, counts: MethodCounts, deps: ExchangeDeps) {
     this.call = call;
     this.backend = deps.backend;
     this.guard = deps.guard;
     this.memory = deps.memory;
     this.#deps = deps;
-    deps.counts.begin();
+    this.#counts = counts;
+    counts.begin();
     call.onClose(() => {
       this.#finish(status.CANCELLED);
       if (this.#share !== null) deps.memory.release(this.#share);
       this.#share = null;
-      deps.closed(this);
     });
   }
 
@@ -218,18 +216,22 @@ export class Exchange implements Holder {
 
   /** Holds quota until the work is done, even if the client cancels its call earlier. */
   async #answer(serve: ServeFrame): Promise<void> {
-    let release: (() => void) | undefined;
+    const { quota } = this.#deps.account;
+    let reserved: number | null = 0;
     try {
-      const frame = await this.receive().finally(() => this.#deps.account.quota.close(0));
+      const frame = await this.receive();
+      quota.close(reserved);
+      reserved = null;
       if (frame === null || this.isOver) throw etcdError('malformed');
-      release = this.reserve(frame.length);
+      this.#openQuota(frame.length);
+      reserved = frame.length;
       const response = await serve(frame, this);
       if (response !== undefined) this.send(response);
       this.end();
     } catch (thrown) {
       this.fail(thrown);
     } finally {
-      release?.();
+      if (reserved !== null) quota.close(reserved);
     }
   }
 
@@ -246,7 +248,7 @@ export class Exchange implements Holder {
   #finish(outcome: status): boolean {
     if (this.isOver) return false;
     this.#outcome = outcome;
-    this.#deps.counts.end(outcome);
+    this.#counts.end(outcome);
     for (const { resolve } of this.#waiting) resolve();
     this.#cleanups?.forEach((cleanup) => cleanup());
     this.#cleanups = null;

@@ -12,10 +12,10 @@ import { answerCommand } from './write-responses.ts';
 export const KV: Service = {
   '/etcdserverpb.KV/Range': serverStream(etcd.RangeRequestSchema, range),
 
-  '/etcdserverpb.KV/Put': encoded(async (frame, exchange) => {
+  '/etcdserverpb.KV/Put': encoded((frame, exchange) => {
     const request = decodeWith(readPutRequest, frame);
     const put = putOf(request, exchange.backend);
-    if (!request.prevKv) return exchange.backend.headerOnly((await exchange.execute(put)).revision);
+    if (!request.prevKv) return exchange.execute(put).then(({ revision }) => exchange.backend.headerOnly(revision));
     return answerCommand(exchange, put, (responses, result, header) => responses.put(request, result, header));
   }),
 

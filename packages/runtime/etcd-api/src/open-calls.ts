@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Node } from '@hypersync/host';
+import { PendingCalls } from '@hypersync/network';
 import { etcdError } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 
@@ -9,6 +10,7 @@ const MAX_FAILED_CHECKS = 6;
 const DRAIN_POLL_MS = 10;
 
 interface OpenCall {
+  readonly exchange: Exchange;
   /** Whether the client's credentials still give it the same name and role. */
   readonly isStillValid: () => boolean;
   /** Whether the call may stay open for as long as the client likes. */
@@ -17,7 +19,8 @@ interface OpenCall {
 
 /** The calls of a listener, which it ends if their client's access is revoked, the quorum is lost or it closes. */
 export class OpenCalls {
-  readonly #calls = new Map<Exchange, OpenCall>();
+  readonly #calls = new PendingCalls<OpenCall>();
+  #lastId = 0;
   readonly #timer: NodeJS.Timeout;
   #failedChecks = 0;
   #isClosing = false;
@@ -26,22 +29,26 @@ export class OpenCalls {
     this.#timer = setInterval(() => {
       this.#failedChecks = node.isReady ? 0 : this.#failedChecks + 1;
       if (this.#failedChecks < MAX_FAILED_CHECKS) return;
-      for (const [exchange, { isLasting }] of this.#calls)
+      for (const { exchange, isLasting } of this.#each())
         if (isLasting && requiresLeader(exchange)) exchange.fail(etcdError('noLeader'));
     }, CHECK_MS).unref();
   }
 
-  /** @throws If the call cannot be served now. */
-  add(exchange: Exchange, call: OpenCall): void {
+  /**
+   * Keeps a call until the transport is done with it.
+   * @throws If the call cannot be served now.
+   */
+  add(call: OpenCall): void {
+    const { exchange } = call;
     if (this.#isClosing) throw etcdError('stopped');
     if (this.#failedChecks >= MAX_FAILED_CHECKS && requiresLeader(exchange)) throw etcdError('noLeader');
-    this.#calls.set(exchange, call);
+    const id = ++this.#lastId;
+    this.#calls.set(id, call);
+    exchange.call.onClose(() => this.#calls.take(id));
   }
 
-  readonly remove = (exchange: Exchange): void => void this.#calls.delete(exchange);
-
   endRevoked(): void {
-    for (const [exchange, { isStillValid }] of this.#calls)
+    for (const { exchange, isStillValid } of this.#each())
       if (!isStillValid()) exchange.fail(etcdError('invalidToken'));
   }
 
@@ -49,9 +56,16 @@ export class OpenCalls {
   async close(drainMs: number): Promise<void> {
     this.#isClosing = true;
     clearInterval(this.#timer);
-    for (const [exchange, { isLasting }] of this.#calls) if (isLasting) exchange.fail(etcdError('stopped'));
+    for (const { exchange, isLasting } of this.#each()) if (isLasting) exchange.fail(etcdError('stopped'));
     const until = performance.now() + drainMs;
     while (this.#calls.size > 0 && performance.now() < until) await sleep(DRAIN_POLL_MS);
+  }
+
+  *#each(): Generator<OpenCall> {
+    for (const id of this.#calls.ids()) {
+      const call = this.#calls.get(id);
+      if (call !== undefined) yield call;
+    }
   }
 }
 

@@ -8,6 +8,10 @@ const RESPONSE_HEADERS = {
   'content-type': 'application/grpc+proto',
   'grpc-accept-encoding': 'identity,deflate,gzip',
 };
+/** Node.js takes names and values in a flat list with less work than in an object. */
+const RAW_RESPONSE_HEADERS = Object.entries(RESPONSE_HEADERS).flatMap(([name, value]) => [name, String(value)]);
+/** Like etcd, a response has no date. */
+const WITH_TRAILERS = { waitForTrailers: true, sendDate: false };
 const OK: OutgoingHttpHeaders = { 'grpc-status': status.OK };
 
 /** Up to this size, copying a message behind its prefix is cheaper than a second write. */
@@ -18,6 +22,15 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 const TIMEOUT_UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
 function ignore(): void {}
+
+const CALL = Symbol('call');
+
+/**
+ * A stream refers to its call only through this property, which is cleared when it closes. Node.js keeps its streams in
+ * a `Map`, whose old hash tables retain them until the next full collection, and listeners that are closures would
+ * retain the whole call with them.
+ */
+type CallStream = ServerHttp2Stream & { [CALL]?: GrpcCall | undefined };
 
 /** A call in gRPC's protocol over one HTTP/2 stream. */
 export class GrpcCall implements Call {
@@ -32,15 +45,39 @@ export class GrpcCall implements Call {
   /** Runs until the deadline, and after the status until the stream is reset. */
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, connection: Connection) {
+  static readonly #listeners = {
+    data(this: CallStream, chunk: Buffer): void {
+      const call = this[CALL];
+      if (call !== undefined) call.#reader.add(chunk);
+    },
+    end(this: CallStream): void {
+      const call = this[CALL];
+      if (call !== undefined) call.#reader.end();
+    },
+    wantTrailers(this: CallStream): void {
+      const call = this[CALL];
+      if (call !== undefined) call.#sendTrailers();
+    },
+    close(this: CallStream): void {
+      const call = this[CALL];
+      this[CALL] = undefined;
+      if (call !== undefined) call.#closed();
+    },
+  };
+
+  constructor(stream: CallStream, headers: IncomingHttpHeaders, connection: Connection) {
     this.connection = connection;
     this.#stream = stream;
     this.#headers = headers;
     this.#reader = new MessageReader(stream, this.header('grpc-encoding'));
+    const listeners = GrpcCall.#listeners;
+    stream[CALL] = this;
+    stream.on('data', listeners.data);
+    stream.on('end', listeners.end);
     stream.on('error', ignore); // 'close' follows.
-    stream.on('close', () => this.#closed());
+    stream.on('close', listeners.close);
     // A reset by the client also ends the requests, which must not look like its last request.
-    stream.on('aborted', () => this.#closed());
+    stream.on('aborted', listeners.close);
     const timeoutMs = parseTimeout(this.header('grpc-timeout'));
     if (timeoutMs <= MAX_TIMER_MS) this.#timer = setTimeout(() => this.#expire(), timeoutMs);
   }
@@ -57,11 +94,8 @@ export class GrpcCall implements Call {
   sendHeaders(): void {
     const stream = this.#stream;
     if (stream.headersSent || !this.#isWritable) return;
-    stream.respond(RESPONSE_HEADERS, { waitForTrailers: true });
-    stream.on('wantTrailers', () => {
-      stream.sendTrailers(this.#trailers ?? OK);
-      this.#linger();
-    });
+    stream.respond(RAW_RESPONSE_HEADERS, WITH_TRAILERS);
+    stream.on('wantTrailers', GrpcCall.#listeners.wantTrailers);
   }
 
   send(message: Uint8Array, taken: () => void): void {
@@ -116,6 +150,11 @@ export class GrpcCall implements Call {
     this.#linger();
   }
 
+  #sendTrailers(): void {
+    this.#stream.sendTrailers(this.#trailers ?? OK);
+    this.#linger();
+  }
+
   /** Frees the stream of a client that does not end its side. A reset right away could overtake the status. */
   #linger(): void {
     clearTimeout(this.#timer);
@@ -151,6 +190,7 @@ function frameFor(length: number, room: number): Buffer {
 
 /** Converts `grpc-timeout` to ms. Without a valid one, the call has no deadline. */
 export function parseTimeout(header: string): number {
+  if (header === '') return Number.POSITIVE_INFINITY;
   const [, amount, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(header) ?? [];
   const unitMs = TIMEOUT_UNIT_MS[unit];
   return unitMs === undefined ? Number.POSITIVE_INFINITY : Number(amount) * unitMs;

@@ -12,13 +12,15 @@ const DECOMPRESSORS = new Map([
   ['deflate', promisify(inflate)],
 ]);
 
-interface Receiver extends PromiseWithResolvers<Buffer | null> {
+interface Receiver {
   readonly maxBytes: number;
+  readonly resolve: (message: Buffer | Promise<Buffer> | null) => void;
+  readonly reject: (error: unknown) => void;
 }
 
 /** Splits a stream into gRPC messages. It reads only while a message is wanted, which holds the client back. */
 export class MessageReader {
-  readonly #stream: Readable;
+  readonly #stream: Pick<Readable, 'pause' | 'resume'>;
   readonly #encoding: string;
   #chunks: Buffer[] = [];
   #buffered = 0;
@@ -29,24 +31,22 @@ export class MessageReader {
   #receiver: Receiver | null = null;
   #hasEnded = false;
 
-  /** @param encoding The call's `grpc-encoding`. */
-  constructor(stream: Readable, encoding: string) {
+  /**
+   * @param stream Its owner passes its events on to `add` and `end`.
+   * @param encoding The call's `grpc-encoding`.
+   */
+  constructor(stream: Pick<Readable, 'pause' | 'resume'>, encoding: string) {
     this.#stream = stream;
     this.#encoding = encoding;
-    stream.on('data', (chunk: Buffer) => this.#add(chunk));
-    stream.on('end', () => {
-      this.#hasEnded = true;
-      this.#deliver();
-    });
   }
 
   /** See `Call.receive`. */
   next(maxBytes: number): Promise<Buffer | null> {
-    const receiver = { ...Promise.withResolvers<Buffer | null>(), maxBytes };
-    this.#receiver = receiver;
-    this.#deliver();
-    if (this.#receiver !== null) this.#stream.resume();
-    return receiver.promise;
+    return new Promise((resolve, reject) => {
+      this.#receiver = { maxBytes, resolve, reject };
+      this.#deliver();
+      if (this.#receiver !== null) this.#stream.resume();
+    });
   }
 
   /** Drops all input from now on. */
@@ -55,12 +55,22 @@ export class MessageReader {
     this.#chunks = [];
     this.#buffered = 0;
     this.#prefix = null;
-    this.#hasEnded = true;
-    this.#deliver();
+    this.end();
     this.#stream.resume();
   }
 
-  #add(chunk: Buffer): void {
+  end(): void {
+    this.#hasEnded = true;
+    this.#deliver();
+  }
+
+  add(chunk: Buffer): void {
+    const receiver = this.#receiver;
+    const isBetweenMessages = this.#buffered === 0 && this.#prefix === null && this.#skipping === 0;
+    if (receiver !== null && isBetweenMessages && isOnePlainMessage(chunk, receiver.maxBytes)) {
+      this.#receiver = null;
+      return receiver.resolve(Buffer.from(chunk.subarray(PREFIX_BYTES)));
+    }
     const skipped = Math.min(this.#skipping, chunk.length);
     this.#skipping -= skipped;
     if (skipped === chunk.length) return;
@@ -127,6 +137,12 @@ export class MessageReader {
     }
     this.#chunks.splice(0, whole);
   }
+}
+
+/** Whether a chunk is exactly one uncompressed message within the limit, as that of a small request usually is. */
+function isOnePlainMessage(chunk: Buffer, maxBytes: number): boolean {
+  const length = chunk.length - PREFIX_BYTES;
+  return length >= 0 && length <= maxBytes && chunk[0] === 0 && chunk.readUInt32BE(1) === length;
 }
 
 async function decompress(message: Buffer, encoding: string, maxBytes: number): Promise<Buffer> {

@@ -1,4 +1,4 @@
-import { createHash, timingSafeEqual, X509Certificate } from 'node:crypto';
+import { hash, timingSafeEqual, X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket, type PeerCertificate } from 'node:tls';
 import { codes, HyperSyncError, sha256Hex } from '@hypersync/base';
@@ -74,7 +74,7 @@ export class ClientAuthenticator {
 
 /** Returns the client that a token belongs to, or null. Takes the same time whichever entry matches, or none. */
 export function holderOf(token: string, tokens: readonly ClientToken[]): ClientIdentity | null {
-  const given = createHash('sha256').update(token).digest();
+  const given = hash('sha256', token, 'buffer');
   let found: ClientToken | null = null;
   for (const known of tokens) if (timingSafeEqual(Buffer.from(known.sha256, 'hex'), given)) found = known;
   return found === null ? null : identityOf(found);
@@ -92,13 +92,10 @@ export function certifiedClient(
   roster?: () => Roster,
 ): ClientIdentity | null {
   if (!socket.authorized) return null;
-  const { digests, names } = certificateOf(socket);
+  const { digests, names, identity } = certificateOf(socket);
   const listed = tokens.findLast(({ sha256 }) => digests.includes(sha256));
   if (listed !== undefined) return identityOf(listed);
-  const node = nodeOf(names.subjectaltname);
-  if (node !== null) return { name: node, role: 'admin' };
-  const client = clientOf(names.subjectaltname);
-  if (client !== null || roster === undefined) return client;
+  if (identity !== null || roster === undefined) return identity;
   const { id } = identifyMember(names, roster(), socket.getCertificate() as PeerCertificate);
   return id === null ? null : { name: id, role: 'admin' };
 }
@@ -106,6 +103,8 @@ export function certifiedClient(
 interface PeerCertificateInfo {
   readonly digests: readonly string[];
   readonly names: CertificateNames;
+  /** The member or client that its URI names. */
+  readonly identity: ClientIdentity | null;
 }
 
 /** Cached per socket: a TLS 1.3 connection keeps its certificate, and parsing it costs more than a request. */
@@ -117,13 +116,16 @@ const certificateCache = new WeakMap<TLSSocket, PeerCertificateInfo>();
  * too, so that existing revocations that use it stay effective.
  */
 function certificateOf(socket: TLSSocket): PeerCertificateInfo {
-  if (!certificateCache.has(socket)) {
-    const names = socket.getPeerCertificate();
-    const { raw } = names;
-    const key = new X509Certificate(raw).publicKey.export({ type: 'spki', format: 'der' });
-    certificateCache.set(socket, { digests: [sha256Hex(key), sha256Hex(raw)], names });
-  }
-  return certificateCache.get(socket)!;
+  const cached = certificateCache.get(socket);
+  if (cached !== undefined) return cached;
+  const names = socket.getPeerCertificate();
+  const { raw, subjectaltname } = names;
+  const key = new X509Certificate(raw).publicKey.export({ type: 'spki', format: 'der' });
+  const node = nodeOf(subjectaltname);
+  const identity: ClientIdentity | null = node === null ? clientOf(subjectaltname) : { name: node, role: 'admin' };
+  const certificate = { digests: [sha256Hex(key), sha256Hex(raw)], names, identity };
+  certificateCache.set(socket, certificate);
+  return certificate;
 }
 
 function identityOf({ name, role }: ClientToken): ClientIdentity | null {
