@@ -251,8 +251,8 @@ export class Client {
     checkStoreRequest(request);
     const send = (options: ExecuteOptions) =>
       this.#connection.execute(request, options) as Promise<StoreResponse<Request>>;
-    if (!isStoreQuery(request)) return this.#once(timeoutMs, send);
-    return this.#retrier.run(timeoutMs, () =>
+    if (!isStoreQuery(request)) return await this.#once(timeoutMs, send);
+    return await this.#retrier.run(timeoutMs, () =>
       send({ ...(level && { level }), ...(level !== 'eventual' && this.#after) }),
     );
   }

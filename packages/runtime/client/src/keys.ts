@@ -1,8 +1,7 @@
 /** @file Keys and entries as applications see them, and their conversion to and from the store's bytes. */
-import { toUtf8 } from '@hypersync/base';
 import { assertValidKey } from '@hypersync/network';
 import { prefixRange, type KeyEntry, type KeyRange } from '@hypersync/kv-model';
-import { Value } from './value.ts';
+import { textBytes, Value } from './value.ts';
 
 /** A key: text, which is encoded as UTF-8, bytes, or the key of an entry. */
 export type Key = string | Uint8Array | Value;
@@ -20,7 +19,7 @@ export interface Entry extends Omit<KeyEntry, 'key' | 'value'> {
 export function keyBytes(key: Key): Uint8Array {
   if (typeof key !== 'string') return key instanceof Value ? key.bytes : key;
   assertValidKey(key, Number.MAX_SAFE_INTEGER);
-  return toUtf8(key);
+  return textBytes(key);
 }
 
 export function rangeOf(keys: Keys): KeyRange {

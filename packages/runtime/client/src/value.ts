@@ -8,7 +8,22 @@ export type Writable = string | Uint8Array | Value | number | boolean | null | o
 export function bytesOf(value: Writable): Uint8Array {
   if (value instanceof Value) return value.bytes; // Its JSON form would never equal the stored bytes.
   if (value instanceof Uint8Array) return value;
-  return toUtf8(typeof value === 'string' ? value : JSON.stringify(value));
+  return typeof value === 'string' ? textBytes(value) : toUtf8(JSON.stringify(value));
+}
+
+/** V8 keeps a typed array up to this size on its heap, which is much cheaper than the one that `TextEncoder` returns. */
+const MAX_SHORT_BYTES = 64;
+
+/** Encodes text as UTF-8. */
+export function textBytes(text: string): Uint8Array {
+  if (text.length > MAX_SHORT_BYTES) return toUtf8(text);
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) {
+    const unit = text.charCodeAt(i);
+    if (unit >= 0x80) return toUtf8(text);
+    bytes[i] = unit;
+  }
+  return bytes;
 }
 
 /**

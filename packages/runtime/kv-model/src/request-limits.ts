@@ -50,6 +50,11 @@ interface Nested {
  * @throws HS-1008 if the request exceeds a limit.
  */
 export function checkSize(request: KeyRequest, limits: RequestLimits): void {
+  checkBytes(request.type === 'txn' ? checkedTxnBytes(request, limits) : ownBytesOf(request), limits);
+}
+
+/** Checks the number of operations of a transaction, and returns the size of its keys and values. */
+function checkedTxnBytes(request: TxnRequest, limits: RequestLimits): number {
   const all: Nested[] = [{ request, depth: 0, operations: 0, comparisons: 0 }];
   let bytes = 0;
   let allComparisons = 0;
@@ -65,6 +70,10 @@ export function checkSize(request: KeyRequest, limits: RequestLimits): void {
       for (const one of branch)
         all.push({ request: one, depth: outer.depth + 1, operations: outer.operations + branch.length, comparisons });
   }
+  return bytes;
+}
+
+function checkBytes(bytes: number, limits: RequestLimits): void {
   // Below feature version 3, a request is one proposal, and has the limit of those.
   if (limits.featureVersion < 3 || bytes <= limits.requestBytes) return;
   throw new HyperSyncError(

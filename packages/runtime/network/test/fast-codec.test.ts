@@ -11,7 +11,7 @@ import {
   type Read,
 } from '../src/generated/client_pb.ts';
 import { encodeCommitted, encodeProposal, encodeRead, encodeValues } from '../src/rpc/fast-codec.ts';
-import { decodeCommitted, decodeProposal } from '../src/rpc/fast-decoder.ts';
+import { decodeFrequentAnswer, decodeFrequentRequest } from '../src/rpc/fast-decoder.ts';
 
 const id = fc.integer({ min: 0, max: 0xffff_ffff });
 const count = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
@@ -99,8 +99,8 @@ const commits = fc
   .map((answer) => toBinary(AnswerSchema, answer));
 
 it.each([
-  ['a plain proposal', plainProposals, decodeProposal, RequestSchema],
-  ['a commit', commits, decodeCommitted, AnswerSchema],
+  ['a plain proposal', plainProposals, decodeFrequentRequest, RequestSchema],
+  ['a commit', commits, decodeFrequentAnswer, AnswerSchema],
 ] as const)(
   'decodes %s like the library, and either rejects a corrupted one or agrees with the library',
   (_, all, decode, schema) => {

@@ -28,6 +28,7 @@ import { complete, type Work } from '../state/work.ts';
 import { commandAt } from '../store/command.ts';
 import { isVisibleTo } from '../store/lease-term.ts';
 import type { Lease } from '../store/leases.ts';
+import { decodePlainPut } from '../store/put-result.ts';
 import { countKeys, readLeasedKeys } from '../store/queries.ts';
 import { keyOf } from '../store/record.ts';
 import { Refusal } from '../store/refusal.ts';
@@ -95,6 +96,7 @@ export class NodeStore {
   readonly #queries = new QueryScheduler();
   readonly #pacer = new Pacer();
   readonly #watches = new Set<KeyWatch>();
+  #limits: { readonly epoch: object; readonly limits: RequestLimits } | null = null;
 
   /** @internal */
   constructor(node: StoreHost, housekeeping: StoreHousekeeping) {
@@ -112,7 +114,9 @@ export class NodeStore {
   get limits(): RequestLimits {
     if (!this.#node.isMember) return requestLimitsOf(FEATURE_VERSION);
     const { epoch } = this.#node.member.genesis;
-    return requestLimitsOf(featureVersionOf(epoch), epoch.store);
+    if (this.#limits?.epoch !== epoch)
+      this.#limits = { epoch, limits: requestLimitsOf(featureVersionOf(epoch), epoch.store) };
+    return this.#limits.limits;
   }
 
   /** Whether the store is available and loaded, and the node is running. */
@@ -139,12 +143,14 @@ export class NodeStore {
    * @throws HS-2060 or HS-2401 to HS-2405 if the store refuses it. It has then changed nothing.
    * @throws The errors of `Node.propose` and `Node.read`.
    */
-  async execute<Request extends StoreRequest>(
-    request: Request,
-    options: StoreOptions = {},
-  ): Promise<StoreResponse<Request>> {
-    checkStoreRequest(request, this.limits);
-    return (await this.#execute(request, options).catch(asError)) as StoreResponse<Request>;
+  execute<Request extends StoreRequest>(request: Request, options: StoreOptions = {}): Promise<StoreResponse<Request>> {
+    // The path of a command avoids async functions, whose frames would stay in memory while thousands are pending.
+    try {
+      checkStoreRequest(request, this.limits);
+      return this.#execute(request, options) as Promise<StoreResponse<Request>>;
+    } catch (thrown) {
+      return Promise.reject(thrown);
+    }
   }
 
   /**
@@ -204,27 +210,39 @@ export class NodeStore {
     for (const watch of this.#watches) watch.wake();
   }
 
-  async #execute(request: StoreRequest, options: StoreOptions): Promise<StoreResponse> {
-    if (!(this.#node.member.state.machine instanceof Store)) return executeWithoutStore(this.#node, request, options);
+  #execute(request: StoreRequest, options: StoreOptions): Promise<StoreResponse> {
+    if (!(this.#node.member.state.machine instanceof Store))
+      return executeWithoutStore(this.#node, request, options).catch(asError);
     const store = this.#store();
-    if (isStoreQuery(request)) {
-      await this.#node.read('', options);
-      return this.#query(request, options.actor);
-    }
+    if (isStoreQuery(request)) return this.#queryAfterBarrier(request, options);
     if ((request.type === 'delete' || request.type === 'txn') && skipsReserved(request))
-      return this.#proposeAroundReserved(store, request, options);
+      return this.#proposeAroundReserved(store, request, options).catch(asError);
     return this.#propose(store, request, options);
   }
 
-  async #propose(store: Store, command: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
-    const op = new CommandOp(commandAt(this.#featureVersion, command, options.actor));
-    const isLarge =
-      op.value.length > LIMITS.proposalBytes && this.#featureVersion >= 3 && command.type !== 'restore-chunk';
-    const { answer } = await (isLarge
-      ? this.#largeCommands.propose(op.value, options)
-      : this.#node.propose(op, options));
+  async #queryAfterBarrier(query: StoreQuery, options: StoreOptions): Promise<StoreResponse> {
+    try {
+      await this.#node.read('', { isBarrier: true, ...options });
+      return await this.#query(query, options.actor);
+    } catch (thrown) {
+      return asError(thrown);
+    }
+  }
+
+  #propose(store: Store, command: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
+    const version = this.#featureVersion;
+    const op = new CommandOp(commandAt(version, command, options.actor));
+    const isLarge = op.value.length > LIMITS.proposalBytes && version >= 3 && command.type !== 'restore-chunk';
+    const committed = isLarge ? this.#largeCommands.propose(op.value, options) : this.#node.propose(op, options);
+    return committed.then(({ answer }) => {
+      const revision = command.type === 'put' ? decodePlainPut(answer) : null;
+      return revision === null ? this.#readResponse(store, command, answer).catch(asError) : { type: 'put', revision };
+    }, asError);
+  }
+
+  async #readResponse(store: Store, command: StoreCommand, result: Uint8Array | null): Promise<StoreResponse> {
     const { state } = store;
-    return this.#queries.run(readResponse(state.keyspace, command, answer), () => {
+    return this.#queries.run(readResponse(state.keyspace, command, result), () => {
       if (!store.isUsable || store.state !== state) throw resultLost();
     });
   }

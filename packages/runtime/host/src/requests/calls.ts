@@ -62,6 +62,8 @@ export interface ProposeOptions extends CallOptions {
 export interface ReadOptions extends CallOptions {
   /** The consistency level. The default is the mechanism's strongest. */
   readonly level?: ReadLevel;
+  /** @internal Only waits until the node has applied what the read must see, and returns no values under total order. */
+  readonly isBarrier?: boolean;
 }
 
 /** The result of a proposal that is committed under the mechanism's guarantee. */
@@ -245,13 +247,17 @@ export class ReadCall implements RetryableRequest {
     if (outcome.kind !== 'values') throw unexpectedOutcome(member, this, outcome);
     const position = decisionPosition(member, outcome.position);
     const isOrdered = position.class === 'total-order';
-    const values = isOrdered ? member.state.machine.read(this.#key) : readable(member.descriptor, outcome.values);
+    const values = isOrdered ? this.#readState(member) : readable(member.descriptor, outcome.values);
     this.#context.record.wasRead(this.#began);
     this.#caller.resolve({ node: member.self, position, values });
   }
 
   failed(error: unknown): void {
     this.#caller.reject(error);
+  }
+
+  #readState({ state }: EpochMember): readonly Uint8Array[] {
+    return this.#options.isBarrier === true ? [] : state.machine.read(this.#key);
   }
 }
 

@@ -4,7 +4,6 @@ import type {
   ClientHandler,
   ClientWatchEvent,
   CommittedAnswer,
-  ExecuteOptions,
   PacedWatch,
   ResumePosition,
   ProposeRequest,
@@ -48,8 +47,6 @@ export function clientHandler(
 ): ClientHandler {
   const watchdog = new QuorumWatchdog(node);
   const sessions = new SessionBinder(node);
-  const bound = <Options extends ExecuteOptions>(options: Options, client: string, request: object): Options =>
-    options.session === undefined ? options : { ...options, session: sessions.bind(client, options.session, request) };
   return {
     propose(request, { name }, readmit) {
       const { kind, key, value, expected } = request;
@@ -66,10 +63,12 @@ export function clientHandler(
       return call.answer;
     },
     watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved),
-    execute: (request, options, { name: by }, actor, readmit) =>
-      watchdog.guard(
-        executeFor({ by, audit }, node, request, bound({ ...options, actor, readmit }, by, request) as StoreOptions),
-      ),
+    execute(request, { session: own, repeats, level, after }, { name: by }, actor, readmit) {
+      const session = own && sessions.bind(by, own, request);
+      // The current mechanism validates the read level.
+      const options = { session, repeats, level, after, actor, readmit } as StoreOptions;
+      return watchdog.guard(executeFor({ by, audit }, node, request, options));
+    },
     watchKeys: (request) => whileInQuorum(node.store.watch(request), watchdog),
     async personalData(request, { name }, guard) {
       const source = personalData();

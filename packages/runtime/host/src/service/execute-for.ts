@@ -12,7 +12,7 @@ import type { Node } from '../node/node.ts';
  * @throws HS-2027 if the request could not be logged. It is then not carried out.
  * @throws The errors of `NodeStore.execute`.
  */
-export async function executeFor<Request extends StoreRequest>(
+export function executeFor<Request extends StoreRequest>(
   { by, audit }: { readonly by: string; readonly audit: AuditLog | null },
   node: Node,
   request: Request,
@@ -20,10 +20,14 @@ export async function executeFor<Request extends StoreRequest>(
 ): Promise<StoreResponse<Request>> {
   const act = actOf(request);
   if (act === null || audit === null) return node.store.execute(request, options);
+  return audited(act, by, audit, () => node.store.execute(request, options));
+}
+
+async function audited<T>(act: Act, by: string, audit: AuditLog, execute: () => Promise<T>): Promise<T> {
   const { before, after, failed, facts } = act;
   await audit.record({ by, event: before, facts });
   try {
-    const response = await node.store.execute(request, options);
+    const response = await execute();
     if (after !== undefined) audit.note({ by, event: after, facts });
     return response;
   } catch (thrown) {

@@ -97,7 +97,8 @@ export function commandAt(featureVersion: number, request: StoreCommand, actor: 
 }
 
 export function isCommand(bytes: Uint8Array): boolean {
-  return bytes[0] === MARK[0] && MARK.every((byte, i) => bytes[i] === byte);
+  for (let i = 0; i < MARK.length; i++) if (bytes[i] !== MARK[i]) return false;
+  return true;
 }
 
 /** Whether a command holds a slice of a restore or of a larger command. */
@@ -147,7 +148,9 @@ function write(writer: AbiWriter, command: Command | RangeRequest): void {
     case 'put':
       writer.bytes(command.key);
       writeOptional(writer, command.value);
-      return numbers(command.lease === 'keep', command.lease === 'keep' ? 0 : command.lease, command.previous);
+      writer.flag(command.lease === 'keep');
+      writer.uint(command.lease === 'keep' ? 0 : (command.lease ?? 0));
+      return writer.uint(Number(command.previous ?? 0));
     case 'delete':
       writeRange(writer, command);
       return numbers(command.limit, command.previous);
@@ -200,7 +203,10 @@ function read(reader: AbiReader, depth: number): Command | RangeRequest {
     case 'range':
       return { type, ...readRange(reader), revision: reader.uint(), limit: reader.uint(), keysOnly: reader.flag() };
     case 'put': {
-      const [key, value, keeps, lease] = [reader.bytes(), readOptional(reader), reader.flag(), reader.uint()];
+      const key = reader.bytes();
+      const value = readOptional(reader);
+      const keeps = reader.flag();
+      const lease = reader.uint();
       return { type, key, value, lease: keeps ? 'keep' : lease, previous: reader.flag() };
     }
     case 'delete':

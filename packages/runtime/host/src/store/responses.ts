@@ -12,6 +12,7 @@ import type {
 import { complete, type Work } from '../state/work.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { entryOf, type Keyspace } from './keyspace.ts';
+import { encodePlainPut } from './put-result.ts';
 import { readPage } from './queries.ts';
 import type { Locator } from './record.ts';
 import { Refusal, throwIfRefused } from './refusal.ts';
@@ -22,6 +23,8 @@ export type CommandResult = StoreResult<Locator> | { readonly type: 'part'; read
 
 /** Encodes a result for the deduplication table, which is part of the state's digest. */
 export function encodeResult(result: CommandResult, revision: number): Uint8Array {
+  if (result.type === 'put' && result.previous === undefined && result.truncated === undefined)
+    return encodePlainPut(revision);
   return new Uint8Array(Buffer.from(JSON.stringify([revision, result])));
 }
 

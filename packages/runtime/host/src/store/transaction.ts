@@ -43,10 +43,10 @@ export class Transaction {
   readonly #featureVersion: number;
   /** Null until the first delete, because most commands have none. */
   #deletions: Deletions | null = null;
-  /** The number of keys that each lease will gain. */
-  readonly #attached = new Map<number, number>();
+  /** The number of keys that each lease will gain. Null until the first, because most commands have no lease. */
+  #attached: Map<number, number> | null = null;
   /** The number of keys that each lease has gained or lost. The leases are updated last, so that no reader sees it. */
-  readonly #gained = new Map<number, number>();
+  #gained: Map<number, number> | null = null;
   #growth = 0;
   #compared = 0;
 
@@ -83,6 +83,7 @@ export class Transaction {
   }
 
   #updateLeases(): void {
+    if (this.#gained === null) return;
     for (const [lease, keys] of this.#gained) this.#leases.addKeys(lease, keys);
   }
 
@@ -116,6 +117,7 @@ export class Transaction {
     if (lease === 0 || lease === 'keep') return request;
     if (this.#actor !== undefined) this.#leases.require(lease, this.#actor);
     if (lease === old?.lease) return request;
+    this.#attached ??= new Map();
     const attached = (this.#attached.get(lease) ?? 0) + 1;
     this.#attached.set(lease, attached);
     if (this.#leases.require(lease).keys + attached > maxKeysAt(this.#featureVersion))
@@ -195,7 +197,9 @@ export class Transaction {
   }
 
   #gain(lease: number, keys: number): void {
-    if (lease !== 0) this.#gained.set(lease, (this.#gained.get(lease) ?? 0) + keys);
+    if (lease === 0) return;
+    this.#gained ??= new Map();
+    this.#gained.set(lease, (this.#gained.get(lease) ?? 0) + keys);
   }
 
   #valueOf({ locator }: Version): Uint8Array {

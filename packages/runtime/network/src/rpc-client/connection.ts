@@ -28,6 +28,7 @@ import type { Answer, Rejected } from '../generated/client_pb.ts';
 import { tlsOptions, type ClientCredentials } from '../tls/credentials.ts';
 import { PendingCalls } from '../primitives/pending-calls.ts';
 import { encodeProposal, encodeRead } from '../rpc/fast-codec.ts';
+import { encodeExecute } from '../rpc/fast-store-codec.ts';
 import type { TransportTime } from '../primitives/time.ts';
 
 export interface ClientOptions {
@@ -126,13 +127,14 @@ type ReplyHandler = (answer: Answer | HyperSyncError) => void;
 type Encode = (id: number) => Uint8Array;
 
 function encoderOf(ask: codec.Ask): Encode {
-  return (id) => {
-    const bytes = codec.encodeRequest(id, ask);
-    // A node closes the connection on an oversized message, which would fail every other request in flight.
-    if (bytes.length <= MAX_REQUEST_BYTES) return bytes;
-    const message = `The request is ${bytes.length} bytes long; the limit is ${LIMITS.proposalBytes}.`;
-    throw new HyperSyncError(codes.limitExceeded, message);
-  };
+  return (id) => withinLimit(codec.encodeRequest(id, ask));
+}
+
+/** A node closes the connection on an oversized message, which would fail every other request in flight. */
+function withinLimit(request: Uint8Array): Uint8Array {
+  if (request.length <= MAX_REQUEST_BYTES) return request;
+  const message = `The request is ${request.length} bytes long; the limit is ${LIMITS.proposalBytes}.`;
+  throw new HyperSyncError(codes.limitExceeded, message);
 }
 
 /** Decodes a reply. Returns undefined, or throws, if it does not match the request. */
@@ -218,7 +220,7 @@ class Connection implements NodeConnection, StoreConnection {
 
   execute(request: StoreRequest, options: ExecuteOptions = {}): Promise<StoreResponse> {
     return this.#request(
-      encoderOf(executeAsk(request, options)),
+      (id) => withinLimit(encodeExecute(id, request, options) ?? codec.encodeRequest(id, executeAsk(request, options))),
       (answer) => {
         const response = storeResponse(answer);
         return response?.type === request.type ? response : undefined;

@@ -31,6 +31,7 @@ import type { Execute, Request } from '../generated/client_pb.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import type { Call } from '../grpc/listener.ts';
 import { encodeCommitted, encodeValues } from '../rpc/fast-codec.ts';
+import { encodeExecuted } from '../rpc/fast-store-codec.ts';
 import type { TokenBucket } from '../primitives/token-bucket.ts';
 
 /** Limits for one client, across all its connections. */
@@ -370,7 +371,8 @@ const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
     hint: LARGE_VALUE_HINT,
   });
 const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
-const executed = (id: number, response: StoreResponse): Uint8Array => encodeAnswer(id, executedOutcome(response));
+const executed = (id: number, response: StoreResponse): Uint8Array =>
+  encodeExecuted(id, response) ?? encodeAnswer(id, executedOutcome(response));
 
 /** Encodes the response to a command. It has taken effect, so an oversized response must not look like a refusal. */
 function applied(id: number, response: StoreResponse): Uint8Array {

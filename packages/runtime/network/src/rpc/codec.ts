@@ -22,7 +22,7 @@ import type {
   ResumePosition,
   ValuesAnswer,
 } from './messages.ts';
-import { decodeCommitted, decodeProposal } from './fast-decoder.ts';
+import { decodeFrequentAnswer, decodeFrequentRequest } from './fast-decoder.ts';
 import { isStoreRefusal } from './store-refusal.ts';
 import {
   AnswerSchema,
@@ -79,9 +79,10 @@ export function decodeRequests(frame: Uint8Array): readonly Request[] {
   return decodeList(frame, MAX_REQUESTS, decodeRequest);
 }
 
-const decodeAnswer = (bytes: Uint8Array): Answer => decodeCommitted(bytes) ?? fromBinary(AnswerSchema, bytes, DECODING);
+const decodeAnswer = (bytes: Uint8Array): Answer =>
+  decodeFrequentAnswer(bytes) ?? fromBinary(AnswerSchema, bytes, DECODING);
 const decodeRequest = (bytes: Uint8Array): Request =>
-  decodeProposal(bytes) ?? fromBinary(RequestSchema, bytes, DECODING);
+  decodeFrequentRequest(bytes) ?? fromBinary(RequestSchema, bytes, DECODING);
 
 /** Decodes `Requests` or `Answers`, whose only field is a list. The count is checked before each item is allocated. */
 function decodeList<T>(frame: Uint8Array, maxFields: number, decode: (item: Uint8Array) => T): readonly T[] {

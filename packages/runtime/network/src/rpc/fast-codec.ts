@@ -3,14 +3,12 @@
  * for each message, which costs more than deciding it. A test compares the output with the generated code.
  * Each result is a view that is valid only until the next call.
  */
-import { AbiWriter, type Position } from '@hypersync/interface';
+import type { Position } from '@hypersync/interface';
 import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from './messages.ts';
+import { bytes, count, listOfOne, newWriter, text } from './wire-fields.ts';
 
-/** This writer's varints and length-prefixed bytes and strings match the protobuf wire format. */
-const newWriter = (): AbiWriter => new AbiWriter(Number.MAX_SAFE_INTEGER);
 const [fields, item] = [newWriter(), newWriter()];
 
-const [VARINT, DELIMITED] = [0, 2];
 /** Field numbers, which are the same in `Request` and in the matching `Answer`. */
 const [PROPOSE, READ] = [2, 3];
 
@@ -30,7 +28,7 @@ export function encodeProposal(id: number, request: ProposeRequest): Uint8Array 
   if (seen !== undefined) text(fields, 7, JSON.stringify(seen));
   count(fields, 8, repeats);
   if (after !== undefined) text(fields, 9, JSON.stringify(after));
-  return listOfOne(id, PROPOSE);
+  return listOfOne(id, PROPOSE, fields);
 }
 
 /** Encodes a commit reply as a one-element `Answers`. */
@@ -48,7 +46,7 @@ export function encodeCommitted(
     if (current !== null) bytes(item, 1, current);
     bytes(fields, 5, item.written());
   }
-  return listOfOne(id, PROPOSE);
+  return listOfOne(id, PROPOSE, fields);
 }
 
 /** Encodes a read as a one-element `Requests`. Throws like `encodeProposal`. */
@@ -57,7 +55,7 @@ export function encodeRead(id: number, { key, level = '', after }: ReadRequest):
   if (key !== '') text(fields, 1, key);
   if (level !== '') text(fields, 2, level);
   if (after !== undefined) text(fields, 3, JSON.stringify(after));
-  return listOfOne(id, READ);
+  return listOfOne(id, READ, fields);
 }
 
 export function encodeValues(id: number, { position, values, node }: ValuesAnswer): Uint8Array {
@@ -65,37 +63,11 @@ export function encodeValues(id: number, { position, values, node }: ValuesAnswe
   text(fields, 1, positionAsJson(position));
   for (const value of values) bytes(fields, 2, value);
   text(fields, 3, node);
-  return listOfOne(id, READ);
+  return listOfOne(id, READ, fields);
 }
 
 function positionAsJson(position: Position): string {
   return position.class === 'total-order'
     ? `{"class":"total-order","epoch":${position.epoch},"index":${position.index}}`
     : JSON.stringify(position);
-}
-
-/** Wraps the contents of `fields` in a request or reply, and that in a one-element list. */
-function listOfOne(id: number, field: number): Uint8Array {
-  item.reset();
-  count(item, 1, id);
-  bytes(item, field, fields.written());
-  fields.reset();
-  bytes(fields, 1, item.written());
-  return fields.written();
-}
-
-function count(writer: AbiWriter, field: number, value: number): void {
-  if (value === 0) return;
-  writer.byte((field << 3) | VARINT);
-  writer.uint(value);
-}
-
-function text(writer: AbiWriter, field: number, value: string): void {
-  writer.byte((field << 3) | DELIMITED);
-  writer.text(value);
-}
-
-function bytes(writer: AbiWriter, field: number, value: Uint8Array): void {
-  writer.byte((field << 3) | DELIMITED);
-  writer.bytes(value);
 }

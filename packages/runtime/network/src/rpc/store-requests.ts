@@ -9,13 +9,17 @@ import {
   type KeyRange,
   type KeyRequest,
   type KeyWatchRequest,
+  type RangeRequest,
   type StoreRequest,
 } from '@hypersync/kv-model';
+import { plainView } from '../grpc/frame-writer.ts';
 import { ownBytes, sessionToken, type Ask } from './codec.ts';
 import type { ExecuteOptions } from './messages.ts';
 
 type RequestInit = NonNullable<MessageInitShape<typeof pb.ExecuteSchema>['request']>;
 type KeyRequestInit = NonNullable<MessageInitShape<typeof pb.KeyRequestSchema>['request']>;
+
+const MAX_POOLED_BYTES = 2048;
 
 export function executeAsk(request: StoreRequest, { session, repeats = 0, level = '', after }: ExecuteOptions): Ask {
   const operation = { session: BigInt(session?.id ?? 0), sequence: BigInt(session?.sequence ?? 0), repeats };
@@ -103,12 +107,12 @@ export function decodeExecuteOptions({ session, sequence, repeats, level, after 
   const operation = { id: Number(session), sequence: Number(sequence) };
   if (!Number.isSafeInteger(operation.id) || !Number.isSafeInteger(operation.sequence))
     throw invalid('The session or the sequence is out of range.');
-  return {
-    ...(operation.id !== 0 && { session: operation }),
-    ...(repeats > 0 && { repeats }),
-    ...(level !== '' && { level }),
-    ...(after !== '' && { after: sessionToken(after, codes.invalidStoreRequest) }),
-  };
+  const options: { -readonly [Key in keyof ExecuteOptions]: ExecuteOptions[Key] } = {};
+  if (operation.id !== 0) options.session = operation;
+  if (repeats > 0) options.repeats = repeats;
+  if (level !== '') options.level = level;
+  if (after !== '') options.after = sessionToken(after, codes.invalidStoreRequest);
+  return options;
 }
 
 /** @throws HS-2400 if the request, or a part of a transaction, is of an unknown kind. */
@@ -158,14 +162,18 @@ function decodeClaim({ key, fencingToken, isHolder }: pb.ClaimRequest): ClaimReq
 function decodeKeyRequest({ request }: Pick<pb.KeyRequest, 'request'>): KeyRequest {
   switch (request.case) {
     case 'range': {
-      const { revision, limit, keysOnly, count } = request.value;
-      const numbers = { revision: Number(revision), limit: Number(limit) };
-      return { type: 'range', ...rangeOf(request.value), ...numbers, keysOnly, count };
+      const { key, end, keysOnly, count } = request.value;
+      const revision = Number(request.value.revision);
+      const limit = Number(request.value.limit);
+      const range: RangeRequest = { type: 'range', key: ownBytes(key), revision, limit, keysOnly, count };
+      return end === undefined ? range : { ...range, end: ownBytes(end) };
     }
     case 'put': {
-      const { key, value, lease, previous, keepValue, keepLease } = request.value;
-      const written = keepValue ? {} : { value: ownBytes(value) };
-      return { type: 'put', key: ownBytes(key), ...written, lease: keepLease ? 'keep' : Number(lease), previous };
+      const { value, previous, keepValue, keepLease } = request.value;
+      const key = pooledBytes(request.value.key);
+      const lease = keepLease ? 'keep' : Number(request.value.lease);
+      if (keepValue) return { type: 'put', key, lease, previous };
+      return { type: 'put', key, value: pooledBytes(value), lease, previous };
     }
     case 'delete': {
       const { limit, previous } = request.value;
@@ -203,6 +211,14 @@ export function decodeKeyWatch(request: pb.WatchKeys): KeyWatchRequest {
 
 function rangeOf({ key, end }: KeyRange): { readonly key: Uint8Array; readonly end?: Uint8Array } {
   return { key: ownBytes(key), ...(end !== undefined && { end: ownBytes(end) }) };
+}
+
+/**
+ * Like `ownBytes`, but a small copy is in the Node.js buffer pool, which saves an allocation outside the heap. The
+ * encoded command is there too, and is kept for as long.
+ */
+function pooledBytes(bytes: Uint8Array): Uint8Array {
+  return bytes.length <= MAX_POOLED_BYTES ? plainView(Buffer.from(bytes)) : ownBytes(bytes);
 }
 
 const invalid = (message: string): HyperSyncError => new HyperSyncError(codes.invalidStoreRequest, message);
