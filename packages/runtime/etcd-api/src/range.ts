@@ -1,16 +1,19 @@
 /** @file etcd's Range over the scans of the store, which neither sorts nor filters. */
-import type { KeyEntry, KeyRange, RangeRequest as PageRequest } from '@hypersync/kv-model';
+import { FIRST_NARROWED_ID, type KeyEntry, type KeyRange, type RangeRequest as PageRequest } from '@hypersync/kv-model';
 import { Answer, MAX_MESSAGE_BYTES } from './answers/answer.ts';
 import { join, type Body } from './answers/body.ts';
+import { MIN_PIECE_BYTES } from './answers/memory.ts';
 import { ReturnedEntries, Selection, type Order, type SelectionOptions } from './answers/selection.ts';
-import type { Entry } from './answers/wire.ts';
-import type { Header } from './backend.ts';
+import { fieldBytes, numberField, viewBytes, writeEntry, type Entry } from './answers/wire.ts';
+import type { Backend } from './backend.ts';
 import { clamp, rangeOf, sizeOf } from './convert.ts';
 import { etcdError } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { RangeRequest_SortOrder as SortOrder, RangeRequest_SortTarget as SortTarget } from './generated/rpc_pb.ts';
 import { RangeResponseSchema, type RangeRequest } from './generated/rpc_pb.ts';
-import { encode } from './methods.ts';
+
+const FIELD = RangeResponseSchema.field;
+const COUNT_OF_ONE = numberField(FIELD.count.number, 1);
 
 /** In the order of etcd's enumeration. */
 const ORDERS: readonly Order['by'][] = ['key', 'version', 'createRevision', 'modRevision', 'value'];
@@ -18,10 +21,15 @@ const ORDERS: readonly Order['by'][] = ['key', 'version', 'createRevision', 'mod
 /** The memory for an entry that the store has returned, besides its key and value. */
 const RETURNED_ENTRY_BYTES = 400;
 
-/** The entries that the store has returned, or a range that is still to be scanned. */
-export type Entries =
-  | { readonly returned: readonly KeyEntry[] }
-  | { readonly range: KeyRange; readonly revision: number; readonly written?: readonly KeyRange[] };
+/** A range that is still to be scanned. */
+interface StoredRange {
+  readonly range: KeyRange;
+  readonly revision: number;
+  readonly written?: readonly KeyRange[];
+}
+
+/** The entries that the store has returned, or where to find them. */
+export type Entries = { readonly returned: readonly KeyEntry[] } | StoredRange;
 
 /** Returns the store request for the first page of a range. */
 export function firstPageOf(request: RangeRequest): PageRequest {
@@ -40,9 +48,12 @@ function scanLimitOf(request: RangeRequest): number {
   const { countOnly, limit, sortOrder, sortTarget } = request;
   if (countOnly) return 1;
   const isInKeyOrder = sortOrder === SortOrder.ASCEND && sortTarget === SortTarget.KEY;
-  const bounds = [request.minModRevision, request.maxModRevision, request.minCreateRevision, request.maxCreateRevision];
-  const needsAll = (sortOrder !== SortOrder.NONE && !isInKeyOrder) || bounds.some((bound) => bound !== 0n);
+  const needsAll = (sortOrder !== SortOrder.NONE && !isInKeyOrder) || hasFilters(request);
   return limit <= 0n || needsAll ? 0 : clamp(limit + 1n);
+}
+
+function hasFilters({ minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: RangeRequest): boolean {
+  return minModRevision !== 0n || maxModRevision !== 0n || minCreateRevision !== 0n || maxCreateRevision !== 0n;
 }
 
 function orderOf({ sortTarget, sortOrder }: RangeRequest): Order | null {
@@ -61,33 +72,47 @@ function filterOf(request: RangeRequest): (entry: Pick<Entry, 'modRevision' | 'c
 }
 
 interface Criteria extends SelectionOptions {
-  /** Whether to select an entry, given its position in the range. */
-  readonly wants?: (entry: Pick<Entry, 'modRevision' | 'createRevision'>, position: number) => boolean;
+  /** How many keys, in key order, are candidates. The others are only counted. */
+  readonly scanLimit?: number;
+  readonly wants?: (entry: Pick<Entry, 'modRevision' | 'createRevision'>) => boolean;
 }
 
 /** Selects among entries, and counts all of them. */
 export async function select(
   answer: Answer,
   entries: Entries,
-  { wants = () => true, ...options }: Criteria = {},
+  { scanLimit = Number.POSITIVE_INFINITY, wants = () => true, ...options }: Criteria = {},
 ): Promise<{ readonly selection: Selection; readonly count: number }> {
   if ('returned' in entries) {
     const source = new ReturnedEntries(entries.returned);
     const selection = new Selection(answer, source, options);
     answer.use(entries.returned.reduce((sum, entry) => sum + sizeOf(entry) + RETURNED_ENTRY_BYTES, 0));
-    for (const entry of source.entries.filter(wants)) selection.add(entry);
+    for (const entry of source.entries.slice(0, scanLimit).filter(wants)) selection.add(entry);
     return { selection, count: source.entries.length };
   }
+  const selection = new Selection(answer, answer.reader, options);
+  const scanned = scanLimit === 0 ? 0 : await scanInto(selection, answer, entries, { scanLimit, wants });
+  return { selection, count: scanned < scanLimit ? scanned : await countKeys(answer, entries) };
+}
+
+/** Returns the number of keys that it has found. */
+async function scanInto(
+  selection: Selection,
+  answer: Answer,
+  { range: keys, revision, written }: StoredRange,
+  { scanLimit, wants }: Required<Pick<Criteria, 'scanLimit' | 'wants'>>,
+): Promise<number> {
   const { reader } = answer;
-  const selection = new Selection(answer, reader, options);
-  const scan = reader.scan(entries.range, entries.revision, entries.written);
+  const scan = reader.scan(keys, revision, written, scanLimit);
   let count = 0;
   const takePage = (): boolean => {
     const page = scan.next();
-    for (const [key, version] of page.value ?? []) {
-      if (!wants(version, count++)) continue;
+    for (const [key, found] of page.value ?? []) {
+      if (count++ >= scanLimit || !wants(found)) continue;
+      const { locator, size, createRevision, modRevision, version, lease } = found;
       // Only the record has the wide ID of a lease.
-      selection.add(version.lease === 0 ? { ...version, key } : reader.entryAt(version.locator));
+      const wideLease = lease < FIRST_NARROWED_ID ? undefined : reader.viewAt(locator, 0).wideLease;
+      selection.add({ locator, key, size, createRevision, modRevision, version, lease, wideLease });
     }
     return page.done !== true;
   };
@@ -95,30 +120,49 @@ export async function select(
     if (selection.certainBytes > MAX_MESSAGE_BYTES) throw etcdError('responseTooLarge');
     await selection.settle();
   }
-  return { selection, count };
+  return count;
 }
 
-/** Filters, sorts and limits all entries of a range, and returns the `RangeResponse`. */
+async function countKeys(answer: Answer, { range: keys, revision, written }: StoredRange): Promise<number> {
+  const counting = answer.reader.count(keys, revision, written);
+  for (;;) {
+    const step = await answer.step(() => counting.next());
+    if (step.done === true) return step.value;
+  }
+}
+
+/** Filters, sorts and limits all entries of a range, and returns the `RangeResponse`. `header` is its encoded field. */
 export async function rangeBody(
   answer: Answer,
   request: RangeRequest,
   entries: Entries,
-  header: Header,
+  header: Uint8Array,
 ): Promise<Body> {
   const limit = clamp(request.limit) || Number.POSITIVE_INFINITY;
-  const scanLimit = request.countOnly ? 0 : scanLimitOf(request) || Number.POSITIVE_INFINITY;
-  const passesFilters = filterOf(request);
   const { selection, count } = await select(answer, entries, {
-    wants: (entry, position) => position < scanLimit && passesFilters(entry),
+    scanLimit: request.countOnly ? 0 : scanLimitOf(request) || Number.POSITIVE_INFINITY,
+    wants: filterOf(request),
     keysOnly: request.keysOnly,
     order: orderOf(request),
     limit,
   });
   return join(
-    encode(RangeResponseSchema, { header }),
-    await selection.finish(RangeResponseSchema.field.kvs.number),
-    encode(RangeResponseSchema, { more: selection.added > limit, count: BigInt(count) }),
+    header,
+    await selection.finish(FIELD.kvs.number),
+    numberField(FIELD.more.number, Number(selection.added > limit)),
+    numberField(FIELD.count.number, count),
   );
+}
+
+/** Returns the response for a key that exists, or null if it is large or has changed since the revision. */
+function smallResponse(request: RangeRequest, backend: Backend, revision: number, header: Uint8Array): Buffer | null {
+  const { key, keysOnly } = request;
+  const view = backend.node.store.viewSmallValue(key, revision, MIN_PIECE_BYTES - key.length);
+  if (view === null) return null;
+  const response = Buffer.allocUnsafe(header.length + fieldBytes(viewBytes(view, keysOnly)) + COUNT_OF_ONE.length);
+  response.set(header);
+  response.set(COUNT_OF_ONE, writeEntry(response, header.length, FIELD.kvs.number, view, keysOnly));
+  return response;
 }
 
 /** Serves a Range call. */
@@ -130,10 +174,16 @@ export async function range(request: RangeRequest, exchange: Exchange): Promise<
     { ...query, limit: 1, keysOnly: true },
     request.serializable ? backend.local : {},
   );
+  if (query.end === undefined && !request.countOnly && !hasFilters(request)) {
+    const header = backend.headerOnly(probe.revision);
+    const revision = query.revision || probe.revision;
+    const response = probe.entries.length === 0 ? header : smallResponse(request, backend, revision, header);
+    if (response !== null) return exchange.sendWhole(response);
+  }
   using answer = new Answer(exchange);
   const { reader } = answer;
   if (reader.revision < probe.revision) throw etcdError('stopped');
   const current = probe.revision < reader.oldestRevision ? reader.revision : probe.revision;
   const entries = { range: rangeOf(request), revision: query.revision || current };
-  await answer.send(await rangeBody(answer, request, entries, backend.header(current)));
+  await answer.send(await rangeBody(answer, request, entries, backend.headerOnly(current)));
 }

@@ -7,13 +7,18 @@ import { etcdError, hasCode, isCondition, statusOf } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { WatchRequestSchema, WatchResponseSchema } from './generated/rpc_pb.ts';
 import type { WatchCreateRequest, WatchRequest } from './generated/rpc_pb.ts';
-import { eachRequest, encode, type Service } from './methods.ts';
-import { Watch, type WatchResponse } from './watch.ts';
+import { eachRequest, encode, type Fields, type Service } from './methods.ts';
+import { Watch } from './watch.ts';
+import { WatchSender } from './watch-sender.ts';
+
+type WatchResponse = Omit<Fields<typeof WatchResponseSchema>, 'header'>;
 
 /** The ID in a response that belongs to no watch. */
 const NO_WATCH = -1n;
 /** How often a progress request checks again whether the watches have caught up. */
 const PROGRESS_RETRY_MS = 20;
+/** This many watches of a stream may be starting at once. They then share the read that brings the node up to date. */
+const MAX_STARTING = 256;
 
 /** Go's clients compare the reason with this text, which includes the status. */
 const DENIED = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
@@ -27,7 +32,11 @@ class WatchStream {
   readonly #exchange: Exchange;
   readonly #progressMs: number;
   readonly #watches = new Map<bigint, { readonly watch: Watch; readonly release: () => void }>();
+  readonly #sender: WatchSender;
   #nextId = 0n;
+  /** Resolves when all requests to create a watch have been answered. */
+  #answered: Promise<void> = Promise.resolve();
+  #unanswered = 0;
   /** The highest revision in any response. */
   #sent = 0;
   #progressTimer: NodeJS.Timeout | undefined;
@@ -35,6 +44,7 @@ class WatchStream {
   constructor(exchange: Exchange, progressMs: number) {
     this.#exchange = exchange;
     this.#progressMs = progressMs;
+    this.#sender = new WatchSender(exchange);
     exchange.onEnd(() => {
       clearTimeout(this.#progressTimer);
       for (const id of this.#watches.keys()) this.#remove(id);
@@ -42,7 +52,9 @@ class WatchStream {
   }
 
   async serve({ requestUnion: request }: WatchRequest): Promise<void> {
-    if (request.case === 'createRequest') await this.#create(request.value);
+    if (request.case !== 'createRequest' || this.#unanswered >= MAX_STARTING) await this.#answered;
+    if (this.#exchange.isOver) return;
+    if (request.case === 'createRequest') this.#create(request.value);
     else if (request.case === 'cancelRequest') this.#cancel(request.value.watchId, {});
     else if (request.case === 'progressRequest') this.#reportProgress(0);
   }
@@ -50,10 +62,20 @@ class WatchStream {
   /** Refuses the creation of a watch. */
   readonly refuse = (thrown: unknown): void => {
     const cancelReason = thrown instanceof RangeError ? thrown.message : reasonOf(thrown);
-    this.#send(this.#exchange.backend.revision, { watchId: NO_WATCH, created: true, canceled: true, cancelReason });
+    const refusal = { watchId: NO_WATCH, created: true, canceled: true, cancelReason };
+    this.#answerInOrder(Promise.resolve(this.#exchange.backend.revision), (revision) => this.#send(revision, refusal));
   };
 
-  async #create(request: WatchCreateRequest): Promise<void> {
+  /** Answers a request to create a watch once its revision is known, and the earlier ones have been answered. */
+  #answerInOrder(revision: Promise<number>, answer: (revision: number) => void): void {
+    this.#unanswered++;
+    this.#answered = Promise.all([revision, this.#answered])
+      .then(([known]) => answer(known))
+      .catch((thrown: unknown) => this.#exchange.fail(thrown))
+      .finally(() => this.#unanswered--);
+  }
+
+  #create(request: WatchCreateRequest): void {
     const exchange = this.#exchange;
     exchange.backend.requireStore();
     const range = rangeOf({
@@ -68,16 +90,21 @@ class WatchStream {
       return this.refuse(thrown);
     }
     const watchId = request.watchId === 0n ? this.#allocateId() : request.watchId;
-    const head = (revision: number, response: WatchResponse): Uint8Array =>
-      this.#encode(revision, { ...response, watchId });
-    const watch = new Watch(request, { exchange, range, progressMs: this.#progressMs, head });
+    const id = encode(WatchResponseSchema, { watchId });
+    const shared = { exchange, sender: this.#sender, header: this.#header, progressMs: this.#progressMs };
+    const watch = new Watch(request, { ...shared, range, id });
     this.#watches.set(watchId, { watch, release: releaseQuota });
-    exchange.send(head(await watch.start(), { created: true }));
-    if (exchange.isOver) return;
+    this.#answerInOrder(watch.start(), (revision) => {
+      this.#send(revision, { watchId, created: true });
+      if (!exchange.isOver) this.#run(watchId, watch, range);
+    });
+  }
+
+  #run(watchId: bigint, watch: Watch, range: KeyRange): void {
     const ended = (thrown: unknown): void => {
       if (this.#watches.get(watchId)?.watch === watch) this.#ended(watchId, thrown);
     };
-    const unsubscribe = exchange.guard.monitor(permissionsFor('keys:watch', range), ended);
+    const unsubscribe = this.#exchange.guard.monitor(permissionsFor('keys:watch', range), ended);
     void watch.run().catch(ended).finally(unsubscribe);
   }
 
@@ -133,14 +160,14 @@ class WatchStream {
   }
 
   #send(revision: number, response: WatchResponse): void {
-    this.#exchange.send(this.#encode(revision, response));
+    this.#exchange.send(Buffer.concat([this.#header(revision), encode(WatchResponseSchema, response)]));
   }
 
-  /** Encodes a response that is about to be sent. */
-  #encode(revision: number, response: WatchResponse): Uint8Array {
+  /** Encodes the header of a response that is about to be sent. */
+  readonly #header = (revision: number): Uint8Array => {
     this.#sent = Math.max(this.#sent, revision);
-    return encode(WatchResponseSchema, { ...response, header: this.#exchange.backend.header(revision) });
-  }
+    return this.#exchange.backend.headerOnly(revision);
+  };
 }
 
 /** @param progressMs The interval of the notifications that a watch requests with `progress_notify`. */

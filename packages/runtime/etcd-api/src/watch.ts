@@ -1,31 +1,35 @@
 import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
-import type { StoredEntry, StoreWatch } from '@hypersync/host';
+import type { StoreWatch } from '@hypersync/host';
 import type { KeyRange } from '@hypersync/kv-model';
 import { Answer, MAX_MESSAGE_BYTES } from './answers/answer.ts';
 import { join } from './answers/body.ts';
-import { Events } from './answers/events.ts';
+import { eventOf, Events } from './answers/events.ts';
+import { numberField } from './answers/wire.ts';
 import { clamp } from './convert.ts';
 import { etcdError, hasCode } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { WatchCreateRequest_FilterType as Filter } from './generated/rpc_pb.ts';
-import type { WatchCreateRequest, WatchResponseSchema } from './generated/rpc_pb.ts';
-import type { Fields } from './methods.ts';
-
-export type WatchResponse = Omit<Fields<typeof WatchResponseSchema>, 'header'>;
+import { WatchResponseSchema, type WatchCreateRequest } from './generated/rpc_pb.ts';
+import type { Sendable, WatchSender } from './watch-sender.ts';
 
 /** The size at which etcd splits a response for a client that accepts fragments, by default. */
 const FRAGMENT_BYTES = 2 * 1024 * 1024;
+/** The field that says that further fragments follow. */
+const IS_FRAGMENT = numberField(WatchResponseSchema.field.fragment.number, 1);
 
 export interface WatchDeps {
   readonly exchange: Exchange;
   readonly range: KeyRange;
   readonly progressMs: number;
-  /** Encodes a response of this watch, to which its events can be appended. */
-  readonly head: (revision: number, response: WatchResponse) => Uint8Array;
+  readonly sender: WatchSender;
+  /** The encoded field with the ID of this watch. */
+  readonly id: Uint8Array;
+  /** Returns the encoded header of a response that is about to be sent. */
+  readonly header: (revision: number) => Uint8Array;
 }
 
 /** One watch of a stream. */
-export class Watch {
+export class Watch implements Sendable {
   readonly #request: WatchCreateRequest;
   readonly #deps: WatchDeps;
   /** The first revision to report, or 0 for the next one. */
@@ -70,12 +74,48 @@ export class Watch {
   /** Sends events until the watch is stopped. The events of one revision are never sent apart. */
   async run(): Promise<void> {
     if (this.#refusal !== null) throw this.#refusal;
-    while (await this.#source.ready()) await this.#deps.exchange.inTurn(() => this.#sendNext());
+    while (await this.#source.ready()) await this.#deps.sender.send(this);
   }
 
   stop(): void {
     this.#isStopped = true;
     void this.#source.return?.();
+  }
+
+  sendSmall(maxBytes: number): number | null {
+    const batch = this.#source.takeSmall(maxBytes);
+    if (batch === null) return null;
+    const { exchange, header, id } = this.#deps;
+    const { changes, revision } = batch;
+    const events = changes.filter(({ type, entry }) => this.#wants(type, entry.modRevision)).map(eventOf);
+    if (events.length === 0 && !this.#isProgressDue(revision, true)) return 0;
+    const response = Buffer.concat([header(revision), id, ...events]);
+    this.#sentAt = performance.now();
+    exchange.sendWhole(response);
+    return response.length;
+  }
+
+  async sendNext(): Promise<void> {
+    const { exchange, header, id } = this.#deps;
+    using answer = new Answer(exchange);
+    const events = new Events(answer, this.#request.fragment ? FRAGMENT_BYTES : Number.POSITIVE_INFINITY);
+    this.#isSending = true;
+    try {
+      const revision = await this.#collect(answer, events);
+      if (revision === null || this.#isStopped) return;
+      const { fragments } = events;
+      this.#sentAt = performance.now();
+      if (fragments.length === 0) return exchange.sendWhole(Buffer.concat([header(revision), id]));
+      const head = [header(revision), id];
+      const bodies = fragments.map((one) =>
+        one === fragments.at(-1) ? join(...head, one) : join(...head, IS_FRAGMENT, one),
+      );
+      if (bodies.some(({ length }) => length > MAX_MESSAGE_BYTES)) throw etcdError('responseTooLarge');
+      // Nothing can follow an incomplete message or an incomplete series of fragments.
+      for (const body of bodies) await answer.send(body).catch(() => exchange.fail(etcdError('stopped')));
+    } finally {
+      this.#isSending = false;
+    }
   }
 
   #open(revision: number): StoreWatch {
@@ -89,26 +129,6 @@ export class Watch {
     });
   }
 
-  async #sendNext(): Promise<void> {
-    const { exchange, head } = this.#deps;
-    using answer = new Answer(exchange);
-    const events = new Events(answer, this.#request.fragment ? FRAGMENT_BYTES : Number.POSITIVE_INFINITY);
-    this.#isSending = true;
-    try {
-      const revision = await this.#collect(answer, events);
-      if (revision === null || this.#isStopped) return;
-      const { fragments } = events;
-      this.#sentAt = performance.now();
-      if (fragments.length === 0) return exchange.sendWhole(head(revision, {}));
-      const bodies = fragments.map((one, at) => join(head(revision, { fragment: at < fragments.length - 1 }), one));
-      if (bodies.some(({ length }) => length > MAX_MESSAGE_BYTES)) throw etcdError('responseTooLarge');
-      // Nothing can follow an incomplete message or an incomplete series of fragments.
-      for (const body of bodies) await answer.send(body).catch(() => exchange.fail(etcdError('stopped')));
-    } finally {
-      this.#isSending = false;
-    }
-  }
-
   /** Adds the events of the next whole revisions. Returns the revision to report, or null to send nothing. */
   async #collect(answer: Answer, events: Events): Promise<number | null> {
     let lastWanted = 0;
@@ -117,26 +137,26 @@ export class Watch {
       if (batch === null) continue;
       const { changes, revision } = batch;
       for (const { record, previous } of changes) {
-        if (!this.#wants(record)) continue;
+        if (!this.#wants(record.kind, record.modRevision)) continue;
         events.add(record, previous);
         lastWanted = record.modRevision;
       }
-      if (lastWanted === 0)
-        return this.#isProgressDue(changes.length > 0) && revision >= this.#start - 1 ? revision : null;
+      if (lastWanted === 0) return this.#isProgressDue(revision, changes.length > 0) ? revision : null;
       await answer.reserve();
       if (lastWanted <= revision) return revision;
     } while (lastWanted > 0 && (await this.#source.ready()));
     return null;
   }
 
-  #wants({ kind, modRevision }: StoredEntry): boolean {
+  #wants(kind: string, modRevision: number): boolean {
     return (
       modRevision >= this.#start && !this.#request.filters.includes(kind === 'put' ? Filter.NOPUT : Filter.NODELETE)
     );
   }
 
   /** The store reports no progress while there are changes, even if the filters drop them all. */
-  #isProgressDue(hasChanges: boolean): boolean {
+  #isProgressDue(revision: number, hasChanges: boolean): boolean {
+    if (revision < this.#start - 1) return false;
     return !hasChanges || (this.#request.progressNotify && performance.now() - this.#sentAt >= this.#deps.progressMs);
   }
 }

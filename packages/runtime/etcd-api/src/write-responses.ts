@@ -106,7 +106,8 @@ class WriteResponses {
     const [range, revision] = [rangeOf(request.value), clamp(request.value.revision)];
     const stored = revision === 0 ? this.#asSeen(range) : { range, revision };
     const entries = result.more ? stored : { returned: result.entries };
-    return nest(OPERATION.responseRange.number, await rangeBody(this.#answer, request.value, entries, this.#header()));
+    const header = encode(etcd.RangeResponseSchema, { header: this.#header() });
+    return nest(OPERATION.responseRange.number, await rangeBody(this.#answer, request.value, entries, header));
   }
 
   /** Inside a transaction, etcd's headers hold only the revision so far. */

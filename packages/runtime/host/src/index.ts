@@ -80,6 +80,7 @@ export type { StoreReader } from './reading/store-reader.ts';
 export type { NodeStore, StoreOptions, StoreStatus, StoreWatch } from './node/node-store.ts';
 export { FEATURE_VERSION } from './epoch/epoch.ts';
 export { featureVersionOf, requireUpgradePolicySupport, storeSettingsOf, withSecurity } from './epoch/features.ts';
+export type { RecordView } from './store/record.ts';
 export type { StoreSettings } from './store/settings.ts';
 export { KEY_OVERHEAD, maxKeysAt, requestLimitsOf, STORE_SETTING_RANGES } from './store/settings.ts';
 export type { StateUsage } from './lifecycle/state-usage.ts';

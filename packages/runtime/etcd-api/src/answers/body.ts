@@ -1,5 +1,5 @@
 /** @file Encoded messages whose length is known, and whose bytes are produced only when they can be sent. */
-import { fieldBytes, fieldPrefix, type Chunk } from './wire.ts';
+import { fieldBytes, fieldPrefix, type Chunk, type ValueChunk } from './wire.ts';
 
 export interface Body {
   readonly length: number;
@@ -29,6 +29,8 @@ export function nest(field: number, message: Body): Body {
 
 /** A piece ends after this many chunks, which keeps its step short if the entries are tiny. */
 const PIECE_CHUNKS = 8192;
+/** The most fields that a chunk may write at once. It counts as this many chunks. */
+export const FIELDS_PER_CHUNK = 256;
 
 /** Cuts a body into pieces. It reads from a value only the part that the piece needs. */
 export class Pieces {
@@ -37,7 +39,7 @@ export class Pieces {
   readonly #chunks: Iterator<Chunk, void>;
   readonly #splitsFields: boolean;
   /** The chunk in which the last piece has ended, and how much of it that has taken. */
-  #current: Chunk = null;
+  #current: Uint8Array | ValueChunk | null = null;
   #offset = 0;
 
   constructor(body: Body, splitsFields: boolean) {
@@ -48,19 +50,46 @@ export class Pieces {
 
   /** Returns up to `bytes`. If fields must stay whole, it goes on to the end of the one that reaches this size. */
   next(bytes: number): Buffer {
-    const parts: Uint8Array[] = [];
-    const limit = this.#splitsFields ? Math.min(bytes, this.left) : this.left;
-    let length = 0;
-    while (length < limit) {
-      const chunk = this.#current ?? this.#nextChunk();
-      if (chunk === null && (length >= bytes || parts.length >= PIECE_CHUNKS)) break;
-      if (chunk === null) continue;
-      const part = this.#take(chunk, limit - length);
-      parts.push(part);
-      length += part.length;
-    }
+    const piece = Buffer.allocUnsafe(Math.min(bytes, this.left));
+    const length = this.#fill(piece);
     this.left -= length;
-    return Buffer.concat(parts, length);
+    if (length < piece.length) return piece.subarray(0, length);
+    const rest = this.#splitsFields ? [] : this.#takeRestOfField();
+    return rest.length === 0 ? piece : Buffer.concat([piece, ...rest]);
+  }
+
+  /** Returns the number of bytes written. Unless the piece is full, they end with a field. */
+  #fill(piece: Buffer): number {
+    let at = 0;
+    for (let chunks = 0; at < piece.length; chunks++) {
+      const chunk = this.#current ?? this.#nextChunk();
+      if (chunk === null) {
+        if (chunks >= PIECE_CHUNKS) break;
+      } else if (typeof chunk === 'function') {
+        const start = at;
+        at = chunk(piece, start);
+        if (at > start) chunks += FIELDS_PER_CHUNK;
+      } else {
+        const part = this.#take(chunk, piece.length - at);
+        piece.set(part, at);
+        at += part.length;
+      }
+    }
+    return at;
+  }
+
+  #takeRestOfField(): Uint8Array[] {
+    const parts: Uint8Array[] = [];
+    while (this.left > 0) {
+      const chunk = this.#current ?? this.#nextChunk();
+      if (chunk === null) break;
+      // This piece has no room, so the fields follow as ordinary chunks.
+      if (typeof chunk === 'function') continue;
+      const part = this.#take(chunk, this.left);
+      parts.push(part);
+      this.left -= part.length;
+    }
+    return parts;
   }
 
   #nextChunk(): Chunk {
@@ -69,7 +98,7 @@ export class Pieces {
     return next.value;
   }
 
-  #take(chunk: NonNullable<Chunk>, room: number): Uint8Array {
+  #take(chunk: Uint8Array | ValueChunk, room: number): Uint8Array {
     const size = chunk instanceof Uint8Array ? chunk.length : chunk.entry.size;
     const offset = this.#offset;
     const length = Math.min(size - offset, room);

@@ -1,11 +1,32 @@
 import type { StoredEntry } from '@hypersync/host';
+import type { KeyChange, KeyEntry } from '@hypersync/kv-model';
 import { WatchResponseSchema } from '../generated/rpc_pb.ts';
 import { NUMBER_BYTES, type Answer } from './answer.ts';
 import type { Body } from './body.ts';
-import { eventBytes, eventChunks, fieldBytes, type Chunk } from './wire.ts';
+import { encodeEvent, eventBytes, eventChunks, fieldBytes, type Chunk, type EntryView } from './wire.ts';
 
 const EVENTS_FIELD = WatchResponseSchema.field.events.number;
 const NO_ENTRY = 0;
+
+const encodedChanges = new WeakMap<KeyChange, Uint8Array>();
+
+/** Returns the field of a `WatchResponse` that holds a change. It is encoded once for all watches that share it. */
+export function eventOf(change: KeyChange): Uint8Array {
+  let event = encodedChanges.get(change);
+  if (event === undefined) {
+    const { type, entry, previous } = change;
+    event = encodeEvent(EVENTS_FIELD, viewOf(entry, type === 'delete'), previous ? viewOf(previous, false) : null);
+    encodedChanges.set(change, event);
+  }
+  return event;
+}
+
+function viewOf(entry: KeyEntry, isDeleted: boolean): EntryView {
+  const { key, value, createRevision, modRevision, version, lease, wideLease } = entry;
+  const bytes = Buffer.concat([key, value]);
+  const size = isDeleted ? -1 : value.length;
+  return { bytes, keyAt: 0, keyLength: key.length, size, createRevision, modRevision, version, lease, wideLease };
+}
 
 /** The events of one response of a watch, by locator. */
 class Fragment implements Body {

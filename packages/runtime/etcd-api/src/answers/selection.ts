@@ -1,8 +1,9 @@
 import type { KeyEntry } from '@hypersync/kv-model';
 import { NUMBER_BYTES, type Answer } from './answer.ts';
-import type { Body } from './body.ts';
+import { FIELDS_PER_CHUNK, type Body } from './body.ts';
 import { sortedIndexes, ValueOrder } from './sort.ts';
-import { entryBytes, entryChunks, fieldBytes, type Entry, type EntrySource } from './wire.ts';
+import { entryBytes, entryChunks, fieldBytes, viewBytes, writeEntry } from './wire.ts';
+import type { Chunk, Entry, EntrySource, WriteFields } from './wire.ts';
 
 /** An order other than that of the keys. Entries that tie stay in the order in which they were added. */
 export interface Order {
@@ -106,14 +107,28 @@ export class Selection {
   }
 }
 
+/** Copies entries straight into the pieces. One that does not fit into the rest of its piece is sent in parts. */
 function* chunksOf(
   field: number,
   source: EntrySource,
   locators: readonly number[],
   keysOnly: boolean,
-): ReturnType<typeof entryChunks> {
-  for (const locator of locators) {
-    yield* entryChunks(field, source, source.entryAt(locator), keysOnly);
+): Generator<Chunk> {
+  let next = 0;
+  const writeFields: WriteFields = (piece, start) => {
+    let at = start;
+    for (const end = Math.min(next + FIELDS_PER_CHUNK, locators.length); next < end; next++) {
+      const room = piece.length - at;
+      const view = source.viewAt?.(locators[next]!, keysOnly ? 0 : room);
+      if (view === undefined || fieldBytes(viewBytes(view, keysOnly)) > room) break;
+      at = writeEntry(piece, at, field, view, keysOnly);
+    }
+    return at;
+  };
+  while (next < locators.length) {
+    const first = next;
+    yield writeFields;
+    if (next === first) yield* entryChunks(field, source, source.entryAt(locators[next++]!), keysOnly);
     yield null;
   }
 }

@@ -3,7 +3,7 @@
  * computes sizes without reading values, and leaves the values to be copied in later.
  */
 import { WireType } from '@bufbuild/protobuf/wire';
-import type { StoredEntry } from '@hypersync/host';
+import type { RecordView, StoredEntry } from '@hypersync/host';
 import { etcdLeaseId } from '@hypersync/kv-model';
 
 /** An entry without its value. The key has one character for each byte, and a deleted key has a negative size. */
@@ -12,14 +12,30 @@ export type Entry = Pick<
   'locator' | 'key' | 'size' | 'createRevision' | 'modRevision' | 'version' | 'lease' | 'wideLease'
 >;
 
+/** An entry whose key, followed by its value, is within some bytes. */
+export type EntryView = Omit<RecordView, 'space'>;
+
+type Numbers = Pick<Entry, 'createRevision' | 'modRevision' | 'version' | 'lease' | 'wideLease'>;
+
 /** Where entries are read. */
 export interface EntrySource {
   entryAt(locator: number): Entry;
   readValue(entry: Entry, offset: number, length: number): Uint8Array;
+  /** Returns an entry in place, with its value if that is at most `maxValueBytes` long. */
+  viewAt?(locator: number, maxValueBytes: number): EntryView;
 }
 
-/** Encoded bytes, the value of an entry, or null between two fields of the response. */
-export type Chunk = Uint8Array | { readonly source: EntrySource; readonly entry: Entry } | null;
+/** The value of an entry. */
+export interface ValueChunk {
+  readonly source: EntrySource;
+  readonly entry: Entry;
+}
+
+/** Writes some whole fields straight into a piece, at most as many as fit. Returns the offset after them. */
+export type WriteFields = (piece: Buffer, at: number) => number;
+
+/** Encoded bytes, bytes that are still to be read, or null between two fields of the response. */
+export type Chunk = Uint8Array | ValueChunk | WriteFields | null;
 
 const [KEY, CREATE_REVISION, MOD_REVISION, VERSION, VALUE, LEASE] = [1, 2, 3, 4, 5, 6];
 const [EVENT_TYPE, EVENT_ENTRY, EVENT_PREVIOUS] = [1, 2, 3];
@@ -27,14 +43,14 @@ const DELETE_TYPE = Uint8Array.of(EVENT_TYPE << 3, 1);
 
 function varintBytes(value: number): number {
   let bytes = 1;
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes++;
+  for (let limit = 0x80; value >= limit; limit *= 0x80) bytes++;
   return bytes;
 }
 
 function writeVarint(target: Uint8Array, start: number, value: number): number {
   let at = start;
   let rest = value;
-  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) target[at++] = (rest % 0x80) | 0x80;
+  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) target[at++] = (rest & 0x7f) | 0x80;
   target[at] = rest;
   return at + 1;
 }
@@ -60,19 +76,37 @@ export function fieldPrefix(field: number, length: number): Uint8Array {
   return prefix;
 }
 
-function leaseField(entry: Entry): Uint8Array {
+function leaseField(entry: Numbers): Uint8Array {
   const bytes = [LEASE << 3];
   let rest = BigInt.asUintN(64, etcdLeaseId(entry));
   for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
   return Uint8Array.of(...bytes, Number(rest));
 }
 
+const leaseBytes = (entry: Numbers): number =>
+  entry.wideLease === undefined ? numberBytes(entry.lease) : leaseField(entry).length;
+
+function keyValueBytes(entry: Numbers, keyLength: number, valueLength: number): number {
+  const numbers = numberBytes(entry.createRevision) + numberBytes(entry.modRevision) + numberBytes(entry.version);
+  return fieldBytes(keyLength) + numbers + (valueLength <= 0 ? 0 : fieldBytes(valueLength)) + leaseBytes(entry);
+}
+
+/** Writes what a `KeyValue` has between the bytes of its key and those of its value. */
+function writeMiddle(target: Uint8Array, start: number, entry: Numbers, valueLength: number): number {
+  let at = writeNumber(target, start, CREATE_REVISION, entry.createRevision);
+  at = writeNumber(target, at, MOD_REVISION, entry.modRevision);
+  at = writeNumber(target, at, VERSION, entry.version);
+  return valueLength <= 0 ? at : writeField(target, at, VALUE, WireType.LengthDelimited, valueLength);
+}
+
 /** Returns the size of a `KeyValue`. */
 export function entryBytes(entry: Entry, keysOnly = false): number {
-  const { key, size, createRevision, modRevision, version, lease } = entry;
-  const numbers = numberBytes(createRevision) + numberBytes(modRevision) + numberBytes(version);
-  const value = keysOnly || size <= 0 ? 0 : fieldBytes(size);
-  return fieldBytes(key.length) + numbers + value + (lease === 0 ? 0 : leaseField(entry).length);
+  return keyValueBytes(entry, entry.key.length, keysOnly ? 0 : entry.size);
+}
+
+/** Like `entryBytes`. */
+export function viewBytes(view: EntryView, keysOnly = false): number {
+  return keyValueBytes(view, view.keyLength, keysOnly ? 0 : view.size);
 }
 
 /** Encodes a field that holds a `KeyValue`. */
@@ -84,13 +118,33 @@ export function* entryChunks(field: number, source: EntrySource, entry: Entry, k
   let at = writeField(head, 0, field, WireType.LengthDelimited, length);
   at = writeField(head, at, KEY, WireType.LengthDelimited, entry.key.length);
   at += head.write(entry.key, at, 'latin1');
-  at = writeNumber(head, at, CREATE_REVISION, entry.createRevision);
-  at = writeNumber(head, at, MOD_REVISION, entry.modRevision);
-  at = writeNumber(head, at, VERSION, entry.version);
-  if (size > 0) writeField(head, at, VALUE, WireType.LengthDelimited, size);
+  writeMiddle(head, at, entry, size);
   yield head;
   if (size > 0) yield { source, entry };
   if (lease !== null) yield lease;
+}
+
+/** Writes the same bytes as `entryChunks` to a buffer that has room for them. Returns the offset after them. */
+export function writeEntry(target: Buffer, start: number, field: number, view: EntryView, keysOnly = false): number {
+  const { bytes, keyAt, keyLength } = view;
+  const valueAt = keyAt + keyLength;
+  const size = keysOnly ? 0 : view.size;
+  let at = writeField(target, start, field, WireType.LengthDelimited, viewBytes(view, keysOnly));
+  at = writeField(target, at, KEY, WireType.LengthDelimited, keyLength);
+  at += bytes.copy(target, at, keyAt, valueAt);
+  at = writeMiddle(target, at, view, size);
+  if (size > 0) at += bytes.copy(target, at, valueAt, valueAt + size);
+  if (view.wideLease === undefined) return writeNumber(target, at, LEASE, view.lease);
+  const lease = leaseField(view);
+  target.set(lease, at);
+  return at + lease.length;
+}
+
+/** Encodes a field that holds a number or a flag. It is empty for 0, which is the default. */
+export function numberField(field: number, value: number): Uint8Array {
+  const bytes = Buffer.allocUnsafe(numberBytes(value));
+  writeNumber(bytes, 0, field, value);
+  return bytes;
 }
 
 /** Returns the size of an `Event`. */
@@ -110,4 +164,16 @@ export function* eventChunks(
   if (entry.size < 0) yield DELETE_TYPE;
   yield* entryChunks(EVENT_ENTRY, source, entry);
   if (previous !== null) yield* entryChunks(EVENT_PREVIOUS, source, previous);
+}
+
+/** Returns the same bytes as `eventChunks`, at once. */
+export function encodeEvent(field: number, entry: EntryView, previous: EntryView | null): Buffer {
+  const type = entry.size < 0 ? DELETE_TYPE.length : 0;
+  const length = type + fieldBytes(viewBytes(entry)) + (previous === null ? 0 : fieldBytes(viewBytes(previous)));
+  const event = Buffer.allocUnsafe(fieldBytes(length));
+  let at = writeField(event, 0, field, WireType.LengthDelimited, length);
+  if (type > 0) event.set(DELETE_TYPE, at);
+  at = writeEntry(event, at + type, EVENT_ENTRY, entry);
+  if (previous !== null) writeEntry(event, at, EVENT_PREVIOUS, previous);
+  return event;
 }

@@ -1,4 +1,4 @@
-import type { KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
+import type { KeyChange, KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
 import { endOfTurn } from '../primitives/time.ts';
 import type { StoredEntry } from '../reading/held-log.ts';
 import type { Pacer } from '../reading/pacer.ts';
@@ -15,6 +15,8 @@ export interface KeyWatchDeps {
   readonly barrier: () => Promise<void>;
   /** Whether the node is in touch with the cluster. If not, it must not claim that nothing has changed. */
   readonly isCurrent: () => boolean;
+  /** Whether `poll` may return objects that other watches return too. */
+  readonly sharesChanges: boolean;
   readonly pacer: Pacer;
   readonly ended: () => void;
 }
@@ -25,6 +27,9 @@ interface Batch<Change> {
   readonly changes: readonly Change[];
   readonly revision: number;
 }
+
+const readCopies: Read<KeyChange> = (watcher, keyspace) => watcher.next(keyspace);
+const readShared: Read<KeyChange> = (watcher, keyspace) => watcher.nextShared(keyspace);
 
 const END = { done: true, value: undefined } as const;
 
@@ -72,7 +77,20 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
   }
 
   poll(): Promise<KeyWatchBatch | null> {
-    return this.#poll((watcher, keyspace) => watcher.next(keyspace)).catch(this.#fail);
+    return this.#poll(this.#deps.sharesChanges ? readShared : readCopies).catch(this.#fail);
+  }
+
+  takeSmall(maxBytes: number): KeyWatchBatch | null {
+    if (this.#isEnded || this.#watcher === null || this.#startedAt !== null) return null;
+    try {
+      const store = this.#deps.store();
+      const limit = store.isBusy || !store.isUsable ? 0 : this.#watcher.countWithin(maxBytes);
+      if (limit === 0) return null;
+      this.#dueAt = null;
+      return this.#watcher.nextShared(store.state.keyspace, limit);
+    } catch (thrown) {
+      return this.#fail(thrown);
+    }
   }
 
   pollEntries(reader: () => StoreReader): Promise<RecordBatch<StoredEntry> | null> {
@@ -89,8 +107,8 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
 
   readonly wake = (): void => this.#resume();
 
-  readonly #fail = async (thrown: unknown): Promise<never> => {
-    await this.return();
+  readonly #fail = (thrown: unknown): never => {
+    void this.return();
     throw thrown instanceof Refusal ? thrown.toError() : thrown;
   };
 
@@ -155,11 +173,15 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     return Promise.race([store.untilIdle(), this.#sleep(Number.POSITIVE_INFINITY)]);
   }
 
-  async #sleep(ms: number): Promise<void> {
+  #sleep(ms: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = Number.isFinite(ms) ? setTimeout(resolve, Math.max(0, Math.ceil(ms))) : undefined;
     this.#resume = resolve;
-    await promise;
-    clearTimeout(timer);
+    if (!Number.isFinite(ms)) return promise;
+    const timer = setTimeout(resolve, Math.max(0, Math.ceil(ms)));
+    this.#resume = () => {
+      clearTimeout(timer);
+      resolve();
+    };
+    return promise;
   }
 }

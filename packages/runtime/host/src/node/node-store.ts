@@ -22,6 +22,7 @@ import { featureVersionOf } from '../epoch/features.ts';
 import type { StoredEntry } from '../reading/held-log.ts';
 import { Pacer } from '../reading/pacer.ts';
 import { readRange } from '../reading/read-range.ts';
+import { viewSmallValue } from '../reading/small-value.ts';
 import { StoreReader } from '../reading/store-reader.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import { complete, type Work } from '../state/work.ts';
@@ -30,7 +31,7 @@ import { isVisibleTo } from '../store/lease-term.ts';
 import type { Lease } from '../store/leases.ts';
 import { decodePlainPut } from '../store/put-result.ts';
 import { countKeys, readLeasedKeys } from '../store/queries.ts';
-import { keyOf } from '../store/record.ts';
+import { keyOf, type RecordView } from '../store/record.ts';
 import { Refusal } from '../store/refusal.ts';
 import { readResponse, resultLost } from '../store/responses.ts';
 import { StepMeter } from '../store/scans.ts';
@@ -81,6 +82,19 @@ export interface StoreWatch extends AsyncIterableIterator<KeyWatchBatch> {
   poll(): Promise<KeyWatchBatch | null>;
   /** Like `poll`, but it leaves the values in the store, from where the `reader` can get them. */
   pollEntries(reader: () => StoreReader): Promise<RecordBatch<StoredEntry> | null>;
+  /**
+   * Returns at once the next whole revisions that take at most `maxBytes`, or null if the watch must be polled instead.
+   * Its changes are shared with other watches, so they must not be modified.
+   */
+  takeSmall(maxBytes: number): KeyWatchBatch | null;
+}
+
+export interface WatchOptions extends CallOptions {
+  /**
+   * Lets watches return the same object for the same change, so that a listener can encode it once for all of them. The
+   * caller must then not modify a change.
+   */
+  readonly sharesChanges?: boolean;
 }
 
 type KeyCommand = DeleteRequest | TxnRequest;
@@ -162,7 +176,7 @@ export class NodeStore {
    * - HS-2019 if the store is not available, or no longer after a migration;
    * - the errors of `execute` for a query.
    */
-  watch(request: KeyWatchRequest, options: CallOptions = {}): StoreWatch {
+  watch(request: KeyWatchRequest, { sharesChanges = false, ...options }: WatchOptions = {}): StoreWatch {
     const watch: KeyWatch = new KeyWatch(request, {
       store: () => this.#store(),
       // Without the barrier, a node that lags would start too early or take a valid revision for a future one.
@@ -171,6 +185,7 @@ export class NodeStore {
         this.#store();
         await this.#node.read('', options);
       },
+      sharesChanges,
       pacer: this.#pacer,
       isCurrent: () => this.#node.isReady,
       ended: () => this.#watches.delete(watch),
@@ -186,6 +201,16 @@ export class NodeStore {
    */
   openReader(): StoreReader {
     return new StoreReader(this.#store(), this.#pacer);
+  }
+
+  /** @internal Reads a key of this node's copy at once, or returns null if that needs a reader. Do not keep the result. */
+  viewSmallValue(key: Uint8Array, revision: number, maxValueBytes: number): RecordView | null {
+    return viewSmallValue(this.#store().state.keyspace, keyOf(key), revision, maxValueBytes);
+  }
+
+  /** @internal Runs a short part of a read, in turn with those of all readers and watches. */
+  pace<T>(step: () => T): Promise<T> {
+    return this.#pacer.run(step);
   }
 
   /** @internal Returns the ID by which etcd's clients know a lease, if this node has the lease now. */

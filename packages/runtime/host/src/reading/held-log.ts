@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { IsolatedKeyspace } from '../store/isolated-keyspace.ts';
-import { DELETED, HEADER_BYTES, keyLengthAt, readRecord, SEGMENT_SPAN } from '../store/record.ts';
-import type { Locator, LogRecord } from '../store/record.ts';
+import { HEADER_BYTES, offsetOf, readRecord, SEGMENT_SPAN, viewRecord } from '../store/record.ts';
+import type { Locator, LogRecord, RecordView } from '../store/record.ts';
 import { Refusal } from '../store/refusal.ts';
 import type { SegmentHold } from '../store/segment-holds.ts';
 import type { Segment } from '../store/segment-log.ts';
@@ -70,41 +70,36 @@ export class HeldLog {
 
   /** @throws HS-2024 if the record is corrupt. */
   entryAt(locator: Locator): StoredEntry {
-    const valueAt = HEADER_BYTES + keyLengthAt(this.#bytes(locator, HEADER_BYTES), 0);
-    const record = readRecord(this.#bytes(locator, valueAt), 0, locator);
-    const { key, kind, space, version, lease, wideLease, previous, length } = record;
-    const { active, former } = this.keyspace.state;
-    // A restored record has the revision at which its space became active.
-    const modRevision = record.modRevision || (space === active.id ? active : former).revision;
-    const createRevision = record.modRevision === 0 ? modRevision : record.createRevision;
-    const size = kind === 'delete' ? DELETED : length - valueAt;
-    return {
-      locator,
-      key,
-      kind,
-      space,
-      createRevision,
-      modRevision,
-      version,
-      lease,
-      wideLease,
-      previous,
-      length,
-      size,
-    };
+    const offset = offsetOf(locator);
+    const { start, bytes } = this.keyspace.log.readRecordBytes(this.#segmentOf(locator), offset, 0);
+    // An entry may be kept, and a view of the value would keep all these bytes alive.
+    const { value: _, ...entry } = this.keyspace.dated(readRecord(bytes, offset - start, locator));
+    return entry;
+  }
+
+  /**
+   * Returns a record in place. Its value is there only if it is at most `maxValueBytes` long.
+   * @throws HS-2024 if the record is corrupt.
+   */
+  viewAt(locator: Locator, maxValueBytes: number): RecordView {
+    const offset = offsetOf(locator);
+    const { start, bytes } = this.keyspace.log.readRecordBytes(this.#segmentOf(locator), offset, maxValueBytes);
+    return this.keyspace.dated(viewRecord(bytes, offset - start));
   }
 
   /** Returns a view of a part of a value. It may keep a whole segment alive. */
   readValue({ locator, key }: Pick<StoredEntry, 'locator' | 'key'>, offset: number, length: number): Uint8Array {
-    return this.#bytes(locator, length, HEADER_BYTES + key.length + offset);
+    const valueAt = offsetOf(locator) + HEADER_BYTES + key.length;
+    return this.keyspace.log.readBytes(this.#segmentOf(locator), valueAt + offset, length);
   }
 
-  #bytes(locator: Locator, length: number, skipped = 0): Buffer {
+  /** Returns undefined for the open segment. */
+  #segmentOf(locator: Locator): Segment | undefined {
     const { log } = this.keyspace;
     const number = Math.floor(locator / SEGMENT_SPAN);
     const segment = this.segment(number);
     if (segment === undefined && number !== Math.floor(log.end / SEGMENT_SPAN))
       throw new HyperSyncError(codes.nodeNotRunning, 'The state has been replaced.');
-    return log.readBytes(segment, (locator % SEGMENT_SPAN) + skipped, length);
+    return segment;
   }
 }

@@ -17,10 +17,24 @@ const NONE: readonly IndexEntry[] = [];
  * Scans a range at a revision. Like every request, it skips the reserved keys unless it lies among them.
  *
  * @param written Ranges that are read at the next revision instead, as a transaction sees what it has written.
+ * @param limit The scan ends with the step that reaches this number of keys.
  * @throws Refusal if the revision was compacted before the log was held.
  */
-export function* scanRange(log: HeldLog, range: KeyRange, revision: number, written: readonly KeyRange[]): Scan {
-  for (const part of partsOf(range, revision, written)) yield* scanBounds(log, part.bounds, part.revision);
+export function* scanRange(
+  log: HeldLog,
+  range: KeyRange,
+  revision: number,
+  written: readonly KeyRange[],
+  limit: number,
+): Scan {
+  let left = limit;
+  for (const part of partsOf(range, revision, written)) {
+    for (const page of scanBounds(log, part.bounds, part.revision, left)) {
+      left -= page.length;
+      yield page;
+      if (left <= 0) return;
+    }
+  }
 }
 
 /** Counts the keys that `scanRange` finds, in steps between which the store may change. */
@@ -74,13 +88,17 @@ function* countBounds(log: HeldLog, bounds: Bounds, revision: number): Generator
   return count;
 }
 
-function* scanBounds(log: HeldLog, bounds: Bounds, revision: number): Scan {
+function* scanBounds(log: HeldLog, bounds: Bounds, revision: number, limit = Number.POSITIVE_INFINITY): Scan {
   const { keyspace } = log;
   if (revision < log.oldestRevision) throw new Refusal('compacted', keyspace.state.compactRevision);
   let { from } = bounds;
   if (bounds.to !== null && from >= bounds.to) return;
   let page: IndexEntry[] = [];
-  const steps = visitKeys(keyspace, bounds, revision, (key, version) => page.push([key, version]) > 0);
+  let left = limit;
+  const steps = visitKeys(keyspace, bounds, revision, (key, version) => {
+    page.push([key, version]);
+    return --left > 0;
+  });
   while (revision >= keyspace.state.compactRevision) {
     page = [];
     const { done } = steps.next();

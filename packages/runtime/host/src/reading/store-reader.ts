@@ -1,5 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { KeyRange } from '@hypersync/kv-model';
+import type { RecordView } from '../store/record.ts';
 import { Refusal } from '../store/refusal.ts';
 import type { Store } from '../store/store.ts';
 import { HeldLog, type StoredEntry } from './held-log.ts';
@@ -56,9 +57,10 @@ export class StoreReader {
   /**
    * Scans a range at a revision that the node has applied.
    * @param written Ranges to read at the next revision instead.
+   * @param limit The scan ends with the step that reaches this number of keys.
    */
-  scan(range: KeyRange, revision: number, written: readonly KeyRange[] = []): Scan {
-    return scanRange(this.#log, range, revision, written);
+  scan(range: KeyRange, revision: number, written: readonly KeyRange[] = [], limit = Number.POSITIVE_INFINITY): Scan {
+    return scanRange(this.#log, range, revision, written, limit);
   }
 
   /** Counts the keys that `scan` finds, without visiting them. Each call of `next` is one step. */
@@ -76,6 +78,11 @@ export class StoreReader {
 
   entryAt(locator: number): StoredEntry {
     return this.#log.entryAt(locator);
+  }
+
+  /** Returns an entry in place, with its value if that is at most `maxValueBytes` long. Do not keep it. */
+  viewAt(locator: number, maxValueBytes: number): RecordView {
+    return this.#log.viewAt(locator, maxValueBytes);
   }
 
   /** Returns a part of a value. Copy it to keep it, because it may be a view of a whole segment. */

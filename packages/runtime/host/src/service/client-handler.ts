@@ -69,7 +69,7 @@ export function clientHandler(
       const options = { session, repeats, level, after, actor, readmit } as StoreOptions;
       return watchdog.guard(executeFor({ by, audit }, node, request, options));
     },
-    watchKeys: (request) => whileInQuorum(node.store.watch(request), watchdog),
+    watchKeys: (request) => whileInQuorum(node.store.watch(request, { sharesChanges: true }), watchdog),
     async personalData(request, { name }, guard) {
       const source = personalData();
       if (source !== null && !source.isClosed) return watchdog.guard(source.perform(request, { name, guard, audit }));

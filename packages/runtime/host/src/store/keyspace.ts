@@ -83,8 +83,8 @@ export class Keyspace {
   readonly log: SegmentLog;
   readonly index: KeyIndex;
   readonly state: KeyspaceState;
-  /** Called for each put and delete. */
-  onChange: (key: Key, locator: Locator, revision: number) => void = () => {};
+  /** Called for each put and delete. `valueBytes` is the length of its value plus that of the one it replaces. */
+  onChange: (key: Key, locator: Locator, revision: number, valueBytes: number) => void = () => {};
   /** Whether a segment has been sealed since the last checkpoint. */
   hasSealed = false;
   #shadowed = new ShadowedRanges(0);
@@ -127,12 +127,27 @@ export class Keyspace {
 
   /** Yields the keys that exist, or existed at an available revision, in order. Nothing may be written meanwhile. */
   *scan(bounds: Bounds, revision = Number.POSITIVE_INFINITY): Generator<IndexEntry> {
-    for (const [key, latest] of this.#scanLatest(bounds, revision)) {
+    for (const [key, latest] of this.scanLatest(bounds, revision)) {
       let version: (Version & { readonly previous?: Locator }) | null = latest;
       if (version.modRevision > revision) version = this.recordAt(version.locator);
       while (version !== null && version.modRevision > revision) version = this.recordAt(version.previous!);
       if (version !== null && version.size !== DELETED) yield [key, version];
     }
+  }
+
+  /** Yields the latest versions. It may leave out deletes up to the revision. Nothing may be written meanwhile. */
+  *scanLatest(bounds: Bounds, revision: number): Generator<IndexEntry> {
+    const { from, to } = bounds;
+    if (to === `${from}\0`) {
+      const only = this.#latest(from);
+      if (only !== undefined) yield [from, only];
+      return;
+    }
+    const { active, mergeCursor } = this.state;
+    const own = this.index.scan(active.id, bounds, revision);
+    const entries =
+      mergeCursor === null ? own : this.#withFormer(own, { from: from > mergeCursor ? from : mergeCursor, to });
+    for (const entry of entries) yield entry[1].modRevision === 0 ? [entry[0], this.dated(entry[1])] : entry;
   }
 
   /** @throws Refusal if a read at this revision is not possible. */
@@ -145,7 +160,15 @@ export class Keyspace {
   /** Returns a record; null if the locator is 0 or its segment has been dropped. */
   recordAt(locator: Locator): LogRecord | null {
     const record = this.log.read(locator);
-    return record === null ? null : this.#dated(record);
+    return record === null ? null : this.dated(record);
+  }
+
+  /** Fills in the revisions of a restored key, which were not known yet when its record was written. */
+  dated<T extends Omit<Version, 'locator'>>(version: T): T {
+    if (version.modRevision !== 0) return version;
+    const { active, former } = this.state;
+    const { revision } = version.space === active.id ? active : former;
+    return { ...version, modRevision: revision, createRevision: revision };
   }
 
   /** Returns the keys that have this lease, in order. */
@@ -179,7 +202,7 @@ export class Keyspace {
       count(staged.overlap, -1, key, old);
       count(staged.overlap, 1, key, written);
     }
-    this.onChange(key, written.locator, revision);
+    this.onChange(key, written.locator, revision, (value?.length ?? 0) + (old?.size ?? 0));
     return old;
   }
 
@@ -202,22 +225,7 @@ export class Keyspace {
     const { active, former, mergeCursor } = this.state;
     const showsThrough = mergeCursor !== null && key >= mergeCursor;
     const found = this.index.get(active.id, key) ?? (showsThrough ? this.index.get(former.id, key) : undefined);
-    return found === undefined ? undefined : this.#dated(found);
-  }
-
-  /** Yields the latest versions. It may leave out deletes up to the revision. */
-  *#scanLatest(bounds: Bounds, revision: number): Generator<IndexEntry> {
-    const { from, to } = bounds;
-    if (to === `${from}\0`) {
-      const only = this.#latest(from);
-      if (only !== undefined) yield [from, only];
-      return;
-    }
-    const { active, mergeCursor } = this.state;
-    const own = this.index.scan(active.id, bounds, revision);
-    const entries =
-      mergeCursor === null ? own : this.#withFormer(own, { from: from > mergeCursor ? from : mergeCursor, to });
-    for (const entry of entries) yield entry[1].modRevision === 0 ? [entry[0], this.#dated(entry[1])] : entry;
+    return found === undefined ? undefined : this.dated(found);
   }
 
   /**
@@ -242,14 +250,6 @@ export class Keyspace {
       yield entry;
     }
     if (runLength >= MIN_SHADOWED_KEYS) this.#shadowed.add({ from: runStart, to: bounds.to });
-  }
-
-  /** Fills in the revisions of a restored key, which were not known yet when its record was written. */
-  #dated<T extends Version>(version: T): T {
-    if (version.modRevision !== 0) return version;
-    const { active, former } = this.state;
-    const { revision } = version.space === active.id ? active : former;
-    return { ...version, modRevision: revision, createRevision: revision };
   }
 }
 

@@ -46,6 +46,9 @@ export const keyOfText = (text: string): Key =>
 export type Locator = number;
 export const SEGMENT_SPAN = 2 ** 24;
 
+/** Returns the offset of a record in its segment. The low bits of a safe integer survive the 32-bit conversion. */
+export const offsetOf = (locator: Locator): number => locator & (SEGMENT_SPAN - 1);
+
 /** The `size` of a deleted key. */
 export const DELETED = -1;
 
@@ -74,6 +77,13 @@ export interface NewRecord extends Omit<Version, 'locator' | 'size'> {
 export interface LogRecord extends NewRecord, Version {
   /** The length of the whole record. */
   readonly length: number;
+}
+
+/** A record whose key, followed by its value, is still within the bytes from which it was read. */
+export interface RecordView extends Omit<Version, 'locator'>, Pick<NewRecord, 'wideLease'> {
+  readonly bytes: Buffer;
+  readonly keyAt: number;
+  readonly keyLength: number;
 }
 
 export function versionOf(record: NewRecord, locator: Locator): Version {
@@ -114,25 +124,40 @@ export function writeRecord(bytes: Buffer, at: number, record: NewRecord): void 
   bytes.writeUInt32LE(crc32(bytes.subarray(at + 4, at + lengthOf(record))), at);
 }
 
-export function readRecord(bytes: Buffer, at: number, locator: Locator): LogRecord {
-  const length = lengthAt(bytes, at);
-  const valueAt = at + HEADER_BYTES + bytes.readUInt16LE(at + 8);
+/** Decodes the header of a record, and leaves its key and value where they are. */
+export function viewRecord(bytes: Buffer, at: number): RecordView {
   const flags = bytes[at + 10]!;
-  const kind = KINDS[flags % WIDE_LEASE]!;
   const wideLease = flags < WIDE_LEASE ? undefined : bytes.readBigInt64LE(at + 33);
-  const value = bytes.subarray(valueAt, at + length);
   return {
-    locator,
+    bytes,
+    keyAt: at + HEADER_BYTES,
+    keyLength: keyLengthAt(bytes, at),
+    size: KINDS[flags % WIDE_LEASE] === 'delete' ? DELETED : bytes.readUInt32LE(at + 4),
     space: bytes.readUInt32LE(at + 11),
     createRevision: bytes.readUIntLE(at + 21, 6),
     modRevision: bytes.readUIntLE(at + 15, 6),
     version: bytes.readUIntLE(at + 27, 6),
     lease: wideLease === undefined ? bytes.readDoubleLE(at + 33) : narrowLeaseId(wideLease),
     wideLease: wideLease?.toString(),
-    size: kind === 'delete' ? DELETED : value.length,
-    kind,
-    key: bytes.toString('latin1', at + HEADER_BYTES, valueAt),
-    value,
+  };
+}
+
+export function readRecord(bytes: Buffer, at: number, locator: Locator): LogRecord {
+  const length = lengthAt(bytes, at);
+  const view = viewRecord(bytes, at);
+  const valueAt = view.keyAt + view.keyLength;
+  return {
+    locator,
+    space: view.space,
+    createRevision: view.createRevision,
+    modRevision: view.modRevision,
+    version: view.version,
+    lease: view.lease,
+    wideLease: view.wideLease,
+    size: view.size,
+    kind: KINDS[bytes[at + 10]! % WIDE_LEASE]!,
+    key: bytes.toString('latin1', view.keyAt, valueAt),
+    value: bytes.subarray(valueAt, at + length),
     previous: bytes.readDoubleLE(at + 41),
     length,
   };

@@ -7,7 +7,7 @@ import { aroundReserved, type KeyRange, type RangeRequest } from '@hypersync/kv-
 import type { Work } from '../state/work.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { boundsOf } from './keyspace.ts';
-import { merged, type Bounds, type IndexEntry } from './memtable.ts';
+import type { Bounds, IndexEntry } from './memtable.ts';
 import { DELETED, type Key, type LogRecord, type Version } from './record.ts';
 
 const STEP_KEYS = 256;
@@ -52,7 +52,7 @@ export function* visitKeys(keyspace: IsolatedKeyspace, bounds: Bounds, revision:
   const meter = new StepMeter();
   for (let { from } = bounds; ;) {
     let last: IndexEntry | null = null;
-    for (const entry of latestVersions(keyspace, { from, to: bounds.to }, revision)) {
+    for (const entry of keyspace.scanLatest({ from, to: bounds.to }, revision)) {
       const [key, latest] = entry;
       if (meter.isFullAfter(latest.size)) {
         last = entry;
@@ -110,14 +110,6 @@ export function* visitPage(
     return !more;
   });
   return more;
-}
-
-/** Yields the latest version of each key that may have existed at the revision. */
-function latestVersions(keyspace: IsolatedKeyspace, bounds: Bounds, revision: number): Iterable<IndexEntry> {
-  const existing = keyspace.scan(bounds);
-  if (revision >= keyspace.state.revision && !keyspace.hasUncommitted) return existing;
-  // The index adds the keys that have been deleted since.
-  return merged(existing, keyspace.index.scan(keyspace.state.active.id, bounds, revision));
 }
 
 /** Follows a key's earlier records toward a revision until the step is over. Returns null if it did not exist then. */

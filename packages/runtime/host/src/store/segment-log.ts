@@ -3,7 +3,16 @@ import type { AbiReader, AbiWriter } from '@hypersync/interface';
 import { readVerified, refOf, type BlobRef, type BlobStore } from '../checkpoint/blob-store.ts';
 import { damagedBlob } from '../checkpoint/damage.ts';
 import type { WriteBlob } from '../checkpoint/persistence.ts';
-import { HEADER_BYTES, lengthAt, lengthOf, readRecord, SEGMENT_SPAN, writeRecord } from './record.ts';
+import {
+  HEADER_BYTES,
+  keyLengthAt,
+  lengthAt,
+  lengthOf,
+  offsetOf,
+  readRecord,
+  SEGMENT_SPAN,
+  writeRecord,
+} from './record.ts';
 import type { Locator, LogRecord, NewRecord } from './record.ts';
 import { SegmentHolds } from './segment-holds.ts';
 import type { Geometry } from './settings.ts';
@@ -22,12 +31,18 @@ export interface Segment extends BlobRef {
 const LINK_BYTES = 32;
 /** Sealed segments are read in pages of this size, each of which has a CRC-32. */
 const PAGE_BYTES = 2048;
+/** The most that is read beyond what has been asked for. */
+const MAX_READ_AHEAD = 32 * PAGE_BYTES;
 
-/** Consecutive verified pages of a segment. */
-interface Pages {
-  readonly segment: Segment;
+/** Verified bytes of a segment, and the offset at which they start in it. */
+export interface Extent {
   readonly start: number;
   readonly bytes: Buffer;
+}
+
+/** Consecutive pages of a sealed segment. */
+interface Pages extends Extent {
+  readonly segment: Segment;
 }
 
 /**
@@ -48,7 +63,9 @@ export class SegmentLog {
   /** The pages of the last read. Keys that are listed together were often written together. */
   #lastRead: Pages | null = null;
   /** A read expects a record as long as the last one, up to a page, so that most take one system call. */
-  #readAhead = HEADER_BYTES;
+  #expectedBytes = HEADER_BYTES;
+  /** Doubles with each read that continues the last one, so that neighbouring records share a system call. */
+  #readAhead = 0;
   /** The content of sealed segments that are not on disk yet, by hash. */
   readonly #unwritten = new Map<string, Buffer>();
   /** The number of the open segment. */
@@ -135,17 +152,28 @@ export class SegmentLog {
    * @throws HS-2024 if it is corrupt.
    */
   read(locator: Locator): LogRecord | null {
-    const [number, offset] = [Math.floor(locator / SEGMENT_SPAN), locator % SEGMENT_SPAN];
-    if (number === this.#number) return readRecord(this.#open, offset, locator);
+    const number = Math.floor(locator / SEGMENT_SPAN);
+    const offset = offsetOf(locator);
     const segment = this.segment(number);
-    if (segment === undefined) return null;
-    const unwritten = this.#unwritten.get(segment.hash);
-    if (unwritten !== undefined) return readRecord(unwritten, offset, locator);
-    let pages = this.#readPages(segment, offset, offset + HEADER_BYTES);
-    const end = offset + lengthAt(pages.bytes, offset - pages.start);
-    this.#readAhead = Math.min(end - offset, PAGE_BYTES);
-    pages = this.#readPages(segment, offset, end);
-    return readRecord(pages.bytes, offset - pages.start, locator);
+    if (segment === undefined && number !== this.#number) return null;
+    const { start, bytes } = this.readRecordBytes(segment, offset, Number.POSITIVE_INFINITY);
+    return readRecord(bytes, offset - start, locator);
+  }
+
+  /**
+   * Returns bytes that include the record at an offset, without its value if that is longer than `maxValueBytes`. The
+   * segment is as for `readBytes`.
+   *
+   * @throws HS-2024 if they are corrupt.
+   */
+  readRecordBytes(segment: Segment | undefined, offset: number, maxValueBytes: number): Extent {
+    const head = this.#extent(segment, offset, offset + HEADER_BYTES);
+    const at = offset - head.start;
+    const whole = lengthAt(head.bytes, at);
+    const withoutValue = HEADER_BYTES + keyLengthAt(head.bytes, at);
+    const length = whole - withoutValue > maxValueBytes ? withoutValue : whole;
+    this.#expectedBytes = Math.min(length, PAGE_BYTES);
+    return at + length <= head.bytes.length ? head : this.#extent(segment, offset, offset + length);
   }
 
   /**
@@ -154,10 +182,7 @@ export class SegmentLog {
    * @throws HS-2024 if they are corrupt.
    */
   readBytes(segment: Segment | undefined, offset: number, length: number): Buffer {
-    if (segment === undefined) return this.#open.subarray(offset, offset + length);
-    const unwritten = this.#unwritten.get(segment.hash);
-    if (unwritten !== undefined) return unwritten.subarray(offset, offset + length);
-    const { start, bytes } = this.#readPages(segment, offset, offset + length);
+    const { start, bytes } = this.#extent(segment, offset, offset + length);
     return bytes.subarray(offset - start, offset - start + length);
   }
 
@@ -215,17 +240,28 @@ export class SegmentLog {
     return checksums;
   }
 
-  /** Returns verified pages that cover the bytes from `from` up to but excluding `to`. */
-  #readPages(segment: Segment, from: number, to: number): Pages {
+  /** Returns bytes that include those from `from` up to but excluding `to`. */
+  #extent(segment: Segment | undefined, from: number, to: number): Extent {
+    if (segment === undefined) return { start: 0, bytes: this.#open };
     const last = this.#lastRead;
-    if (last?.segment === segment && from >= last.start && to <= last.start + last.bytes.length) return last;
+    const lastEnd = last?.segment === segment && from >= last.start ? last.start + last.bytes.length : null;
+    if (last !== null && lastEnd !== null && to <= lastEnd) return last;
+    const unwritten = this.#unwritten.get(segment.hash);
+    if (unwritten !== undefined) return { start: 0, bytes: unwritten };
+    const continues = lastEnd !== null && from < lastEnd + PAGE_BYTES;
+    this.#readAhead = continues ? Math.min(2 * this.#readAhead + PAGE_BYTES, MAX_READ_AHEAD) : 0;
+    return this.#readPages(segment, from, Math.max(to, from + this.#expectedBytes + this.#readAhead));
+  }
+
+  /** Reads and verifies the pages that cover the bytes from `from` up to `to`, or up to the end of the segment. */
+  #readPages(segment: Segment, from: number, to: number): Pages {
     let checksums = this.#checksums.get(segment);
     if (checksums === undefined) {
       checksums = this.#storedChecksums(segment) ?? this.computeChecksums(segment);
       this.#checksums.set(segment, checksums);
     }
     const start = from - (from % PAGE_BYTES);
-    const end = Math.min(Math.ceil(Math.max(to, from + this.#readAhead) / PAGE_BYTES) * PAGE_BYTES, segment.size);
+    const end = Math.min(Math.ceil(to / PAGE_BYTES) * PAGE_BYTES, segment.size);
     const bytes = this.#blobs.read(segment.hash, start, end - start);
     if (start + bytes.length < end)
       throw damagedBlob(this.#blobs, segment.hash, start + bytes.length, 'it is truncated');

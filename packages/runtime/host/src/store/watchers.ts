@@ -11,6 +11,7 @@ import { isWithin, type Bounds } from './memtable.ts';
 import { DELETED, SEGMENT_SPAN, type Key, type Locator, type LogRecord } from './record.ts';
 import { Refusal } from './refusal.ts';
 import type { Segment, SegmentLog } from './segment-log.ts';
+import { SharedRecord, SharedRecords } from './watching/shared-records.ts';
 
 /** Changes queued for one watcher. Beyond that it reads them from the log, so a slow one costs no memory. */
 const MAX_QUEUED = 4096;
@@ -22,6 +23,16 @@ const BATCH_CHANGES = 1000;
 const BATCH_BYTES = LIMITS.proposalBytes;
 /** It ends before a change that would take it beyond this size, so that it fits into a message. */
 const MAX_BATCH_BYTES = 3 * LIMITS.proposalBytes;
+/** An upper bound on what the encoding of a change adds to its keys and values. */
+const CHANGE_OVERHEAD = 128;
+
+/** A change that is waiting to be returned. All watchers of its key queue the same object. */
+interface QueuedChange {
+  readonly locator: Locator;
+  readonly revision: number;
+  /** An upper bound on its encoded size, which is infinite if it was found in the log. */
+  readonly bytes: number;
+}
 
 type RecordHead = Pick<LogRecord, 'key' | 'size' | 'modRevision' | 'version' | 'previous'>;
 
@@ -37,14 +48,40 @@ export interface RecordBatch<Head> {
   readonly revision: number;
 }
 
+/** The keys of a watch. */
+interface Coverage extends Bounds {
+  readonly skipsReserved: boolean;
+}
+
+const covers = (coverage: Coverage, key: Key): boolean =>
+  isWithin(coverage, key) && !(coverage.skipsReserved && isReserved(key));
+
 type LoggedChange = Pick<LogRecord, 'key' | 'locator' | 'modRevision'>;
 
 /** What the watchers of one store have in common. */
 class SharedState {
   /** The number of changes in all queues. */
   queued = 0;
+  readonly records = new SharedRecords();
   /** Watchers that catch up together take turns on the same segment, which is then read and verified only once. */
   #scanned: WeakRef<{ readonly segment: Segment; readonly changes: readonly LoggedChange[] }> | null = null;
+
+  /** Counts changes that have left a queue. Once all queues are empty, nobody needs the records any more. */
+  dequeue(count: number): void {
+    this.queued -= count;
+    if (this.queued === 0) this.records.clear();
+  }
+
+  /** Like `Keyspace.recordAt`, but it reads a record only for the first watcher that asks. */
+  recordAt(keyspace: Keyspace, locator: Locator): SharedRecord | null {
+    const known = this.records.get(locator);
+    if (known !== undefined) return known;
+    const record = keyspace.recordAt(locator);
+    if (record === null) return null;
+    const shared = new SharedRecord(record, entryOf(record.key, record, record.value));
+    this.records.add(locator, shared);
+    return shared;
+  }
 
   /** Returns at least the changes in a segment from an offset on. */
   changesIn(log: SegmentLog, number: number, offset: number): Iterable<LoggedChange> {
@@ -62,17 +99,16 @@ class SharedState {
 
 /** A cursor over the changes to a range of keys. */
 export class Watcher {
-  readonly bounds: Bounds;
+  readonly coverage: Coverage;
   /** Set when the watcher is added to a store. */
   shared = new SharedState();
-  readonly #skipsReserved: boolean;
   readonly #wantsPrevious: boolean;
   readonly #wake: () => void;
   /** All changes up to this revision have been returned. */
   #revision: number;
   /** The last change returned, if its revision is not complete yet. */
   #returned: Locator = 0;
-  #queue: { readonly locator: Locator; readonly revision: number }[] = [];
+  #queue: QueuedChange[] = [];
   /** Where to continue reading the log; null while new changes go straight into the queue. */
   #scanFrom: Locator | null = 0;
   /** No change from `#scanFrom` on is older than this. */
@@ -80,8 +116,7 @@ export class Watcher {
 
   /** `wake` is called when `next` may have something new. It must not call the store. */
   constructor(request: KeyWatchRequest, revision: number, wake: () => void) {
-    this.bounds = boundsOf(request);
-    this.#skipsReserved = aroundReserved(request) !== null;
+    this.coverage = { ...boundsOf(request), skipsReserved: aroundReserved(request) !== null };
     this.#wantsPrevious = request.previous === true;
     this.#revision = revision;
     this.#wake = wake;
@@ -92,22 +127,19 @@ export class Watcher {
     return this.#scanFrom !== null || this.#queue.length > 0;
   }
 
-  covers(key: Key): boolean {
-    return isWithin(this.bounds, key) && !(this.#skipsReserved && isReserved(key));
-  }
-
-  changed(locator: Locator, revision: number): void {
+  changed(change: QueuedChange): void {
+    const { locator, revision } = change;
     // After a restart of the mechanism, the store makes the changes since its last checkpoint again.
     if (this.#scanFrom !== null || revision <= this.#revision || locator <= this.#returned) return;
     if (this.#isFull) {
       this.#scanFrom = locator;
       this.#scanRevision = revision;
-    } else if (this.#enqueue(locator, revision) === 1) this.#wake();
+    } else if (this.#enqueue(change) === 1) this.#wake();
   }
 
   /** Drops the queued changes. */
   clear(): void {
-    this.shared.queued -= this.#queue.length;
+    this.shared.dequeue(this.#queue.length);
     this.#queue = [];
   }
 
@@ -131,13 +163,41 @@ export class Watcher {
     return { changes: changes.map(changeOf), revision };
   }
 
+  /** Like `next`, for up to `limit` changes. Other watchers get the same objects, so nobody may modify them. */
+  nextShared(keyspace: Keyspace, limit = BATCH_CHANGES): KeyWatchBatch {
+    const { changes, revision } = this.nextRecords(keyspace, (at) => this.shared.recordAt(keyspace, at), limit);
+    return { changes: changes.map(({ record, previous }) => record.toChange(previous)), revision };
+  }
+
+  /**
+   * Returns how many of the next changes form whole revisions that fit into one batch and into `maxBytes`, as far as that
+   * is known without reading them. The store must not be busy.
+   */
+  countWithin(maxBytes: number): number {
+    if (this.#scanFrom !== null) return 0;
+    const queue = this.#queue;
+    let count = 0;
+    let room = Math.min(maxBytes, BATCH_BYTES);
+    for (let at = 0; at < queue.length && at < BATCH_CHANGES; at++) {
+      const { bytes, revision } = queue[at]!;
+      room -= bytes;
+      if (room < 0) break;
+      if (at + 1 === queue.length || queue[at + 1]!.revision !== revision) count = at + 1;
+    }
+    return count;
+  }
+
   /** Like `next`, with the records as `recordAt` returns them. */
-  nextRecords<Head extends RecordHead>(keyspace: Keyspace, recordAt: (at: Locator) => Head | null): RecordBatch<Head> {
+  nextRecords<Head extends RecordHead>(
+    keyspace: Keyspace,
+    recordAt: (at: Locator) => Head | null,
+    limit = BATCH_CHANGES,
+  ): RecordBatch<Head> {
     const { historyStart, state } = keyspace;
     if (this.#pendingRevision(state.revision + 1) < historyStart) throw new Refusal('compacted', historyStart);
     if (this.#scanFrom !== null && this.#ready === 0) this.#scan(keyspace, this.#scanFrom);
-    const changes = this.#read(recordAt, Math.min(this.#ready, BATCH_CHANGES));
-    this.shared.queued -= changes.length;
+    const changes = this.#read(recordAt, Math.min(this.#ready, limit));
+    this.shared.dequeue(changes.length);
     this.#returned = this.#queue.splice(0, changes.length).at(-1)?.locator ?? this.#returned;
     this.#revision = Math.max(this.#revision, this.#pendingRevision(state.revision + 1) - 1);
     if ((changes.at(-1)?.record.modRevision ?? Infinity) <= this.#revision) this.#returned = 0;
@@ -149,9 +209,9 @@ export class Watcher {
   }
 
   /** Returns the new length of the queue. */
-  #enqueue(locator: Locator, revision: number): number {
+  #enqueue(change: QueuedChange): number {
     this.shared.queued++;
-    return this.#queue.push({ locator, revision });
+    return this.#queue.push(change);
   }
 
   /**
@@ -195,9 +255,9 @@ export class Watcher {
     for (const { key, locator, modRevision: revision } of changes) {
       if (locator < start || revision <= this.#revision || locator <= this.#returned) continue;
       this.#scanRevision = revision;
-      if (!this.covers(key)) continue;
+      if (!covers(this.coverage, key)) continue;
       if (this.#isFull) return void (this.#scanFrom = locator);
-      this.#enqueue(locator, revision);
+      this.#enqueue({ locator, revision, bytes: Number.POSITIVE_INFINITY });
     }
     this.#scanFrom = number >= open || this.#revision >= state.revision ? null : (number + 1) * SEGMENT_SPAN;
   }
@@ -218,10 +278,15 @@ function changeOf({ record, previous }: RecordChange<LogRecord>): KeyChange {
   return { type, entry, previous: entryOf(previous.key, previous, previous.value) };
 }
 
-/** Routes each change to the watchers of its key. */
+/** The watchers of the same keys. */
+interface Group extends Coverage {
+  readonly watchers: Set<Watcher>;
+}
+
+/** Routes each change to the watchers of its key. It tests each range once, however many watchers that has. */
 export class Watchers {
-  readonly #byKey = new Map<Key, Set<Watcher>>();
-  readonly #ofRanges = new Set<Watcher>();
+  readonly #byKey = new Map<Key, Group>();
+  readonly #byRange = new Map<string, Group>();
   readonly #shared = new SharedState();
   #size = 0;
 
@@ -231,28 +296,35 @@ export class Watchers {
 
   /** Returns the function that removes the watcher. */
   add(watcher: Watcher): () => void {
-    const { from, to } = watcher.bounds;
-    const set = to === `${from}\0` ? (this.#byKey.get(from) ?? new Set<Watcher>()) : this.#ofRanges;
-    if (set !== this.#ofRanges) this.#byKey.set(from, set);
-    set.add(watcher);
+    const { from, to } = watcher.coverage;
+    const isOfKey = to === `${from}\0`;
+    const groups = isOfKey ? this.#byKey : this.#byRange;
+    const name = isOfKey ? from : JSON.stringify([from, to]);
+    const group = groups.get(name) ?? { ...watcher.coverage, watchers: new Set<Watcher>() };
+    groups.set(name, group);
+    group.watchers.add(watcher);
     watcher.shared = this.#shared;
     this.#size++;
     return () => {
-      if (!set.delete(watcher)) return;
+      if (!group.watchers.delete(watcher)) return;
       this.#size--;
       watcher.clear();
-      if (set.size === 0 && set !== this.#ofRanges) this.#byKey.delete(from);
+      if (group.watchers.size === 0) groups.delete(name);
     };
   }
 
-  readonly changed = (key: Key, locator: Locator, revision: number): void => {
+  readonly changed = (key: Key, locator: Locator, revision: number, valueBytes: number): void => {
     if (this.#size === 0) return;
-    for (const watcher of this.#byKey.get(key) ?? []) watcher.changed(locator, revision);
-    for (const watcher of this.#ofRanges) if (watcher.covers(key)) watcher.changed(locator, revision);
+    const change = { locator, revision, bytes: 2 * key.length + valueBytes + CHANGE_OVERHEAD };
+    for (const watcher of this.#byKey.get(key)?.watchers ?? []) watcher.changed(change);
+    for (const group of this.#byRange.values())
+      if (covers(group, key)) for (const watcher of group.watchers) watcher.changed(change);
   };
 
   /** Call when changes are about to happen that `changed` does not report. `revision` is the last that it did. */
   detach(revision: number): void {
-    for (const set of [this.#ofRanges, ...this.#byKey.values()]) for (const watcher of set) watcher.detach(revision);
+    for (const { watchers } of [...this.#byRange.values(), ...this.#byKey.values()])
+      for (const watcher of watchers) watcher.detach(revision);
+    this.#shared.records.clear();
   }
 }
