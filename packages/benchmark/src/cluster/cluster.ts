@@ -13,6 +13,7 @@ import type { Plan } from './variables.ts';
 
 const SIGNED = 'REQUEST (a batch of writes), PRE-PREPARE, PREPARE, COMMIT and CHECKPOINT are signed with Ed25519';
 const IDLE_MS = 3000;
+const MAX_TRIALS = 3;
 
 /** Compares HyperSync end to end with etcd. A quorum syncs every write, and all but one system use mutual TLS. */
 export async function clusterRows(): Promise<readonly BenchmarkRow[]> {
@@ -45,11 +46,12 @@ async function measure(plan: Plan<RowId>, sides: readonly Side[]): Promise<reado
 
   for (const { client } of sides) await client[Symbol.asyncDispose]();
   const led = clusters.filter(({ id, leadership }) => leadership !== 'none' && id !== 'etcd-plain');
+  const trials = Math.min(MAX_TRIALS, plan.rounds);
   // The client of the etcd API cannot move to another member, and a rotating leader hands nothing over.
   for (const side of led)
     if (wants('handover') && side.cluster.kind === 'hypersync' && side.leadership === 'stable')
-      rows.push(await handoverRow(side));
-  if (wants('failover')) rows.push(...(await failoverRows(led)));
+      rows.push(await handoverRow(side, trials));
+  if (wants('failover')) rows.push(...(await failoverRows(led, trials)));
   return rows;
 }
 

@@ -9,7 +9,6 @@ import { row } from './report.ts';
 import type { Side } from './sides.ts';
 import { isComparedWith } from './systems.ts';
 
-const TRIALS = 3;
 const IN_FLIGHT = 16;
 /** The duration of the load before and after an orderly stop. */
 const LOAD_MS = 1000;
@@ -20,9 +19,9 @@ const QUIET_MS = 300;
 const PBFT_FAILOVER_MS = 300;
 
 /** Measures the longest pause of writes at another member after SIGKILL of the leader. */
-export async function failoverRows(sides: readonly Side[]): Promise<readonly BenchmarkRow[]> {
+export async function failoverRows(sides: readonly Side[], trials: number): Promise<readonly BenchmarkRow[]> {
   const delays = new Map(sides.map((side) => [side, [] as number[]]));
-  for (let trial = 0; trial < TRIALS; trial++)
+  for (let trial = 0; trial < trials; trial++)
     for (const [{ name, cluster }, results] of delays) {
       console.error(`bench: killing the leader of ${name}`);
       results.push(await withLeaderLost(cluster, failover));
@@ -44,9 +43,9 @@ export async function failoverRows(sides: readonly Side[]): Promise<readonly Ben
 }
 
 /** Measures the longest time without an acknowledged write while the leader stops after SIGTERM. */
-export async function handoverRow({ name, cluster }: Side): Promise<BenchmarkRow> {
+export async function handoverRow({ name, cluster }: Side, trials: number): Promise<BenchmarkRow> {
   const stalls: number[] = [];
-  for (let trial = 0; trial < TRIALS; trial++) stalls.push(await withLeaderLost(cluster, handover));
+  for (let trial = 0; trial < trials; trial++) stalls.push(await withLeaderLost(cluster, handover));
   const each = stalls.map((ms) => ms.toFixed(0)).join(', ');
   const what = `longest write stall after SIGTERM of the leader, ${IN_FLIGHT} in flight: ${name}, worst of ${each} ms`;
   return row(what, 'ms', Math.max(...stalls));
