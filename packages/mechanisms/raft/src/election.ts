@@ -3,7 +3,15 @@ import { allMembers, isQuorum } from './configuration.ts';
 import { sizeOfEntry } from './entry.ts';
 import { guardAgainstOldLease, NOOP } from './lease.ts';
 import type { Message } from './messages.ts';
-import { isHardStateDurable, resetElectionTimer, send, sendToVoters, setTerm, type RaftNode } from './node.ts';
+import {
+  isFirstOfNewGroup,
+  isHardStateDurable,
+  resetElectionTimer,
+  send,
+  sendToVoters,
+  setTerm,
+  type RaftNode,
+} from './node.ts';
 import { newProgress } from './progress.ts';
 import { submitQueued } from './proposals.ts';
 import { resendReads } from './reads.ts';
@@ -34,11 +42,32 @@ export function becomeFollower(node: RaftNode, term: number, leader: NodeId | nu
   }
 }
 
+/** Handles a report of the host's failure detector. */
+export function onSuspicion(node: RaftNode, peer: NodeId, phi: number): void {
+  if (peer === node.leader) onLeaderSuspected(node, phi);
+  // The members of the first epoch start at different times, so a suspicion says little there.
+  else if (node.term === 0 && node.epoch > 1 && peer !== node.self) setAbsent(node, peer, phi >= SUSPECT_PHI);
+}
+
+/**
+ * Moves the first election of an epoch to the first voter that can hold it. Clients are waiting, and the voters before
+ * it may be down, or may have joined and still be fetching the state.
+ */
+function setAbsent(node: RaftNode, peer: NodeId, isAbsent: boolean): void {
+  const wasFirst = isFirstOfNewGroup(node);
+  const others = node.absent.filter((id) => id !== peer);
+  node.absent = isAbsent ? [...others, peer].sort() : others;
+  if (isFirstOfNewGroup(node) === wasFirst) return;
+  // A pre-vote in progress is abandoned, because two candidates could split the vote.
+  becomeFollower(node, node.term, null);
+  resetElectionTimer(node);
+}
+
 /**
  * Shortens the election timer when the host's failure detector suspects the leader. A false suspicion is harmless:
  * either the other nodes still hear the leader and deny the pre-vote, or this node hears it before the timer fires.
  */
-export function onLeaderSuspected(node: RaftNode, phi: number): void {
+function onLeaderSuspected(node: RaftNode, phi: number): void {
   if (phi < SUSPECT_PHI || node.role === 'leader') return;
   node.leaderHeardAt = null;
   const wait = node.rng.nextInt(Math.ceil(node.settings.electionTimeout / 4));

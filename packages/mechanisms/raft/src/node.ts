@@ -84,6 +84,8 @@ export interface RaftNode {
   /** When the leader of the current term was last heard from; null if never. */
   leaderHeardAt: Micros | null;
   votes: Set<NodeId>;
+  /** Until the first term: the peers that the host suspects, which are not expected to campaign. */
+  absent: readonly NodeId[];
 
   heartbeatAt: Micros;
   /** Leader only: when to send commit notices that no append has carried; infinite if none are pending. */
@@ -176,6 +178,7 @@ function freshVolatile(now: Micros) {
     electionAt: now,
     leaderHeardAt: null as Micros | null,
     votes: new Set<NodeId>(),
+    absent: NONE as readonly NodeId[],
     heartbeatAt: now,
     noticeAt: Number.POSITIVE_INFINITY,
     quorumCheckAt: now,
@@ -226,10 +229,11 @@ export function resetElectionTimer(node: RaftNode): void {
 }
 
 /**
- * Returns whether this node is a new cluster's first voter. No leader exists yet, so it need not wait a full timeout.
+ * Returns whether this node is a new cluster's first voter that is not absent. No leader exists yet, so it need not
+ * wait a full timeout.
  */
-function isFirstOfNewGroup({ term, log, self }: RaftNode): boolean {
-  return term === 0 && log.configuration.voters[0]?.id === self;
+export function isFirstOfNewGroup({ term, log, self, absent }: RaftNode): boolean {
+  return term === 0 && log.configuration.voters.find(({ id }) => !absent.includes(id))?.id === self;
 }
 
 export function setTerm(node: RaftNode, term: number, votedFor: NodeId | null): void {

@@ -17,7 +17,7 @@ import {
   becomeFollower,
   checkQuorum,
   onHardStateDurable,
-  onLeaderSuspected,
+  onSuspicion,
   onVote,
   onVoteReply,
   startPreVote,
@@ -177,7 +177,7 @@ function handle(node: RaftNode, input: Input<'total-order'>): void {
       if (node.settings.lease > 0) node.clock = { at: node.now, earliest: input.earliest, latest: input.latest };
       return;
     case 'suspicion':
-      if (input.node === node.leader) onLeaderSuspected(node, input.phi);
+      onSuspicion(node, input.node, input.phi);
       return;
     case 'time':
     case 'signed':

@@ -85,6 +85,35 @@ describe('a leader that is suspected', () => {
   });
 });
 
+describe('the first election of a later epoch', () => {
+  const FOUR = ['a', 'b', 'c', 'd'];
+  const OTHERS = ['b', 'c', 'd'];
+  const reportFirst = (cluster: RaftCluster, phi: number): void => {
+    for (const id of OTHERS) cluster.step(id, [{ t: 'suspicion', node: 'a', phi }]);
+  };
+
+  test('is held at once by the next voter if the first one is suspected', () => {
+    const cluster = start(FOUR, { epoch: 2 });
+    cluster.crash('a');
+    reportFirst(cluster, 8);
+    cluster.run(100_000);
+    expect(leaderOf(cluster)).toBe('b');
+  });
+
+  test('returns to the first voter when the suspicion ends', () => {
+    const cluster = start(FOUR, { epoch: 2 });
+    cluster.passes = () => false;
+    reportFirst(cluster, 8);
+    cluster.run(100_000);
+    expect(cluster.site('b').mechanism.status().role).toBe('pre-candidate');
+    reportFirst(cluster, 0);
+    expect(cluster.site('b').mechanism.status().role).toBe('follower');
+    cluster.passes = () => true;
+    cluster.run(100_000);
+    expect(cluster.site('a').mechanism.status()).toMatchObject({ role: 'leader', term: 1 });
+  });
+});
+
 describe('normal case', () => {
   test('a new cluster elects a leader within one heartbeat interval', () => {
     const cluster = start();
