@@ -27,11 +27,18 @@ const SETTINGS = `
 /** These take effect only before anything else has been written. */
 const LAYOUT = 'PRAGMA page_size = 4096; PRAGMA auto_vacuum = FULL;';
 
-/** Copies the write-ahead log into the database file on request. It has its own thread because it waits for fsync. */
+/**
+ * Copies the write-ahead log into the database file on request. It has its own thread because it waits for fsync. The
+ * first write after a checkpoint syncs the log's new header, so this thread also makes that one, which changes nothing.
+ */
 const CHECKPOINTER = `
   const { parentPort, workerData } = process.getBuiltinModule('node:worker_threads');
   const database = new (process.getBuiltinModule('node:sqlite').DatabaseSync)(workerData, { timeout: 10000 });
-  parentPort.on('message', (mode) => parentPort.postMessage(database.exec('PRAGMA wal_checkpoint(' + mode + ')')));`;
+  database.exec('PRAGMA synchronous = NORMAL');
+  parentPort.on('message', (mode) => {
+    database.exec('PRAGMA wal_checkpoint(' + mode + '); PRAGMA user_version = 0');
+    parentPort.postMessage(null);
+  });`;
 
 /**
  * The result codes that say nothing about the file's content: SQLITE_PERM, BUSY, NOMEM, FULL and CANTOPEN, and the

@@ -15,6 +15,11 @@ const RECENT_LOOKUPS = 1024;
 const SCRUB_BYTES = 256 * 1024;
 /** The checksums of dropped segments are worth a write of their own once there are this many. */
 const DROPPED_SEGMENTS = 32;
+/**
+ * The most blocks to write between two syncs of the file, which is 8 MiB. The mechanism's log is on the same disk, and
+ * its syncs wait behind these.
+ */
+const UNSYNCED_BLOCKS = 2048;
 
 const ALL_KEYS: Bounds = { from: '', to: null };
 const ALL_SUBTREES: SubtreeFilter = () => true;
@@ -59,6 +64,8 @@ export class IndexFile {
   #root: IndexRoot;
   /** Whether anything has been removed since the last checkpoint. */
   #hasRemoved = false;
+  /** The number of blocks that have been written since the last attempt at one. */
+  #unsyncedBlocks = 0;
 
   private constructor(database: IndexDatabase, root: IndexRoot, damaged: ReportDamage) {
     this.#database = database;
@@ -151,6 +158,7 @@ export class IndexFile {
       write: (block, id = nextBlock++) => {
         this.#cache.delete(id);
         database.put('blocks', id, block.bytes);
+        this.#unsyncedBlocks++;
         return { id, checksum: crc32(block.bytes), ...block.summarize() };
       },
       remove: (id) => {
@@ -213,8 +221,13 @@ export class IndexFile {
     }
   }
 
+  get isCheckpointDue(): boolean {
+    return this.#unsyncedBlocks >= UNSYNCED_BLOCKS;
+  }
+
   /** Empties the write-ahead log. Nothing may be written meanwhile. */
   async checkpoint(): Promise<void> {
+    this.#unsyncedBlocks = 0;
     await this.#database.checkpoint(this.#hasRemoved ? 'TRUNCATE' : 'PASSIVE');
     this.#hasRemoved = false;
   }

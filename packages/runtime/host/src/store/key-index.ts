@@ -1,8 +1,10 @@
+import { setTimeout } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import type { BlobStore } from '../checkpoint/blob-store.ts';
 import { damagedIndex } from '../checkpoint/damage.ts';
 import { endOfTurn } from '../primitives/time.ts';
+import { restMs, sliceEntries } from './background/pace.ts';
 import { IndexFile } from './index-file.ts';
 import { isInUse, type IndexProgress, type Obsolete } from './index-root.ts';
 import type { Change } from './index-tree.ts';
@@ -12,15 +14,13 @@ import { DELETED, SEGMENT_SPAN, versionOf, type Key, type Version } from './reco
 import type { Segment, SegmentLog } from './segment-log.ts';
 import type { Geometry } from './settings.ts';
 
-/** Entries written or removed per turn of the event loop. That takes about 20 ms if each is in another block. */
-const SLICE_ENTRIES = 1024;
 /**
  * Entries go to the file in sorted batches. A batch ends after this many segments, or at half as many keys as they can
  * hold. Random keys touch most blocks of the file, so writing each segment by itself would saturate the disk.
  */
 const BATCH_SEGMENTS = 16;
-/** The removal of obsolete entries gives way to a batch after this many slices, which is twice what a batch adds. */
-const REMOVAL_SLICES = 128;
+/** The removal of obsolete entries gives way to a batch after this many, which is twice what a batch adds. */
+const REMOVAL_ENTRIES = 128 * 1024;
 /** Chunks of a memtable whose keys are looked up in the file per turn of the event loop. */
 const SLICE_CHUNKS = 8;
 
@@ -322,8 +322,9 @@ export class KeyIndex {
         file.write({ obsolete, progress: this.#progress(file.progress.through), entries: { space, changes } });
       };
       for (let from: Key | null = ''; from !== null && this.#memtables.has(space);) {
-        from = memtable.moveOut(from, SLICE_ENTRIES, selection, write);
-        if (!(await this.#nextSlice())) return false;
+        const began = performance.now();
+        from = memtable.moveOut(from, sliceEntries(this.#urgency), selection, write);
+        if (!(await this.#nextSlice(from === null ? 0 : performance.now() - began))) return false;
       }
     }
     return true;
@@ -350,17 +351,32 @@ export class KeyIndex {
     const { last, obsolete } = this.#durable!;
     const selection = { before: (last.number + 1) * SEGMENT_SPAN, deletedBefore: obsolete.deletedBefore };
     if (!(await this.#moveEntries(file, selection))) return;
-    for (let slice = 0; file.hasObsolete(this.#obsolete); slice++) {
-      if (this.#isBatchWaiting && slice >= REMOVAL_SLICES) break;
-      file.removeObsolete(this.#obsolete, SLICE_ENTRIES);
+    for (let removed = 0; file.hasObsolete(this.#obsolete);) {
+      if (this.#isBatchWaiting && removed >= REMOVAL_ENTRIES) break;
+      const limit = sliceEntries(this.#urgency);
+      file.removeObsolete(this.#obsolete, limit);
+      removed += limit;
       if (!(await this.#nextSlice())) return;
     }
     await file.checkpoint();
   }
 
-  /** Lets other work run. Returns false if the index has been closed. */
-  async #nextSlice(): Promise<boolean> {
-    await endOfTurn();
+  /** How full the next batch is, which cannot start before the current work has ended. */
+  get #urgency(): number {
+    if (this.#isCatchingUp || this.#isBatchWaiting) return 1;
+    const segments = this.#durable!.last.number - this.#batched;
+    return Math.min(1, Math.max(this.#added / this.#batchEntries, segments / BATCH_SEGMENTS));
+  }
+
+  /**
+   * Lets other work run, and the disk catch up. Returns false if the index has been closed.
+   *
+   * @param sliceMs How long the last slice took, if more of its kind follow.
+   */
+  async #nextSlice(sliceMs = 0): Promise<boolean> {
+    const rest = restMs(this.#urgency, sliceMs);
+    if (this.#file?.isCheckpointDue === true) await this.#file.checkpoint();
+    else await (rest > 0 ? setTimeout(rest) : endOfTurn());
     if (this.#damage !== null) throw this.#damage;
     return !this.#isClosed;
   }

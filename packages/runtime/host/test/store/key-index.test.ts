@@ -5,8 +5,10 @@ import { codes } from '@hypersync/base';
 import { encodeSavedEntry } from '@hypersync/network';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { endOfTurn } from '../../src/primitives/time.ts';
+import { restMs, sliceEntries } from '../../src/store/background/pace.ts';
 import { Block } from '../../src/store/index-block.ts';
 import { IndexDatabase } from '../../src/store/index-database.ts';
+import { IndexFile } from '../../src/store/index-file.ts';
 import { Memtable, type Bounds } from '../../src/store/memtable.ts';
 import { bytesOfKey, SEGMENT_SPAN, type Key } from '../../src/store/record.ts';
 import { GEOMETRY } from '../../src/store/settings.ts';
@@ -140,6 +142,49 @@ describe('opening an index', () => {
     await opening;
     await disk.reopen();
     expect([listed(disk), disk.findings]).toEqual([many, []]);
+  });
+});
+
+describe('a batch', () => {
+  /** Takes a checkpoint, and returns the sizes of the slices and syncs of the batch that it starts. */
+  async function callsDuringBatch(disk: StoreOnDisk): Promise<{ slices: number[]; blocksPerSync: number[] }> {
+    const write = vi.spyOn(IndexFile.prototype, 'write');
+    const put = vi.spyOn(IndexDatabase.prototype, 'put');
+    const sync = vi.spyOn(IndexDatabase.prototype, 'checkpoint');
+    onTestFinished(() => void vi.restoreAllMocks());
+    await disk.checkpoint();
+    const syncs = sync.mock.invocationCallOrder;
+    const putsBefore = (order = 0): number => put.mock.invocationCallOrder.filter((one) => one < order).length;
+    return {
+      slices: write.mock.calls.map(([{ entries }]) => entries?.changes.length ?? 0),
+      blocksPerSync: syncs.map((order, i) => putsBefore(order) - putsBefore(syncs[i - 1])),
+    };
+  }
+
+  it('is written in short slices while nothing waits for it', async () => {
+    const disk = await filled(['first']);
+    const keys = keysOf('k', 5000);
+    disk.write(keys, 'v');
+    const { slices } = await callsDuringBatch(disk);
+    expect(slices.reduce((sum, entries) => sum + entries)).toBe(keys.length);
+    expect(Math.max(...slices)).toBeLessThan(400);
+  });
+
+  it('is synced in parts, so that the disk never has much of it to write', async () => {
+    const disk = await filled(['first']);
+    const keys = keysOf('k'.repeat(900), 9000);
+    disk.write(keys, 'v');
+    const { blocksPerSync } = await callsDuringBatch(disk);
+    expect(blocksPerSync.length).toBeGreaterThan(1);
+    expect(Math.max(...blocksPerSync)).toBeLessThan(2300);
+    await disk.reopen();
+    expect([listed(disk, prefixed('k')), disk.findings]).toEqual([keys, []]);
+  });
+
+  it('gets longer slices and no rests as the next one fills', () => {
+    expect([0, 0.5, 1].map(sliceEntries)).toEqual([128, 362, 1024]);
+    expect([0, 0.25, 0.5, 1].map((urgency) => restMs(urgency, 4))).toEqual([4, 2, 0, 0]);
+    expect(restMs(0, 5000)).toBe(10);
   });
 });
 
