@@ -66,12 +66,13 @@ describe('with the built-in store', () => {
   };
   const leases = async () => (await served.node.store.execute({ type: 'leases' })).leases;
 
-  /** Leaves a partial file as an interrupted run does: with the header, the first page and a part of a line. */
+  /** Leaves a partial file as an interrupted run does: with the header, 255 keys and a part of a line. */
   async function interruptedSave(edit = (text: string): string => text): Promise<string> {
     const file = newPath();
-    let text = '';
-    for await (const part of (await startBackup(served.node, 'earlier')).text) if ((text += part).length > 1000) break;
-    writeFileSync(`${file}.partial`, edit(text.slice(0, -100)));
+    const lines: string[] = [];
+    for await (const part of (await startBackup(served.node, 'earlier')).text)
+      if (lines.push(...part.split(/(?<=\n)/)) > 256) break;
+    writeFileSync(`${file}.partial`, edit(lines.slice(0, 257).join('').slice(0, -100)));
     return file;
   }
 

@@ -16,7 +16,10 @@ const onHoldFailed = bestEffortErrorHandler('Updating the lease of a backup');
 const HOLD_SECONDS = 600;
 const RENEW_MS = 30_000;
 /** Keys per turn of the event loop. `LIMITS.rangeBytes` also bounds a page. */
-const PAGE_KEYS = 256;
+const MIN_PAGE_KEYS = 4;
+const MAX_PAGE_KEYS = 256;
+/** How long reading a page should take. A value that the system has not cached takes a hundred times as long. */
+const PAGE_MS = 2;
 const NO_BOUND = new Uint8Array();
 /** A backup lists the reserved keys between these, because a single range would skip them. */
 const BEFORE_RESERVED: KeyRange = { key: NO_BOUND, end: RESERVED_KEYS.key };
@@ -180,12 +183,21 @@ async function* pagesOf(
   revision: number,
   ranges: readonly KeyRange[],
 ): AsyncGenerator<readonly KeyEntry[]> {
+  let limit = MIN_PAGE_KEYS;
   for (const { key: first, end } of ranges) {
     for (let key: Uint8Array = first; ; await endOfTurn()) {
-      const { entries, more } = localPage(node, { type: 'range', key, end, revision, limit: PAGE_KEYS });
+      const began = performance.now();
+      const { entries, more } = localPage(node, { type: 'range', key, end, revision, limit });
+      limit = nextPageKeys(limit, performance.now() - began);
       yield entries;
       if (!more) break;
       key = keyAfter(entries.at(-1)!.key);
     }
   }
+}
+
+/** Returns the size of the page that follows one of this size and duration. It shrinks at once, and at most doubles. */
+export function nextPageKeys(keys: number, tookMs: number): number {
+  const fitting = Math.floor(keys * Math.min(2, PAGE_MS / tookMs));
+  return Math.max(MIN_PAGE_KEYS, Math.min(fitting, MAX_PAGE_KEYS));
 }
