@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { askProcess } from '../ask-process.ts';
 import type { Contestant } from './contestants.ts';
+import type { Fill } from './data/fill.ts';
 import { environmentFor, isRunning } from './processes.ts';
 import type { Timed } from './timing.ts';
 
@@ -44,8 +45,7 @@ export type Order =
   | { readonly action: 'inspect'; readonly key: string }
   /** Kills a member, makes this many writes in sequence, and returns the time in ms that the slowest one took. */
   | { readonly action: 'failover'; readonly pid: number; readonly writes: number }
-  /** Writes this many keys with values of this size. */
-  | { readonly action: 'fill'; readonly keys: number; readonly bytes: number }
+  | Fill
   /** Starts to overwrite those keys in the background. */
   | { readonly action: 'keep-writing'; readonly keys: number; readonly bytes: number; readonly depth: number }
   /** Returns the longest time in ms without an acknowledged background write, since the last such order. */

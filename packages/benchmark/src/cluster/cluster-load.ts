@@ -6,6 +6,8 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
 import { FEW_KEYS, VALUE_BYTES, type Load, type Measured, type Order } from './client-process.ts';
 import type { Contestant } from './contestants.ts';
+import { fill } from './data/fill.ts';
+import { keyAt } from './data/keys.ts';
 import { TARGETS, type Target } from './load-targets.ts';
 import { requireSockets } from './sockets.ts';
 import { RoundTimer } from './timing.ts';
@@ -21,9 +23,6 @@ interface Pool {
 }
 
 const connectionAt = (pool: Pool, index: number): Target => (pool.open[index] ??= pool.connect());
-
-/** Spreads consecutive numbers over the key space, so that neither system can just append. */
-const keyAt = (i: number): string => `key-${(Math.imul(i, 2_654_435_761) >>> 0).toString(16)}`;
 
 /** Runs the load and waits for the last requests, so that they do not affect the next measurement. */
 async function measure({ action, depth, ms, connections = 1, keys = FEW_KEYS }: Load, pool: Pool): Promise<Measured> {
@@ -76,24 +75,6 @@ async function untilAccepted(request: () => Promise<unknown>): Promise<void> {
   clearInterval(asking);
 }
 
-const KEYS_PER_TRANSACTION = 32;
-
-async function fill({ writeAll }: Target, keys: number, value: Buffer): Promise<null> {
-  let next = 0;
-  const work = async (): Promise<void> => {
-    while (next < keys) {
-      const first = next;
-      next += KEYS_PER_TRANSACTION;
-      await writeAll(
-        Array.from({ length: Math.min(KEYS_PER_TRANSACTION, keys - first) }, (_, i) => keyAt(first + i)),
-        value,
-      );
-    }
-  };
-  await Promise.all(Array.from({ length: 16 }, work));
-  return null;
-}
-
 let [answeredAt, longestGap] = [0, 0];
 
 /** Overwrites random keys until the process ends. A failed write counts as no answer. */
@@ -132,7 +113,7 @@ function perform(order: Order, pool: Pool): unknown {
     case 'failover':
       return failover(connectionAt(pool, 0), order.pid, order.writes);
     case 'fill':
-      return fill(connectionAt(pool, 0), order.keys, randomBytes(order.bytes));
+      return fill(connectionAt(pool, 0).writeAll, order);
     case 'keep-writing':
       return keepWriting(connectionAt(pool, 0), order.keys, randomBytes(order.bytes), order.depth);
     case 'gap':

@@ -5,26 +5,31 @@ import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { ClientProcess } from './client-process.ts';
 import { etcd, isEtcdInstalled, JOINER, ours, type Store } from './contestants.ts';
-import { megabytesOf, mustRun, withLab } from '../lab.ts';
+import { stateSize, VALUE_BYTES, type StateSize } from './data/size.ts';
+import { installCheckout } from './installation.ts';
+import { megabytesOf } from '../lab.ts';
 import { backUpEtcd } from './load-targets.ts';
 import { stop } from './processes.ts';
 import type { BenchmarkRow } from '../result.ts';
+import { Variables } from './variables.ts';
 
 const SIZES_MIB = (process.env['BENCH_STATE_MIB'] ?? '200,2048').split(',').map(Number);
 const SYSTEMS = (process.env['BENCH_STATE_SYSTEMS'] ?? 'hypersync,etcd').split(',');
+const VARIABLES = new Variables(process.env, 'BENCH_STATE_');
+const FILL_RANGES = VARIABLES.count('FILL_RANGES', 1);
+/** HyperSync's backup is cut off after this long. The default is a day. */
+const BACKUP_LIMIT_MS = 1000 * VARIABLES.count('BACKUP_SECONDS', 86_400);
 const IN_FLIGHT = 16;
-const VALUE_BYTES = 1024;
-/** Long enough for several snapshots. */
-const STEADY_MS = 10_000;
+/** The most that both systems accept by default. */
+const KEYS_PER_TRANSACTION = 128;
+/** Long enough for many snapshots, and for the members to write their index. */
+const STEADY_MS = 30_000;
 const SETTLE_MS = 2000;
-/** A member that has not answered after this long is reported as not having caught up. */
-const CATCH_UP_LIMIT_MS = 180_000;
-const ETCD_FLAGS = ['--quota-backend-bytes', String(8 * 2 ** 30)];
 /**
- * Each entry of the fill has 32 keys, so this keeps as much log in memory as etcd's default does with single puts. It
- * applies only during the fill, because it would keep a lagging member from catching up.
+ * This keeps as much log in memory as etcd's default does with single puts. It applies only during the fill, because it
+ * would keep a lagging member from catching up.
  */
-const ETCD_FILL_FLAGS = ['--snapshot-count', '3125'];
+const ETCD_FILL_FLAGS = ['--snapshot-count', String(Math.round(100_000 / KEYS_PER_TRANSACTION))];
 
 /** For each figure: its description, its unit, and the limits that the targets and the requirements set. */
 const FIGURES = {
@@ -42,26 +47,25 @@ const FIGURES = {
 type Figures = Partial<Record<keyof typeof FIGURES, number>>;
 
 /** Measures a large state on three nodes, and then etcd with the same data and load. */
-export function stateRows(): Promise<readonly BenchmarkRow[]> {
-  return withLab(async ({ folder, installer, licenses }) => {
-    const root = join(folder, 'state-host');
-    mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]);
-    const hasEtcd = SYSTEMS.includes('etcd') && isEtcdInstalled();
-    const data = join(folder, 'state');
-    const rows: BenchmarkRow[] = [];
-    for (const mebibytes of SIZES_MIB) {
-      const run = (cluster: Store): Promise<Figures> =>
-        measure(cluster, 1024 * mebibytes, join(root, 'bin/hypersync')).finally(() =>
-          rmSync(data, { recursive: true }),
-        );
-      const mine = SYSTEMS.includes('hypersync') ? await run(await ours(root, data)) : {};
-      rows.push(...rowsOf(mebibytes, mine, hasEtcd ? await run(await etcd(data, { flags: ETCD_FLAGS })) : {}));
-    }
-    return rows;
-  });
+export async function stateRows(): Promise<readonly BenchmarkRow[]> {
+  const { root, folder } = await installCheckout();
+  const hasEtcd = SYSTEMS.includes('etcd') && isEtcdInstalled();
+  const data = join(folder, 'state');
+  const rows: BenchmarkRow[] = [];
+  for (const size of SIZES_MIB.map(stateSize)) {
+    const run = (cluster: Store): Promise<Figures> =>
+      measure(cluster, size, join(root, 'bin/hypersync')).finally(() => rmSync(data, { recursive: true }));
+    // etcd's quota counts its whole database file.
+    const flags = ['--quota-backend-bytes', String(2 * size.quotaBytes)];
+    const mine = SYSTEMS.includes('hypersync') ? await run(await ours(root, data)) : {};
+    const theirs = hasEtcd ? await run(await etcd(data, { flags })) : {};
+    rows.push(...rowsOf(size, mine, theirs));
+  }
+  return rows;
 }
 
-async function measure(cluster: Store, keys: number, program: string): Promise<Figures> {
+async function measure(cluster: Store, size: StateSize, program: string): Promise<Figures> {
+  const { keys, quotaBytes, catchUpLimitMs } = size;
   const { kind, processes } = cluster;
   const hypersync = (...args: string[]): Promise<unknown> =>
     promisify(execFile)(program, [...args, '--api', cluster.api(0)]);
@@ -71,46 +75,58 @@ async function measure(cluster: Store, keys: number, program: string): Promise<F
     for (const one of processes) await stop(one);
   });
   processes.push(...(await Promise.all([0, 1, 2].map((place) => cluster.start(place, fillFlags)))));
-  await untilReadable(cluster, 0);
-  if (kind === 'hypersync') await hypersync('quota', '4GiB');
-  await untilReadable(cluster, 0);
-  const peak = (): number => Math.max(...processes.map(({ pid }) => (megabytesOf(pid!, 'VmHWM') * 1e6) / 2 ** 20));
-  const figures: Figures = { fillTime: await secondsOf(() => fill(cluster, keys)), memory: peak() };
-  if (fillFlags.length > 0) await restartAll(cluster);
+  const untilServing = (place: number): Promise<boolean> => untilReadable(cluster, place, catchUpLimitMs);
+  await untilServing(0);
+  if (kind === 'hypersync') await hypersync('quota', `${quotaBytes / 2 ** 20}MiB`);
+  await untilServing(0);
+
+  const figures: Figures = {};
+  /** Keeps and prints the figures of a step, and the peak memory so far. */
+  const record = (measured: Figures): void => {
+    const peaks = processes.map(({ pid }) => (megabytesOf(pid!, 'VmHWM') * 1e6) / 2 ** 20);
+    const latest = { ...measured, memory: Math.max(figures.memory ?? 0, ...peaks) };
+    Object.assign(figures, latest);
+    for (const [name, value] of Object.entries(latest)) {
+      const [what, unit] = FIGURES[name as keyof Figures];
+      console.error(`bench: ${kind}, ${labelOf(size)}: ${what}: ${Math.round(value)} ${unit}`);
+    }
+  };
+  record({ fillTime: await secondsOf(() => fill(cluster, keys)) });
+  if (fillFlags.length > 0) await restartAll(cluster, untilServing);
   const places = await placesOf(cluster);
   const follower = (places[0]! + 1) % 3;
   const client = running.use(new ClientProcess(cluster));
   await client.order({ action: 'keep-writing', keys, bytes: VALUE_BYTES, depth: IN_FLIGHT }, places);
-  const showProgress = (): void => console.error(`bench: ${kind} with ${keys} keys: ${JSON.stringify(figures)}`);
   /** Returns the longest stall during some work and shortly after it, and the duration of the work. */
   const stallDuring = async (work: () => Promise<unknown>): Promise<[number, number]> => {
-    showProgress();
     await client.order({ action: 'gap' }, places);
     const seconds = await secondsOf(work);
     await setTimeout(SETTLE_MS);
     return [(await client.order({ action: 'gap' }, places)) as number, seconds];
   };
 
-  [figures.snapshots] = await stallDuring(() => setTimeout(STEADY_MS));
-  [figures.backup, figures.backupTime] = await stallDuring(() => backUp(cluster, follower));
-  figures.memory = Math.max(figures.memory!, peak());
-  showProgress();
+  const [snapshots] = await stallDuring(() => setTimeout(STEADY_MS));
+  record({ snapshots });
+  const [backup, backupTime] = await stallDuring(() => backUp(cluster, follower));
+  record({ backup, backupTime });
   await stop(processes[follower]!);
-  const restart = async (): Promise<boolean> => {
+  const restartSeconds = await secondsOf(async () => {
     processes[follower] = await cluster.start(follower);
-    return untilReadable(cluster, follower);
-  };
-  figures.restart = 1000 * (await secondsOf(restart));
+    return untilServing(follower);
+  });
+  record({ restart: 1000 * restartSeconds });
   // etcd adds a member only once all others have been connected for five seconds.
   await setTimeout(3 * SETTLE_MS);
-  [figures.catchUp, figures.catchUpTime] = await stallDuring(async () => {
+  const [catchUp, catchUpTime] = await stallDuring(async () => {
     processes.push(await cluster.join());
-    return untilReadable(cluster, JOINER);
+    return untilServing(JOINER);
   });
-  if (kind === 'hypersync')
-    [figures.migration] = await stallDuring(() => hypersync('migrate', 'start', '--to', 'pbft'));
-  figures.memory = Math.max(figures.memory, peak());
-  showProgress();
+  record({ catchUp, catchUpTime });
+  // A migration needs every member.
+  if (kind === 'hypersync' && !Number.isNaN(catchUpTime)) {
+    const [migration] = await stallDuring(() => hypersync('migrate', 'start', '--to', 'pbft'));
+    record({ migration });
+  }
   return figures;
 }
 
@@ -122,27 +138,39 @@ async function placesOf(cluster: Store): Promise<number[]> {
 
 async function fill(cluster: Store, keys: number): Promise<void> {
   await using client = new ClientProcess(cluster);
-  await client.order({ action: 'fill', keys, bytes: VALUE_BYTES }, await placesOf(cluster));
+  const batching = { keysPerTransaction: KEYS_PER_TRANSACTION, ranges: FILL_RANGES };
+  await client.order({ action: 'fill', keys, bytes: VALUE_BYTES, ...batching }, await placesOf(cluster));
 }
 
-async function restartAll(cluster: Store): Promise<void> {
+async function restartAll(cluster: Store, untilServing: (place: number) => Promise<boolean>): Promise<void> {
   const { processes } = cluster;
   for (const one of processes) await stop(one);
   processes.splice(0, 3, ...(await Promise.all([0, 1, 2].map((place) => cluster.start(place)))));
-  for (const place of [0, 1, 2]) await untilReadable(cluster, place);
+  for (const place of [0, 1, 2]) await untilServing(place);
 }
 
-async function backUp(cluster: Store, place: number): Promise<void> {
-  if (cluster.kind === 'etcd') return backUpEtcd(cluster.target([place])[0]);
+/** Returns false if the backup was cut off. */
+async function backUp(cluster: Store, place: number): Promise<boolean> {
+  if (cluster.kind === 'etcd') {
+    await backUpEtcd(cluster.target([place])[0]);
+    return true;
+  }
   const answer = await fetch(`${cluster.api(place)}/v1/snapshot`);
   if (!answer.ok) throw new Error(await answer.text());
-  await answer.body!.pipeTo(new WritableStream());
+  const signal = AbortSignal.timeout(BACKUP_LIMIT_MS);
+  try {
+    await answer.body!.pipeTo(new WritableStream(), { signal });
+    return true;
+  } catch (thrown) {
+    if (signal.aborted) return false;
+    throw thrown;
+  }
 }
 
-async function untilReadable({ kind, api }: Store, place: number): Promise<boolean> {
+async function untilReadable({ kind, api }: Store, place: number, limitMs: number): Promise<boolean> {
   const [path, request] =
     kind === 'etcd' ? ['/v3/kv/range', { method: 'POST', body: '{"key":"aw=="}' }] : ['/v1/values/k', {}];
-  for (const deadline = performance.now() + CATCH_UP_LIMIT_MS; performance.now() < deadline; await setTimeout(20)) {
+  for (const deadline = performance.now() + limitMs; performance.now() < deadline; await setTimeout(20)) {
     const answer = await fetch(api(place) + path, request).catch(() => null);
     await answer?.arrayBuffer();
     if (answer?.ok === true) return true;
@@ -156,12 +184,16 @@ async function secondsOf(work: () => Promise<unknown>): Promise<number> {
   return (await work()) === false ? Number.NaN : (performance.now() - start) / 1000;
 }
 
-function rowsOf(mebibytes: number, mine: Figures, theirs: Figures): BenchmarkRow[] {
+function labelOf({ mebibytes }: StateSize): string {
+  return FILL_RANGES === 1 ? `${mebibytes} MiB` : `${mebibytes} MiB filled in ${FILL_RANGES} ranges`;
+}
+
+function rowsOf(size: StateSize, mine: Figures, theirs: Figures): BenchmarkRow[] {
   return Object.entries(FIGURES).map(([name, [what, unit, target, required]]) => {
     const [value, other] = [mine[name as keyof Figures] ?? Number.NaN, theirs[name as keyof Figures]];
     const peer = other === undefined ? null : { name: 'etcd', value: other, ratio: value / other };
     const budget =
       target === undefined ? null : { words: `below ${target}; required ${required}`, met: value < target };
-    return { group: 'state', what: `${mebibytes} MiB: ${what}`, unit, ours: value, peer, budget };
+    return { group: 'state', what: `${labelOf(size)}: ${what}`, unit, ours: value, peer, budget };
   });
 }
