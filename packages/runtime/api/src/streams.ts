@@ -11,11 +11,13 @@ export interface StreamedEvent {
   readonly id?: number | string;
   readonly event?: string;
   readonly data?: unknown;
+  /** The data as JSON, in place of `data`. */
+  readonly json?: string;
 }
 
 type Source<T> = AsyncIterableIterator<T | Lagged>;
-/** Converts an item to an event, or to null if it does not belong in this stream. */
-type ToEvent<T> = (item: T) => StreamedEvent | null;
+/** Converts an item to an event, to several that are written together, or to null if it does not belong here. */
+type ToEvent<T> = (item: T) => StreamedEvent | readonly StreamedEvent[] | null;
 
 /** Interval of keepalive comments, which keep connections open and show clients that the stream is alive. */
 const KEEPALIVE_MS = 5000;
@@ -89,10 +91,11 @@ function drained(out: PassThrough): Promise<void> {
   });
 }
 
-function lineOf(streamed: StreamedEvent | null): string {
+function lineOf(streamed: ReturnType<ToEvent<unknown>>): string {
   if (streamed === null) return '';
-  const { id, event, data } = streamed;
-  const fields = event === undefined ? '' : `event: ${event}\ndata: ${JSON.stringify(data)}\n`;
+  if ('length' in streamed) return streamed.map(lineOf).join('');
+  const { id, event, data, json } = streamed;
+  const fields = event === undefined ? '' : `event: ${event}\ndata: ${json ?? JSON.stringify(data)}\n`;
   return `${id === undefined ? '' : `id: ${id}\n`}${fields}\n`;
 }
 

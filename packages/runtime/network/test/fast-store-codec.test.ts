@@ -6,9 +6,10 @@ import { expect, it } from 'vitest';
 import { AnswerSchema, AnswersSchema, RequestSchema, RequestsSchema } from '../src/generated/client_pb.ts';
 import { encodeAnswer, encodeRequest } from '../src/rpc/codec.ts';
 import { decodeFrequentAnswer, decodeFrequentRequest } from '../src/rpc/fast-decoder.ts';
+import { encodeKeyChanges, encodePage } from '../src/rpc/fast-list-codec.ts';
 import { encodeExecute, encodeExecuted } from '../src/rpc/fast-store-codec.ts';
 import { executeAsk } from '../src/rpc/store-requests.ts';
-import { executedOutcome } from '../src/rpc/store-responses.ts';
+import { executedOutcome, keyWatchBatch } from '../src/rpc/store-responses.ts';
 
 const id = fc.integer({ min: 1, max: 0xffff_ffff });
 const count = fc.oneof(fc.constant(0), fc.maxSafeNat());
@@ -82,6 +83,31 @@ it('encodes a small response like the generated code', () => {
     expect(encodeExecuted(number, response)).toEqual(encodeAnswer(number, executedOutcome(response)));
   });
   fc.assert(property, { numRuns: 300 });
+});
+
+it('encodes a page like the generated code', () => {
+  const pages = fc.record(
+    { ...page, entries: few(entry, 5), count, revision: count },
+    { requiredKeys: ['type', 'entries', 'more', 'revision'] },
+  );
+  const property = fc.property(id, pages, (number, response) => {
+    expect(new Uint8Array(encodePage(number, response))).toEqual(encodeAnswer(number, executedOutcome(response)));
+  });
+  fc.assert(property, { numRuns: 200 });
+});
+
+it('encodes the changes of a key watch like the generated code, also for the second watch that shares them', () => {
+  const type = fc.constantFrom('put', 'delete');
+  const change = fc.record({ type, entry, previous: entry }, { requiredKeys: ['type', 'entry'] });
+  const property = fc.property(id, id, fc.record({ changes: few(change), revision: count }), (first, second, batch) => {
+    for (const number of [first, second]) {
+      const encoded = new Uint8Array(encodeKeyChanges(number, batch));
+      const list = fromBinary(AnswersSchema, encoded);
+      expect(list.answers.map((answer) => [answer.id, keyWatchBatch(answer)])).toEqual([[number, batch]]);
+      expect(encoded).toEqual(toBinary(AnswersSchema, list));
+    }
+  });
+  fc.assert(property, { numRuns: 200 });
 });
 
 it('leaves nested transactions and lock claims to the library', () => {

@@ -92,13 +92,16 @@ export const watchKeys: Handler = async (call, { node, streams }) => {
   const range = rangeIn(call);
   call.held.push(...permissionsFor('keys:watch', range));
   call.guard.require(call.held);
-  const watch = node().store.watch({ ...range, revision, previous, progressMs: PROGRESS_MS }, call.trace);
+  const watch = node().store.watch(
+    { ...range, revision, previous, progressMs: PROGRESS_MS },
+    { ...call.trace, sharesChanges: true },
+  );
   try {
     // A watch that cannot start gets an error status, on which an EventSource stops reconnecting.
     const first = (await watch.next()).value as KeyWatchBatch;
-    return streams.answer<StreamedEvent>(
+    return streams.answer<readonly StreamedEvent[]>(
       () => new KeyEvents(watch, first, resumed),
-      (event) => event,
+      (events) => events,
     );
   } catch (thrown) {
     await watch.return?.();

@@ -22,8 +22,16 @@ export function parseEventId(id: string): WatchCursor {
   return { revision: Number(revision), changes: Number(changes) };
 }
 
-/** The events of a key watch. It is not an async generator, because a generator cannot be ended while it awaits. */
-export class KeyEvents implements AsyncIterableIterator<StreamedEvent> {
+/** The events of a batch are written together until their JSON has this length. */
+const GROUP_LENGTH = 16 * 1024;
+
+const encodedChanges = new WeakMap<KeyChange, string>();
+
+/**
+ * The events of a key watch, in groups that are written together. It is not an async generator, because a generator
+ * cannot be ended while it awaits.
+ */
+export class KeyEvents implements AsyncIterableIterator<readonly StreamedEvent[]> {
   readonly #watch: AsyncIterableIterator<KeyWatchBatch>;
   readonly #resumed: WatchCursor | null;
   #cursor: WatchCursor = { revision: -1, changes: 0 };
@@ -41,24 +49,35 @@ export class KeyEvents implements AsyncIterableIterator<StreamedEvent> {
   }
 
   /** Never rejects. An error ends the watch, and becomes its last event. */
-  async next(): Promise<IteratorResult<StreamedEvent>> {
+  async next(): Promise<IteratorResult<readonly StreamedEvent[]>> {
     try {
       for (;;) {
-        const event = this.#pending.next();
-        if (event.done !== true) return event;
+        const group = this.#nextGroup();
+        if (group.length > 0) return { value: group };
         const batch = await this.#watch.next();
         if (batch.done === true) return batch;
         this.#pending = this.#eventsOf(batch.value);
       }
     } catch (thrown) {
       await this.return();
-      return { value: { event: 'problem', data: problemOf(errorOf(thrown)) } };
+      return { value: [{ event: 'problem', data: problemOf(errorOf(thrown)) }] };
     }
   }
 
-  async return(): Promise<IteratorResult<StreamedEvent>> {
+  async return(): Promise<IteratorResult<readonly StreamedEvent[]>> {
     await this.#watch.return?.();
     return { done: true, value: undefined };
+  }
+
+  #nextGroup(): StreamedEvent[] {
+    const group: StreamedEvent[] = [];
+    for (let length = 0; length < GROUP_LENGTH;) {
+      const event = this.#pending.next();
+      if (event.done === true) break;
+      group.push(event.value);
+      length += event.value.json?.length ?? 0;
+    }
+    return group;
   }
 
   *#eventsOf({ changes, revision }: KeyWatchBatch): Generator<StreamedEvent> {
@@ -70,7 +89,7 @@ export class KeyEvents implements AsyncIterableIterator<StreamedEvent> {
         ? { revision: modRevision, changes: 0 }
         : { revision: modRevision - 1, changes: earlier + 1 };
       const wasSent = this.#resumed?.revision === modRevision - 1 && earlier < this.#resumed.changes;
-      if (!wasSent) yield { id: this.#id, event: change.type, data: changeAsJson(change) };
+      if (!wasSent) yield { id: this.#id, event: change.type, json: encodeChange(change) };
     }
     if (changes.length > 0) return;
     if (revision > this.#cursor.revision) this.#cursor = { revision, changes: 0 };
@@ -83,6 +102,13 @@ export class KeyEvents implements AsyncIterableIterator<StreamedEvent> {
     const sent = Math.max(changes, this.#resumed?.revision === revision ? this.#resumed.changes : 0);
     return sent === 0 ? String(revision) : `${revision}-${sent}`;
   }
+}
+
+/** Returns the JSON of a change. It is encoded once for all watches that share it. */
+function encodeChange(change: KeyChange): string {
+  let json = encodedChanges.get(change);
+  if (json === undefined) encodedChanges.set(change, (json = JSON.stringify(changeAsJson(change))));
+  return json;
 }
 
 function changeAsJson({ type, entry, previous }: KeyChange): object {

@@ -69,7 +69,12 @@ export function execute<Request extends StoreRequest>(
 ): Promise<StoreResponse<Request>> {
   return call.guard.execute(request, {
     run: (actor, readmit) =>
-      executeFor({ by: call.caller.name, audit }, node(), request, { ...optionsOf(call), actor, readmit }),
+      executeFor({ by: call.caller.name, audit }, node(), request, {
+        ...optionsOf(call),
+        actor,
+        readmit,
+        poolsBytes: true,
+      }),
     query: (query, actor) => node().store.execute(query, { actor }),
   });
 }

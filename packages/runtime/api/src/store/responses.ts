@@ -15,7 +15,9 @@ export function metadataOf({ createRevision, modRevision, version, lease }: KeyE
 }
 
 export function entryAsJson(entry: KeyEntry, keysOnly = false): object {
-  return { key: toJson(entry.key), ...(!keysOnly && { value: toJson(entry.value) }), ...metadataOf(entry) };
+  const { createRevision, modRevision, version, lease } = entry;
+  const value = keysOnly ? undefined : toJson(entry.value);
+  return { key: toJson(entry.key), value, createRevision, modRevision, version, lease };
 }
 
 export function putAsJson({ previous, truncated }: PutResult): object {

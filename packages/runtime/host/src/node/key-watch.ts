@@ -31,6 +31,7 @@ interface Batch<Change> {
 const readCopies: Read<KeyChange> = (watcher, keyspace) => watcher.next(keyspace);
 const readShared: Read<KeyChange> = (watcher, keyspace) => watcher.nextShared(keyspace);
 
+const NEVER = Number.POSITIVE_INFINITY;
 const END = { done: true, value: undefined } as const;
 
 /** One watch of a range of keys. It is not an async generator, because a generator cannot be ended while it awaits. */
@@ -72,7 +73,14 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
   }
 
   async ready(): Promise<boolean> {
-    if (!this.#isEnded) await (this.#watcher === null ? this.#start() : this.#wait(this.#watcher)).catch(this.#fail);
+    const watcher = this.#watcher;
+    try {
+      if (watcher !== null)
+        for (let wait = this.#nextWait(watcher); wait !== null; wait = this.#nextWait(watcher)) await wait;
+      else if (!this.#isEnded) await this.#start();
+    } catch (thrown) {
+      this.#fail(thrown);
+    }
     return !this.#isEnded;
   }
 
@@ -125,23 +133,29 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     this.#startedAt = first - 1;
   }
 
-  async #wait(watcher: Watcher): Promise<void> {
-    const intervalMs = this.#request.progressMs || Number.POSITIVE_INFINITY;
-    this.#dueAt ??= performance.now() + intervalMs;
-    while (!this.#isEnded && this.#startedAt === null) {
-      const store = this.#deps.store();
-      if (store.isBusy) {
-        await this.#untilIdle(store);
-        continue;
-      }
-      // A store that has failed throws its error when it is polled.
-      if (!store.isLoading && (watcher.isBehind || !store.isUsable)) return;
-      if (performance.now() >= this.#dueAt) {
-        if (!store.isLoading && this.#deps.isCurrent()) return;
-        this.#dueAt = performance.now() + intervalMs;
-      }
-      await this.#sleep(this.#dueAt - performance.now());
+  /** Returns what to wait for before asking again, or null if the watch should be polled or has ended. */
+  #nextWait(watcher: Watcher): Promise<void> | null {
+    if (this.#isEnded || this.#startedAt !== null) return null;
+    this.#dueAt ??= this.#nextDueAt();
+    const store = this.#deps.store();
+    if (store.isBusy) return this.#untilIdle(store);
+    // A store that has failed throws its error when it is polled.
+    if (!store.isLoading && (watcher.isBehind || !store.isUsable)) return null;
+    if (this.#dueAt === NEVER) return this.#sleep(NEVER);
+    if (this.#isDue) {
+      if (!store.isLoading && this.#deps.isCurrent()) return null;
+      this.#dueAt = this.#nextDueAt();
     }
+    return this.#sleep(this.#dueAt - performance.now());
+  }
+
+  #nextDueAt(): number {
+    const { progressMs } = this.#request;
+    return progressMs ? performance.now() + progressMs : NEVER;
+  }
+
+  get #isDue(): boolean {
+    return this.#dueAt !== null && performance.now() >= this.#dueAt;
   }
 
   async #poll<Change>(read: Read<Change>): Promise<Batch<Change> | null> {
@@ -163,20 +177,19 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     if (store.isBusy) return 'busy';
     if (store.isLoading) return null;
     const batch = read(this.#watcher, store.state.keyspace);
-    const isDue = this.#dueAt !== null && performance.now() >= this.#dueAt;
-    if (batch.changes.length === 0 && !(isDue && this.#deps.isCurrent())) return null;
+    if (batch.changes.length === 0 && !(this.#isDue && this.#deps.isCurrent())) return null;
     this.#dueAt = null;
     return batch;
   }
 
   #untilIdle(store: Store): Promise<void> {
-    return Promise.race([store.untilIdle(), this.#sleep(Number.POSITIVE_INFINITY)]);
+    return Promise.race([store.untilIdle(), this.#sleep(NEVER)]);
   }
 
   #sleep(ms: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#resume = resolve;
-    if (!Number.isFinite(ms)) return promise;
+    if (ms === NEVER) return promise;
     const timer = setTimeout(resolve, Math.max(0, Math.ceil(ms)));
     this.#resume = () => {
       clearTimeout(timer);

@@ -52,6 +52,11 @@ export interface StoreOptions extends ProposeOptions {
   readonly level?: ReadLevel;
   /** Confines the request to the leases of one owner. A listener sets it under an access policy. */
   readonly actor?: LeaseActor | undefined;
+  /**
+   * Lets the keys and values of a page share buffers with other data, which is much cheaper to allocate and collect. It
+   * suits a listener, which encodes them and drops them.
+   */
+  readonly poolsBytes?: boolean;
 }
 
 /** The size and history of the built-in store on one node. */
@@ -227,7 +232,7 @@ export class NodeStore {
 
   /** @internal Reads a range from this node's copy, which may lag, without asking the cluster. */
   async readLocal(request: RangeRequest): Promise<StoreResponse<RangeRequest>> {
-    return (await this.#query(request, undefined).catch(asError)) as StoreResponse<RangeRequest>;
+    return (await this.#query(request, {}).catch(asError)) as StoreResponse<RangeRequest>;
   }
 
   /** @internal Makes the watches check whether they can go on. Call when the epoch changes or the node ends. */
@@ -248,7 +253,7 @@ export class NodeStore {
   async #queryAfterBarrier(query: StoreQuery, options: StoreOptions): Promise<StoreResponse> {
     try {
       await this.#node.read('', { isBarrier: true, ...options });
-      return await this.#query(query, options.actor);
+      return await this.#query(query, options);
     } catch (thrown) {
       return asError(thrown);
     }
@@ -283,13 +288,16 @@ export class NodeStore {
   }
 
   /** Commands are applied while a long query runs. It reads one revision, and starts again if the store loses that. */
-  async #query(request: StoreQuery, actor: LeaseActor | undefined, retries = QUERY_RETRIES): Promise<StoreResponse> {
+  async #query(request: StoreQuery, options: StoreOptions, retries = QUERY_RETRIES): Promise<StoreResponse> {
     if (request.type === 'lease' && request.keys === true) while (this.#store().isBusy) await this.#store().untilIdle();
     const { state } = this.#store();
     const { keyspace } = state;
     const named = request.type === 'range' ? request.revision : undefined;
     const revision = named || keyspace.state.revision;
-    const work = request.type === 'range' ? readRange(keyspace, request) : this.#describeLeases(state, request, actor);
+    const work =
+      request.type === 'range'
+        ? readRange(keyspace, request, options.poolsBytes)
+        : this.#describeLeases(state, request, options.actor);
     // A page is bounded, so it can be read at once if the history is too short for anything else.
     if (retries === 0 && !(request.type === 'range' && request.count === true)) return complete<StoreResponse>(work);
     let isOvertaken = false;
@@ -300,7 +308,7 @@ export class NodeStore {
       });
     } catch (thrown) {
       if (!isOvertaken || retries === 0) throw thrown;
-      return this.#query(request, actor, retries - 1);
+      return this.#query(request, options, retries - 1);
     }
   }
 

@@ -10,8 +10,12 @@ import { countAt } from './count-at.ts';
  *
  * @throws Refusal if the revision is not available.
  */
-export function* readRange(keyspace: IsolatedKeyspace, request: RangeRequest): Work<StoreResponse<RangeRequest>> {
-  const page = yield* readPage(keyspace, request);
+export function* readRange(
+  keyspace: IsolatedKeyspace,
+  request: RangeRequest,
+  poolsBytes = false,
+): Work<StoreResponse<RangeRequest>> {
+  const page = yield* readPage(keyspace, request, poolsBytes);
   if (request.count !== true) return page;
   if (!page.more) return { ...page, count: page.entries.length };
   let count = 0;

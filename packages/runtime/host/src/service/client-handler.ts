@@ -66,7 +66,7 @@ export function clientHandler(
     execute(request, { session: own, repeats, level, after }, { name: by }, actor, readmit) {
       const session = own && sessions.bind(by, own, request);
       // The current mechanism validates the read level.
-      const options = { session, repeats, level, after, actor, readmit } as StoreOptions;
+      const options = { session, repeats, level, after, actor, readmit, poolsBytes: true } as StoreOptions;
       return watchdog.guard(executeFor({ by, audit }, node, request, options));
     },
     watchKeys: (request) => whileInQuorum(node.store.watch(request, { sharesChanges: true }), watchdog),

@@ -258,10 +258,12 @@ export function entryOf(
   key: Key,
   { createRevision, modRevision, version, lease, wideLease }: Version & Pick<NewRecord, 'wideLease'>,
   value: Uint8Array = NO_VALUE,
+  poolsBytes = false,
 ): KeyEntry {
+  const keyBytes = bytesOfKey(key);
   const entry = {
-    key: new Uint8Array(bytesOfKey(key)),
-    value: new Uint8Array(value),
+    key: poolsBytes ? keyBytes : new Uint8Array(keyBytes),
+    value: poolsBytes ? Buffer.from(value) : new Uint8Array(value),
     createRevision,
     modRevision,
     version,

@@ -18,9 +18,14 @@ import { ResponseBudget, StepMeter, visitKeys, visitPage } from './scans.ts';
 /**
  * Reads one page of a range, without counting.
  *
+ * @param poolsBytes Whether keys and values may be slices of Node's buffer pool.
  * @throws Refusal if the revision is not available.
  */
-export function* readPage(keyspace: IsolatedKeyspace, request: RangeRequest): Work<StoreResponse<RangeRequest>> {
+export function* readPage(
+  keyspace: IsolatedKeyspace,
+  request: RangeRequest,
+  poolsBytes = false,
+): Work<StoreResponse<RangeRequest>> {
   if (request.revision) keyspace.checkRevision(request.revision);
   const { revision } = keyspace.state;
   const entries: KeyEntry[] = [];
@@ -28,7 +33,7 @@ export function* readPage(keyspace: IsolatedKeyspace, request: RangeRequest): Wo
   const more = yield* visitPage(keyspace, request, scope, (key, version) => {
     const keysOnly = request.keysOnly === true;
     const record = keysOnly && version.lease < FIRST_NARROWED_ID ? null : keyspace.recordAt(version.locator)!;
-    entries.push(entryOf(key, record ?? version, keysOnly ? undefined : record?.value));
+    entries.push(entryOf(key, record ?? version, keysOnly ? undefined : record?.value, poolsBytes));
   });
   return { type: 'range', entries, more, revision };
 }

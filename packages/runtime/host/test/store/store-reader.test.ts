@@ -3,7 +3,9 @@ import { Pacer } from '../../src/reading/pacer.ts';
 import { StoreReader } from '../../src/reading/store-reader.ts';
 import { encodeCommand, type Command } from '../../src/store/command.ts';
 import { throwIfRefused } from '../../src/store/refusal.ts';
+import { GEOMETRY } from '../../src/store/settings.ts';
 import { Watcher } from '../../src/store/watchers.ts';
+import { StoreOnDisk } from './index-fixture.ts';
 import { DEFAULT_RULES, Replica } from './replica.ts';
 
 const ALL = { key: new Uint8Array(), end: new Uint8Array() };
@@ -66,6 +68,35 @@ describe('a reader', () => {
     expect(replica.store.heldBlobs().size).toBe(0);
   });
 
+  it('counts the keys of a revision that has been compacted since it was opened', async () => {
+    const replica = new Forgetful();
+    await replica.churn(0, 300);
+    const { size } = replica.values;
+    const reader = new StoreReader(replica.store, new Pacer());
+    await replica.churn(1, 900);
+    expect(replica.store.state.keyspace.state.compactRevision).toBeGreaterThan(reader.revision);
+    const steps = reader.count(ALL, reader.revision);
+    let step = steps.next();
+    while (step.done !== true) step = steps.next();
+    expect(step.value).toBe(size);
+  });
+
+  it('reads neighbouring records with one call, and a single record without its neighbours', async () => {
+    const disk = new StoreOnDisk(GEOMETRY);
+    disk.write(
+      Array.from({ length: KEYS }, (_, at) => keyAt(at)),
+      'v'.repeat(500),
+    );
+    await disk.checkpoint();
+    const reader = new StoreReader(disk.store, new Pacer());
+    const locators = [...reader.scan(ALL, reader.revision)].flat().map(([, { locator }]) => locator);
+    const reads = vi.spyOn(disk.blobs, 'read');
+    for (const locator of locators) reader.viewAt(locator, 500);
+    expect(reads.mock.calls.length).toBeLessThan(20);
+    reader.viewAt(locators[700]!, 500);
+    expect(reads.mock.lastCall?.[2]).toBeLessThanOrEqual(4096);
+  });
+
   it('loses the segments that it holds after five idle minutes, and then fails as compacted', async () => {
     const replica = new Forgetful();
     const reader = new StoreReader(replica.store, new Pacer());
@@ -76,6 +107,18 @@ describe('a reader', () => {
     expect(held.size).toBe(0);
     await expect(reader.step(() => null)).rejects.toMatchObject({ code: 'HS-2401' });
   });
+});
+
+it('lets a watcher take only whole revisions that fit, counting the values that they replace', () => {
+  const disk = new StoreOnDisk(GEOMETRY);
+  disk.write(['large'], 'v'.repeat(5000));
+  const watcher = new Watcher(ALL, disk.keyspace.state.revision, () => {});
+  disk.store.watchers.add(watcher);
+  watcher.next(disk.keyspace);
+  disk.write(['a'], 'v'.repeat(1000));
+  disk.write(['b', 'c'], 'v'.repeat(1000));
+  disk.write(['large'], null);
+  expect([1000, 3000, 8000, 9000].map((maxBytes) => watcher.countWithin(maxBytes))).toEqual([0, 1, 3, 4]);
 });
 
 it('reports every change to each of more watchers than can queue them all', async () => {

@@ -2,12 +2,18 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { isHyperSyncError } from '@hypersync/base';
 import { Prng } from '@hypersync/consensus-kit';
-import { encodeWrite, type KeyChange, type KeyWatchRequest } from '@hypersync/network';
+import {
+  encodeWrite,
+  type KeyChange,
+  type KeyWatchBatch,
+  type KeyWatchRequest,
+  type RangeResult,
+} from '@hypersync/network';
 import { memoryBlobs } from '../../src/checkpoint/blob-store.ts';
+import { readRange } from '../../src/reading/read-range.ts';
 import { complete } from '../../src/state/work.ts';
 import { encodeCommand, isInternal, type Command } from '../../src/store/command.ts';
 import { IndexFile } from '../../src/store/index-file.ts';
-import { readRange } from '../../src/reading/read-range.ts';
 import { readLeasedKeys } from '../../src/store/queries.ts';
 import { Refusal, throwIfRefused } from '../../src/store/refusal.ts';
 import { pageOf, responseTo } from '../../src/store/responses.ts';
@@ -209,7 +215,8 @@ export class Trial {
     const model = this.#model;
     const { keyspace, leases } = replica.store.state;
     const { revision } = model;
-    for (const request of [this.#workload.range(), ...(this.#random.chance(1, 4) ? [EVERYTHING] : [])])
+    const range = this.#workload.range();
+    for (const request of [range, ...(this.#random.chance(1, 4) ? [EVERYTHING] : [])])
       assert.deepEqual(
         outcomeOf(() => pageOf(keyspace, request)),
         outcomeOf(() => ({ ...model.range(request), revision })),
@@ -217,7 +224,11 @@ export class Trial {
     assert.deepEqual(keyspace.usage, model.usage);
     assert.equal(leases.size, model.leases.size);
     if (this.#random.chance(1, 8)) {
-      assert.equal(complete(readRange(keyspace, { ...EVERYTHING, limit: 1, count: true })).count, model.keys.size);
+      for (const request of [range, EVERYTHING])
+        assert.deepEqual(
+          outcomeOf(() => complete(readRange(keyspace, { ...request, limit: 1, count: true })).count),
+          outcomeOf(() => (model.range({ ...request, limit: 0 }) as RangeResult).entries.length),
+        );
       for (const [id, { ttlSeconds }] of model.leases) {
         const keys = model.leased(id).map(({ key }) => key);
         assert.equal(leases.require(id).ttlSeconds, ttlSeconds);
@@ -241,7 +252,12 @@ export class Trial {
     for (const watch of this.#watches) {
       if (watch.replica !== replica || !this.#random.chance(1, watch.slowness)) continue;
       const { request, watcher, seen } = watch;
-      const batch = outcomeOf(() => watcher.next(keyspace)) as ReturnType<Watcher['next']> | 'compacted';
+      // Two in three watchers share their records, as those of the listeners do.
+      const read = (): KeyWatchBatch =>
+        request.revision % 3 === 0
+          ? watcher.next(keyspace)
+          : watcher.nextShared(keyspace, watcher.countWithin(1000) || undefined);
+      const batch = outcomeOf(read) as KeyWatchBatch | 'compacted';
       if (batch === 'compacted' || this.#random.chance(1, 50)) {
         // Feature version 3 may reclaim the values that the changes of the compaction revision have replaced.
         const oldest = compactRevision + (this.#rules.featureVersion >= 3 ? 1 : 0);

@@ -16,12 +16,11 @@ import {
   readRequest,
   rejectedOutcome,
   watchedFrom,
-  type Outcome,
 } from '../rpc/codec.ts';
 import { decodeWrite } from '../rpc/key-write.ts';
 import { MAX_REPLY_BYTES, type ProposeRequest } from '../rpc/messages.ts';
 import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
-import { executedOutcome, keyChangesOutcome } from '../rpc/store-responses.ts';
+import { executedOutcome } from '../rpc/store-responses.ts';
 import { isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
 import type { ClientHandler } from './handler.ts';
 import { paced } from './paced-watch.ts';
@@ -31,6 +30,7 @@ import type { Execute, Request } from '../generated/client_pb.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import type { Call } from '../grpc/listener.ts';
 import { encodeCommitted, encodeValues } from '../rpc/fast-codec.ts';
+import { encodeKeyChanges, encodePage } from '../rpc/fast-list-codec.ts';
 import { encodeExecuted } from '../rpc/fast-store-codec.ts';
 import type { TokenBucket } from '../primitives/token-bucket.ts';
 
@@ -202,7 +202,7 @@ export class ClientSession implements Reader {
           bytes,
           DECISIONS,
           () => handler.watch(watchedFrom(ask.value), client, () => guard.seesReserved()),
-          watchEventOutcome,
+          (watchId, event) => encodeAnswer(watchId, watchEventOutcome(event)),
         );
       case 'execute': {
         const request = decodeStoreRequest(ask.value);
@@ -211,7 +211,7 @@ export class ClientSession implements Reader {
       case 'watchKeys': {
         const request = decodeKeyWatch(ask.value);
         const open = () => handler.watchKeys?.(request, client) ?? noStore();
-        return this.#watch(id, bytes, permissionsFor('keys:watch', request), open, keyChangesOutcome);
+        return this.#watch(id, bytes, permissionsFor('keys:watch', request), open, encodeKeyChanges);
       }
       case 'personalData': {
         const outcome = servePersonalData(ask.value, this.#deps, () => this.#admitProposal());
@@ -279,7 +279,7 @@ export class ClientSession implements Reader {
     bytes: number,
     permissions: readonly Permission[],
     open: () => AsyncIterable<T>,
-    encode: (event: T) => Outcome,
+    encode: (id: number, event: T) => Uint8Array,
   ): void {
     const { guard } = this.#deps;
     guard.require(permissions);
@@ -296,7 +296,7 @@ export class ClientSession implements Reader {
   async #stream<T>(
     id: number,
     events: AsyncIterator<T>,
-    encode: (event: T) => Outcome,
+    encode: (id: number, event: T) => Uint8Array,
     revoked: AbortSignal,
   ): Promise<void> {
     let stopped = false;
@@ -311,7 +311,7 @@ export class ClientSession implements Reader {
       const event = stopped || revoked.aborted ? null : await source.poll();
       if (event === null) return;
       revoked.throwIfAborted();
-      const answer = encodeAnswer(id, encode(event));
+      const answer = encode(id, event);
       this.#eventBytes = answer.length;
       this.#answer(id, answer);
     };
@@ -372,7 +372,8 @@ const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
   });
 const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
 const executed = (id: number, response: StoreResponse): Uint8Array =>
-  encodeExecuted(id, response) ?? encodeAnswer(id, executedOutcome(response));
+  encodeExecuted(id, response) ??
+  (response.type === 'range' ? encodePage(id, response) : encodeAnswer(id, executedOutcome(response)));
 
 /** Encodes the response to a command. It has taken effect, so an oversized response must not look like a refusal. */
 function applied(id: number, response: StoreResponse): Uint8Array {

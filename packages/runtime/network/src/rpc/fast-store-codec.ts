@@ -156,7 +156,7 @@ function writeOperations<Operation extends KeyRequest | KeyResult>(
   }
 }
 
-function writeEntry(writer: AbiWriter, field: number, written: KeyEntry): void {
+export function writeEntry(writer: AbiWriter, field: number, written: KeyEntry): void {
   nonEmptyBytes(entry, 1, written.key);
   nonEmptyBytes(entry, 2, written.value);
   count(entry, 3, written.createRevision);
@@ -172,7 +172,7 @@ function writeRange(writer: AbiWriter, { key, end }: KeyRange): void {
 }
 
 /** Writes a number whose presence matters, even if it is 0. */
-function writeNumber(writer: AbiWriter, field: number, value: number): void {
+export function writeNumber(writer: AbiWriter, field: number, value: number): void {
   writer.byte(varintTag(field));
   writer.uint(value);
 }

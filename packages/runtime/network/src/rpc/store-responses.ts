@@ -1,4 +1,4 @@
-/** @file Converts store responses and the batches of key watches to and from the messages of client.proto. */
+/** @file Converts store responses to and from the messages of client.proto, and decodes the batches of key watches. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type * as pb from '../generated/client_pb.ts';
 import {
@@ -188,15 +188,6 @@ function decodeClaim(claim: pb.ClaimResult): ClaimResult {
 
 function decodeLease(info: pb.LeaseInfo): LeaseInfo {
   return { ...decodeRenewal(info), remainingSeconds: Number(info.remainingSeconds) };
-}
-
-export function keyChangesOutcome(batch: KeyWatchBatch): Outcome {
-  const changes = batch.changes.map(({ type, entry, previous }) => ({
-    deleted: type === 'delete',
-    entry: encodeEntry(entry),
-    ...(previous && { previous: encodeEntry(previous) }),
-  }));
-  return { case: 'keyChanges', value: { changes, revision: BigInt(batch.revision) } };
 }
 
 /** Returns and throws like {@link storeResponse}. */
