@@ -7,7 +7,7 @@ import type { Work } from '../state/work.ts';
 import type { IsolatedKeyspace } from '../store/isolated-keyspace.ts';
 import { isWithin, type Bounds } from '../store/memtable.ts';
 import { DELETED, type Key, type Version } from '../store/record.ts';
-import { StepMeter, versionAt, visitKeys } from '../store/scans.ts';
+import { nearVersion, StepMeter, versionAt, visitKeys } from '../store/scans.ts';
 import { RecentCounts } from './recent-counts.ts';
 
 /**
@@ -51,7 +51,8 @@ function* countInIndex(keyspace: IsolatedKeyspace, bounds: Bounds, revision: num
     }
     count += index.count(space, { from, to });
     for (const latest of changed) {
-      const earlier = yield* versionAt(keyspace, latest, revision, meter);
+      const near = nearVersion(keyspace, latest, revision, meter);
+      const earlier = near === null ? null : yield* versionAt(keyspace, near, revision, meter);
       count += Number(earlier !== null && earlier.size !== DELETED) - Number(latest.size !== DELETED);
     }
     from = to;

@@ -113,7 +113,12 @@ export function* visitPage(
 }
 
 /** Follows a key's earlier records toward a revision until the step is over. Returns null if it did not exist then. */
-function nearVersion(keyspace: IsolatedKeyspace, from: Version, revision: number, meter: StepMeter): LogRecord | null {
+export function nearVersion(
+  keyspace: IsolatedKeyspace,
+  from: Version,
+  revision: number,
+  meter: StepMeter,
+): LogRecord | null {
   let record = keyspace.recordAt(from.locator);
   for (let isFull = false; !isFull && record !== null && record.modRevision > revision;) {
     isFull = meter.isFullAfter(record.length);
@@ -131,8 +136,8 @@ export function* versionAt(
 ): Work<Version | null> {
   let version: Version | null = from;
   while (version !== null && version.modRevision > revision) {
+    yield;
     version = nearVersion(keyspace, version, revision, meter);
-    if (version !== null && version.modRevision > revision) yield;
   }
   return version;
 }
