@@ -20,9 +20,21 @@ export async function applicationRows(): Promise<readonly BenchmarkRow[]> {
     for (const side of oneForEachCluster(sides))
       await send(side, { action: 'fill', collection: { prefix, keys: plan.sizes.keys } });
   }
+  for (const side of sides) await warmUpWrites(plan, side);
   const rows: BenchmarkRow[] = [];
   for (const id of plan.rows) rows.push(...(await measure(plan, id, sides)));
   return rows;
+}
+
+/**
+ * The rows of lists and watches make too few writes to get the code of a single write JIT-compiled, and would pay for
+ * the compiler in every round. With only one watch, writes follow each other quickly.
+ */
+async function warmUpWrites({ sizes, warmUpMs }: ApplicationPlan, side: Side): Promise<void> {
+  console.error(`bench: warming up the writes of ${side.name}`);
+  await send(side, { action: 'open', row: 'watches', sizes: { ...sizes, watches: 1 } });
+  await runRound(side, 2 * warmUpMs);
+  await send(side, { action: 'close' });
 }
 
 async function measure(plan: ApplicationPlan, row: RowId, all: readonly Side[]): Promise<readonly BenchmarkRow[]> {
