@@ -43,13 +43,19 @@ async function measure(plan: ApplicationPlan, row: RowId, all: readonly Side[]):
   const sides = all.filter(({ cluster }) => kinds.includes(cluster.kind));
   console.error(`bench: ${title(sizes)}`);
   const entries = new Map<Side['id'], number>();
-  for (const side of sides) {
-    entries.set(side.id, await entryOf(side));
-    await send(side, { action: 'open', row, sizes });
-  }
+  // A workload's connections stay with their member, so after an election they would pay for forwarding.
+  const openAtLeader = async (side: Side): Promise<void> => {
+    const entry = await entryOf(side);
+    if (entries.get(side.id) === entry) return;
+    if (entries.has(side.id)) {
+      console.error(`bench: ${side.name} has a new leader`);
+      await send(side, { action: 'close' });
+    }
+    entries.set(side.id, entry);
+    await send(side, { action: 'open', row, sizes }, entry);
+  };
   const series = await inTurns(sides, rounds, async (side, isWarmUp) => {
-    // The workload's connections stay with their member, which would now pay for forwarding.
-    if (entries.get(side.id) !== (await entryOf(side))) throw new Error(`${side.name}: The leader has changed.`);
+    await openAtLeader(side);
     return runRound(side, isWarmUp ? warmUpMs : roundMs);
   });
   for (const side of sides) await send(side, { action: 'close' });
