@@ -13,7 +13,7 @@ function connectTo(port: number): GrpcConnection {
   return connection;
 }
 
-/** Connects to a grpc-js server with the methods `/t/echo`, `/t/reverse` and `/t/refuse`, and the stream `/t/echoes`. */
+/** Connects to a grpc-js server with `/t/echo`, `/t/reverse` and `/t/refuse`, and the stream `/t/echoes`. */
 async function grpcServer(): Promise<GrpcConnection> {
   const methods: Record<string, handleUnaryCall<Buffer, Buffer>> = {
     echo: ({ request }, reply) => reply(null, request),

@@ -1,4 +1,7 @@
-/** @file The load generator of the `applications` group. It is forked with the kind of client, and runs one `Order` at a time. */
+/**
+ * @file The load generator of the `applications` group. It is forked with the kind of client, and runs one `Order` at a
+ * time.
+ */
 import { clientOf, type Contestant } from '../cluster/contestants.ts';
 import { etcdConnection } from '../cluster/load-targets.ts';
 import { requireSockets } from '../cluster/sockets.ts';

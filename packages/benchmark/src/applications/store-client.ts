@@ -1,4 +1,4 @@
-/** @file What the workloads need from a client. Keys and values are ASCII, so that every API carries them as they are. */
+/** @file What the workloads need from a client. Keys and values are ASCII, which every API carries as it is. */
 
 export interface Entry {
   readonly key: string;
