@@ -138,6 +138,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'storage',
     'storage/wal',
     'checkpoint',
+    'store/background',
     'store/watching',
     'store',
     'reading',
