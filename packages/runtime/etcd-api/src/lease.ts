@@ -5,7 +5,8 @@ import { etcdLeaseId, isWideLeaseId, narrowLeaseId } from '@hypersync/kv-model';
 import { etcdError, hasCode } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import * as etcd from './generated/rpc_pb.ts';
-import { eachRequest, encode, unary, type Fields, type Service } from './methods.ts';
+import { eachRequest, unary, type Fields, type Service } from './methods.ts';
+import { encodeLeaseResponse } from './answers/small-responses.ts';
 
 /** etcd raises a shorter TTL to this, with its default election timeout. */
 const MIN_TTL_SECONDS = 2;
@@ -27,11 +28,11 @@ export async function grant(
   return { header: exchange.backend.header(revision), id: granted, ttl: BigInt(ttlSeconds) };
 }
 
-async function keepAlive({ id }: etcd.LeaseId, exchange: Exchange): Promise<LeaseResponse> {
-  const renewed = await exchange
-    .execute({ type: 'keep-alive', lease: exchange.backend.leaseOf(id) })
-    .catch(nullIfMissing);
-  return { header: exchange.backend.header(renewed?.revision), id, ttl: BigInt(renewed?.ttlSeconds ?? 0) };
+/** Renews a lease, and returns the encoded response. Its TTL is 0 if the lease does not exist. */
+async function keepAlive({ id }: etcd.LeaseId, exchange: Exchange): Promise<Uint8Array> {
+  const { backend } = exchange;
+  const renewed = await exchange.execute({ type: 'keep-alive', lease: backend.leaseOf(id) }).catch(nullIfMissing);
+  return encodeLeaseResponse(backend.headerOnly(renewed?.revision ?? backend.revision), id, renewed?.ttlSeconds ?? 0);
 }
 
 /**
@@ -43,7 +44,7 @@ async function keepAllAlive(exchange: Exchange): Promise<void> {
   await eachRequest(exchange, etcd.LeaseIdSchema, async (request) => {
     const release = exchange.reserve(0);
     const answered = Promise.all([keepAlive(request, exchange).finally(release), answers.at(-1)]).then(
-      ([response]) => exchange.send(encode(etcd.LeaseResponseSchema, response)),
+      ([response]) => exchange.send(response),
       (thrown: unknown) => exchange.fail(thrown),
     );
     if (answers.push(answered) >= RENEWALS_IN_FLIGHT) await answers.shift();

@@ -9,6 +9,7 @@ import type { Exchange } from './exchange.ts';
 import * as etcd from './generated/rpc_pb.ts';
 import { encode } from './methods.ts';
 import { rangeBody, select, type Entries } from './range.ts';
+import { encodePutsResponse } from './answers/small-responses.ts';
 
 type Result<Request extends store.KeyRequest> = store.StoreResponse<Request>;
 type Respond<Request extends store.KeyRequest> = (
@@ -29,12 +30,14 @@ export async function answerCommand<Request extends store.KeyRequest>(
   if (readsRange(command)) await answer.reserve(LIMITS.rangeBytes);
   // A compaction may follow the command before its result is read.
   answer.holdHistory();
-  const body = await exchange.execute(command).then((result) => {
-    const applied = result as Result<store.KeyRequest>;
-    answer.holdHistory();
-    const header = exchange.backend.header(applied.revision);
-    return respond(new WriteResponses(answer, applied), result, header).catch(asApplied);
-  });
+  const result = await exchange.execute(command);
+  const applied = result as Result<store.KeyRequest>;
+  const { backend } = exchange;
+  const { revision } = applied;
+  const small = applied.type === 'txn' ? encodePutsResponse(backend.headerOnly(revision), applied, revision) : null;
+  if (small !== null) return exchange.sendWhole(small);
+  answer.holdHistory();
+  const body = await respond(new WriteResponses(answer, applied), result, backend.header(revision)).catch(asApplied);
   await answer.send(body).catch(asApplied);
 }
 

@@ -130,12 +130,17 @@ function checkKeyRequest(request: KeyRequest, isNested: boolean, limits: Request
 
 function checkTxn({ compare, success, failure }: TxnRequest, limits: RequestLimits): Writes {
   for (const comparison of compare) checkComparison(comparison, limits);
-  const branches = [success, failure].flatMap((requests) => {
-    const writes = requests.map((request) => checkKeyRequest(request, true, limits));
+  const puts: Uint8Array[] = [];
+  const deletes: KeyRange[] = [];
+  for (const branch of [success, failure]) {
+    const writes = branch.map((request) => checkKeyRequest(request, true, limits));
     checkDisjoint(writes);
-    return writes;
-  });
-  return { puts: branches.flatMap(({ puts }) => puts), deletes: branches.flatMap(({ deletes }) => deletes) };
+    for (const operation of writes) {
+      for (const key of operation.puts) puts.push(key);
+      for (const range of operation.deletes) deletes.push(range);
+    }
+  }
+  return { puts, deletes };
 }
 
 /** Takes the writes of each operation of a branch. The puts are sorted, because a branch can have many thousands. */

@@ -279,16 +279,16 @@ function writeComparison(writer: AbiWriter, comparison: Comparison): void {
 }
 
 function readComparison(reader: AbiReader): Comparison {
-  const range = readRange(reader);
+  const { key, end } = readRange(reader);
   const operator = COMPARISON_OPERATORS[reader.byte()];
   const targetIndex = reader.byte();
   if (operator !== undefined && targetIndex === WIDE_LEASE_TARGET)
-    return { ...range, operator, target: 'lease', operand: 0, wideOperand: reader.text() };
+    return { key, end, operator, target: 'lease', operand: 0, wideOperand: reader.text() };
   const target = COMPARISON_TARGETS[targetIndex];
   if (operator === undefined || target === undefined) throw new RangeError('invalid comparison');
   return target === 'value'
-    ? { ...range, operator, target, operand: reader.bytes() }
-    : { ...range, operator, target, operand: reader.uint() };
+    ? { key, end, operator, target, operand: reader.bytes() }
+    : { key, end, operator, target, operand: reader.uint() };
 }
 
 function writeRange(writer: AbiWriter, { key, end }: KeyRange): void {

@@ -1,7 +1,7 @@
 /**
- * @file Hand-written decoders for the most frequent messages of client.proto: a plain proposal, put or read of the
- * store, and their replies. They accept only the canonical encoding and return null for anything else, which is then left
- * to the protobuf library. A test compares the results with the library's.
+ * @file Hand-written decoders for the most frequent messages of client.proto: a plain proposal, a put or a read of the
+ * store, and their replies. They accept only the canonical encoding and return null for anything else, which is then
+ * left to the protobuf library. A test compares the results with the library's.
  */
 import { AbiReader } from '@hypersync/interface';
 import type { Answer, Committed, Propose, Request } from '../generated/client_pb.ts';
