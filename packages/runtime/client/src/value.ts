@@ -11,7 +11,7 @@ export function bytesOf(value: Writable): Uint8Array {
   return typeof value === 'string' ? textBytes(value) : toUtf8(JSON.stringify(value));
 }
 
-/** V8 keeps a typed array up to this size on its heap, which is much cheaper than the one that `TextEncoder` returns. */
+/** V8 keeps a typed array up to this size on its heap, which is much cheaper than what `TextEncoder` returns. */
 const MAX_SHORT_BYTES = 64;
 
 /** Encodes text as UTF-8. */

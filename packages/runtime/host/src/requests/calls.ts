@@ -62,7 +62,7 @@ export interface ProposeOptions extends CallOptions {
 export interface ReadOptions extends CallOptions {
   /** The consistency level. The default is the mechanism's strongest. */
   readonly level?: ReadLevel;
-  /** @internal Only waits until the node has applied what the read must see, and returns no values under total order. */
+  /** @internal Under total order, only waits until the node has applied what the read must see, and gets no values. */
   readonly isBarrier?: boolean;
 }
 

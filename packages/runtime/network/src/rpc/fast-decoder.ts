@@ -31,7 +31,7 @@ export function decodeFrequentRequest(bytes: Uint8Array): Request | null {
   });
 }
 
-/** Decodes an `Answer` that reports a commit, unless it is that of a failed comparison, or that `readExecuted` reads. */
+/** Decodes an `Answer` that reports a commit, except of a failed comparison, or that `readExecuted` reads. */
 export function decodeFrequentAnswer(bytes: Uint8Array): Answer | null {
   return decode(bytes, (id, tag, reader): Answer | null => {
     const $typeName = 'hypersync.client.v1.Answer';
