@@ -4,5 +4,8 @@ import { textBytes } from '../src/value.ts';
 
 it('encodes text like TextEncoder', () => {
   const texts = fc.oneof(fc.string({ maxLength: 80, size: 'max' }), fc.string({ unit: 'binary' }));
-  fc.assert(fc.property(texts, (text) => void expect(textBytes(text)).toEqual(new TextEncoder().encode(text))));
+  const property = fc.property(texts, (text) => {
+    expect(textBytes(text)).toEqual(new TextEncoder().encode(text));
+  });
+  fc.assert(property);
 });

@@ -31,6 +31,7 @@ const CALL = Symbol('call');
  * retain the whole call with them.
  */
 type CallStream = ServerHttp2Stream & { [CALL]?: GrpcCall | undefined };
+type StreamListener = (this: CallStream, chunk: Buffer) => void;
 
 /** A call in gRPC's protocol over one HTTP/2 stream. */
 export class GrpcCall implements Call {
@@ -45,7 +46,8 @@ export class GrpcCall implements Call {
   /** Runs until the deadline, and after the status until the stream is reset. */
   #timer: NodeJS.Timeout | undefined;
 
-  static readonly #listeners = {
+  /** Shared by all streams, which call them with themselves as `this`. */
+  static readonly #listeners: Record<'data' | 'end' | 'wantTrailers' | 'close', StreamListener> = {
     data(this: CallStream, chunk: Buffer): void {
       const call = this[CALL];
       if (call !== undefined) call.#reader.add(chunk);
