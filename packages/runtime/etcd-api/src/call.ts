@@ -15,7 +15,10 @@ export interface Connection {
 /** One call of a method: a stream of requests, a stream of responses, and a status. */
 export interface Call {
   readonly connection: Connection;
-  /** Whether a piece of a response may end anywhere. Only then is its memory independent of the size of values. */
+  /**
+   * Whether the transport writes pieces as they are, as gRPC does. A piece may then end anywhere, which makes its memory
+   * independent of the size of values. Between responses, it may also consist of whole ones with their gRPC prefixes.
+   */
   readonly splitsFields?: boolean;
 
   /** Returns a request header by its name in lower case, or an empty string if there is none. */

@@ -1,17 +1,20 @@
 import { MIN_PIECE_BYTES } from './answers/memory.ts';
+import { MessageBatch } from './answers/message-batch.ts';
 import type { Exchange } from './exchange.ts';
 
 /** The most that one watch sends at once from memory, and the size at which a turn ends. */
 const MAX_TURN_BYTES = 128 * 1024;
+/** This keeps a turn short if the filters of its watches drop most events. */
+const MAX_TURN_WATCHES = 512;
 
 /** A watch that may have something to send. Both methods are called within a turn of its stream. */
 export interface Sendable {
-  /** Sends events of up to `maxBytes` at once, and returns their size. Returns null if `sendNext` must be used. */
-  sendSmall(maxBytes: number): number | null;
+  /** Adds a response with events of up to `maxBytes`, if one is due. Returns false if `sendNext` must be used. */
+  addSmall(batch: MessageBatch, maxBytes: number): boolean;
   sendNext(): Promise<void>;
 }
 
-/** Lets the watches of one stream send in order. The small responses of many watches share a turn, and leave together. */
+/** Lets the watches of one stream send in order. The small responses of many watches share a turn and one write. */
 export class WatchSender {
   readonly #exchange: Exchange;
   readonly #waiting = new Map<Sendable, PromiseWithResolvers<void>>();
@@ -32,8 +35,9 @@ export class WatchSender {
   async #run(): Promise<void> {
     const exchange = this.#exchange;
     this.#isRunning = true;
-    while (this.#waiting.size > 0 && !exchange.isOver) await exchange.inTurn(() => this.#takeTurn());
-    for (const { resolve } of this.#waiting.values()) resolve();
+    while (this.#waiting.size > 0 && !exchange.isOver)
+      await exchange.inTurn(() => this.#takeTurn()).catch((thrown: unknown) => exchange.fail(thrown));
+    for (const sent of this.#waiting.values()) sent.resolve();
     this.#waiting.clear();
     this.#isRunning = false;
   }
@@ -47,31 +51,30 @@ export class WatchSender {
     await this.#exchange.drained();
   }
 
-  /** Sends as much as a piece of a long response. Returns its size, or null if the first watch needs a whole turn. */
+  /** Sends about as much as a piece of a long response. Returns its size, or null if the first watch needs the turn. */
   #sendSmall(): number | null {
     const maxBytes = Math.min(this.#exchange.memory.pieceBytes / 2, MAX_TURN_BYTES);
-    let total: number | null = null;
-    for (const [watch, { resolve, reject }] of this.#waiting) {
+    const batch = new MessageBatch();
+    let watches = 0;
+    for (const [watch, sent] of this.#waiting) {
       try {
-        const bytes = watch.sendSmall(maxBytes);
-        if (bytes === null) break;
-        total = (total ?? 0) + bytes;
-        resolve();
+        if (!watch.addSmall(batch, maxBytes)) break;
+        sent.resolve();
       } catch (thrown) {
-        total ??= 0;
-        reject(thrown);
+        sent.reject(thrown);
       }
       this.#waiting.delete(watch);
-      if (total >= maxBytes) break;
+      if (++watches === MAX_TURN_WATCHES || batch.bytes >= maxBytes) break;
     }
-    return total;
+    batch.send(this.#exchange);
+    return watches === 0 ? null : batch.bytes;
   }
 
   async #sendFirst(): Promise<void> {
     const [first] = this.#waiting;
     if (first === undefined) return;
-    const [watch, { resolve, reject }] = first;
+    const [watch, sent] = first;
     this.#waiting.delete(watch);
-    await watch.sendNext().then(resolve, reject);
+    await watch.sendNext().then(sent.resolve, sent.reject);
   }
 }

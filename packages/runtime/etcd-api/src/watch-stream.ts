@@ -20,6 +20,9 @@ const PROGRESS_RETRY_MS = 20;
 /** This many watches of a stream may be starting at once. They then share the read that brings the node up to date. */
 const MAX_STARTING = 256;
 
+/** The field that confirms a watch. */
+const IS_CREATED = encode(WatchResponseSchema, { created: true });
+
 /** Go's clients compare the reason with this text, which includes the status. */
 const DENIED = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
 
@@ -39,6 +42,8 @@ class WatchStream {
   #unanswered = 0;
   /** The highest revision in any response. */
   #sent = 0;
+  /** The watches of a stream mostly report the same revision one after the other. */
+  #lastHeader: { readonly revision: number; readonly epoch: number; readonly field: Uint8Array } | null = null;
   #progressTimer: NodeJS.Timeout | undefined;
 
   constructor(exchange: Exchange, progressMs: number) {
@@ -95,7 +100,7 @@ class WatchStream {
     const watch = new Watch(request, { ...shared, range, id });
     this.#watches.set(watchId, { watch, release: releaseQuota });
     this.#answerInOrder(watch.start(), (revision) => {
-      this.#send(revision, { watchId, created: true });
+      exchange.send(Buffer.concat([this.#header(revision), id, IS_CREATED]));
       if (!exchange.isOver) this.#run(watchId, watch, range);
     });
   }
@@ -166,7 +171,11 @@ class WatchStream {
   /** Encodes the header of a response that is about to be sent. */
   readonly #header = (revision: number): Uint8Array => {
     this.#sent = Math.max(this.#sent, revision);
-    return this.#exchange.backend.headerOnly(revision);
+    const { backend } = this.#exchange;
+    const { epoch } = backend;
+    if (this.#lastHeader?.revision !== revision || this.#lastHeader.epoch !== epoch)
+      this.#lastHeader = { revision, epoch, field: backend.headerOnly(revision) };
+    return this.#lastHeader.field;
   };
 }
 

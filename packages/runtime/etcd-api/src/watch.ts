@@ -4,6 +4,7 @@ import type { KeyRange } from '@hypersync/kv-model';
 import { Answer, MAX_MESSAGE_BYTES } from './answers/answer.ts';
 import { join } from './answers/body.ts';
 import { eventOf, Events } from './answers/events.ts';
+import type { MessageBatch } from './answers/message-batch.ts';
 import { numberField } from './answers/wire.ts';
 import { clamp } from './convert.ts';
 import { etcdError, hasCode } from './errors.ts';
@@ -82,17 +83,15 @@ export class Watch implements Sendable {
     void this.#source.return?.();
   }
 
-  sendSmall(maxBytes: number): number | null {
-    const batch = this.#source.takeSmall(maxBytes);
-    if (batch === null) return null;
-    const { exchange, header, id } = this.#deps;
-    const { changes, revision } = batch;
+  addSmall(batch: MessageBatch, maxBytes: number): boolean {
+    const taken = this.#source.takeSmall(maxBytes);
+    if (taken === null) return false;
+    const { changes, revision } = taken;
     const events = changes.filter(({ type, entry }) => this.#wants(type, entry.modRevision)).map(eventOf);
-    if (events.length === 0 && !this.#isProgressDue(revision, true)) return 0;
-    const response = Buffer.concat([header(revision), id, ...events]);
-    this.#sentAt = performance.now();
-    exchange.sendWhole(response);
-    return response.length;
+    if (events.length === 0 && !this.#isProgressDue(revision, true)) return true;
+    batch.add([this.#deps.header(revision), this.#deps.id, ...events]);
+    if (this.#request.progressNotify) this.#sentAt = performance.now();
+    return true;
   }
 
   async sendNext(): Promise<void> {

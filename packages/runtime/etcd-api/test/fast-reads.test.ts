@@ -13,6 +13,7 @@ import { keyValueOf } from '../src/convert.ts';
 import * as etcd from '../src/generated/rpc_pb.ts';
 import { openEtcdApi, type EtcdApi } from '../src/index.ts';
 import { encode } from '../src/methods.ts';
+import { GrpcCall } from '../src/transport/grpc-call.ts';
 import { bytes, TestClient, text, under } from './client.ts';
 
 describe('the hand-written encoder', () => {
@@ -157,7 +158,7 @@ describe('a node', () => {
     call.cancel();
   });
 
-  it('reads an event once for all its watches, and gives each what it has asked for', async () => {
+  it('reads and writes an event once for all watches of a stream, and gives each what it has asked for', async () => {
     const key = bytes('shared/key');
     await client.put({ key, value: bytes('0') });
     const kinds = [
@@ -170,7 +171,8 @@ describe('a node', () => {
     call.write({ requestUnion: { case: 'progressRequest', value: {} } });
     await expect.poll(() => received.length).toBe(91);
     const reads = vi.spyOn(SegmentLog.prototype, 'readRecordBytes');
-    onTestFinished(() => reads.mockRestore());
+    onTestFinished(() => void vi.restoreAllMocks());
+    const writes = vi.spyOn(GrpcCall.prototype, 'sendPiece');
     await client.put({ key, value: bytes('1') });
     const events = (): string[] =>
       received.flatMap((one) =>
@@ -179,6 +181,7 @@ describe('a node', () => {
     await expect.poll(() => events().length).toBe(60);
     expect(new Set(events())).toEqual(new Set(['0 >1', '1 0>1']));
     expect(reads).toHaveBeenCalledTimes(2);
+    expect(writes.mock.calls.length).toBeLessThan(5);
     call.cancel();
   });
 });

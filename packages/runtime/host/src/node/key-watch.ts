@@ -131,6 +131,8 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     this.#watcher = new Watcher(this.#request, first - 1, this.wake);
     this.#unregister = store.watchers.add(this.#watcher);
     this.#startedAt = first - 1;
+    // There is nothing to find in the log, so this makes the watcher up to date without a poll.
+    if (first > state.revision && !store.isBusy) this.#watcher.next(store.state.keyspace);
   }
 
   /** Returns what to wait for before asking again, or null if the watch should be polled or has ended. */
