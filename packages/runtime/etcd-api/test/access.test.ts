@@ -10,7 +10,9 @@ import { startRunning, type Running } from '../../api/test/running.ts';
 import { systemTime } from '../../network/src/primitives/time.ts';
 import * as etcd from '../src/generated/rpc_pb.ts';
 import { openEtcdApi, type EtcdApiOptions } from '../src/index.ts';
+import { encode } from '../src/methods.ts';
 import { bytes, TestClient, text, under } from './client.ts';
+import { connectRaw, frameOf, RawCall } from './raw-client.ts';
 
 let running: Running;
 beforeAll(async () => void (running = await startRunning({ nodes: 1 })));
@@ -50,6 +52,21 @@ describe('authentication', () => {
     await expect(connectWith({}).range(KEY)).rejects.toMatchObject({ details: 'etcdserver: user name is empty' });
     await expect(as('other').range(KEY)).rejects.toMatchObject({ code: status.UNAUTHENTICATED });
     expect(api.refusals().get(codes.clientUnauthenticated)?.count).toBe(2);
+  });
+
+  it('gives each call of one connection the current role of its own token', async () => {
+    const { api } = await open();
+    const session = connectRaw(api.address);
+    const putAs = async (role: string): Promise<number> => {
+      const call = new RawCall(session, 'KV/Put', { token: `${role}-token` });
+      call.stream.end(frameOf(encode(etcd.PutRequestSchema, KEY)));
+      return (await call.finish(etcd.PutResponseSchema)).code;
+    };
+    expect(await putAs('admin')).toBe(status.OK);
+    expect(await putAs('read')).toBe(DENIED.code);
+    expect(await putAs('write')).toBe(status.OK);
+    api.changeTokens(TOKENS.map((token) => ({ ...token, role: 'read' })));
+    expect(await putAs('write')).toBe(DENIED.code);
   });
 
   it('accepts a token as the password of its own client only', async () => {
