@@ -188,6 +188,19 @@ it('reports a closed connection immediately', async () => {
   expect(performance.now() - before).toBeLessThan(1000); // by silence alone it takes more than two heartbeats
 });
 
+it('suspects a peer from the end of its connection until its next heartbeat', async () => {
+  const [n1, n2] = [await member('n1'), await member('n2')];
+  introduce(n1, n2);
+  await connected(n1, n2);
+  n1.suspicions.length = 0;
+  n2.transport.connect([]);
+  await eventually(() => expect(n1.suspicions.at(-1)?.phi).toBeGreaterThan(16));
+  const sinceClose = n1.suspicions.slice(n1.suspicions.findIndex(({ phi }) => phi >= 8));
+  expect(sinceClose.filter(({ phi }) => phi < 8)).toEqual([]);
+  introduce(n1, n2);
+  await eventually(() => expect(n1.suspicions.at(-1)?.phi).toBeLessThan(8));
+});
+
 it('suspects no peer for a pause of its own process', async () => {
   const [n1, n2] = [await member('n1'), await member('n2')];
   introduce(n1, n2);

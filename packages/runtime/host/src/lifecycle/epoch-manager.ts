@@ -129,7 +129,7 @@ export class EpochManager {
     const handlers: TransportHandlers = {
       message: (from, channel, bytes, lane) => this.#router.receive(from, channel, bytes, lane),
       suspicion: (peer, phi) => {
-        this.#member?.driver.suspect(peer, phi);
+        this.#router.suspect(peer, phi);
         this.#events.notifier.notify();
       },
       changed: (peer) => this.#onPeer(peer),
@@ -205,6 +205,7 @@ export class EpochManager {
   async restart(): Promise<void> {
     const { member } = this;
     await (this.#reloader.isNeededFor(member) ? this.#reload(member) : member.restart());
+    this.#router.repeatSuspicions();
     this.#announceToAll();
     this.#events.emit({ type: 'node-restarted', node: this.#deps.self });
   }

@@ -1,4 +1,4 @@
-import type { Lane, NodeId } from '@hypersync/interface';
+import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { isCallMessage, type CallMessage } from '../epoch/call-messages.ts';
 import type { EpochCertifier } from '../epoch/certifier.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
@@ -32,6 +32,8 @@ export interface PeerRoutes {
 export class PeerRouter {
   readonly #routes: PeerRoutes;
   readonly #early = new EarlyMessages();
+  /** The level of each peer that the failure detector suspects. */
+  readonly #suspected = new Map<NodeId, number>();
   #enteredAt = 0;
 
   constructor(routes: PeerRoutes) {
@@ -42,6 +44,23 @@ export class PeerRouter {
   epochEntered(): void {
     this.#enteredAt = performance.now();
     for (const message of this.#early.take()) this.receive(...message);
+    this.repeatSuspicions();
+  }
+
+  /** Passes a report of the failure detector to the mechanism. */
+  suspect(peer: NodeId, phi: number): void {
+    if (phi >= SUSPECT_PHI) this.#suspected.set(peer, phi);
+    else this.#suspected.delete(peer);
+    this.#routes.current()?.driver.suspect(peer, phi);
+  }
+
+  /** Tells a new incarnation of the mechanism which members are suspected. The detector reports only changes. */
+  repeatSuspicions(): void {
+    const member = this.#routes.current();
+    for (const [peer, phi] of this.#suspected) {
+      if (member?.genesis.epoch.members.some(({ id }) => id === peer)) member.driver.suspect(peer, phi);
+      else this.#suspected.delete(peer);
+    }
   }
 
   receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void {

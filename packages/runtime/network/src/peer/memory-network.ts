@@ -41,6 +41,7 @@ class MemoryTransport implements Transport {
   readonly #handlers: TransportHandlers;
   readonly #network: MemoryNetwork;
   readonly #dropped = new Map<NodeId, number>();
+  readonly #suspected = new Set<NodeId>();
   readonly #heard = new Set<NodeId>();
   /** The last handshake message received, by lane and sender. */
   readonly #handshakes = new Map<string, HandshakeMessage>();
@@ -100,6 +101,7 @@ class MemoryTransport implements Transport {
     if (peer === undefined) return;
     queueMicrotask(() => {
       this.#handlers.changed(peer);
+      this.#suspected.add(id);
       this.#handlers.suspicion(id, SUSPECT_PHI);
     });
   }
@@ -111,6 +113,7 @@ class MemoryTransport implements Transport {
   #receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane, handshake: HandshakeMessage | null): void {
     if (this.#closed || !this.#knows(from)) return;
     this.#heard.add(from);
+    if (this.#suspected.delete(from)) this.#handlers.suspicion(from, 0);
     if (handshake !== null && handshake !== this.#handshakes.get(`${lane} ${from}`)) {
       this.#handshakes.set(`${lane} ${from}`, handshake);
       this.#handlers.message(from, handshake.channel, handshake.bytes, lane);

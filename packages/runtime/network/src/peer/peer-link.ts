@@ -39,6 +39,8 @@ export class PeerLink {
   #isOver = false;
   /** Whether the control lane, which feeds the failure detector, was up at the last change. */
   #controlWasUp = false;
+  /** Whether the control lane has closed since the last heartbeat. The peer is suspected until the next one. */
+  #isLost = false;
   #problem: string | null = 'not connected yet';
 
   /** @param dials Whether this side dials. */
@@ -116,7 +118,8 @@ export class PeerLink {
 
   /** Calls the `suspicion` handler if phi has crossed a step since the last check. */
   checkSuspicion(): void {
-    const share = this.#detector.phi(this.#context.time.monotonic()) / this.#context.threshold;
+    const silence = this.#detector.phi(this.#context.time.monotonic()) / this.#context.threshold;
+    const share = this.#isLost ? Math.max(silence, 1) : silence;
     const step = STEPS.filter((value) => share >= value).length;
     if (step === this.#step) return;
     this.#step = step;
@@ -154,12 +157,16 @@ export class PeerLink {
     if (this.#steady) this.#detector.heartbeat(now);
     else this.#detector.resume(now);
     this.#heard = this.#steady = true;
+    this.#isLost = false;
     this.checkSuspicion();
   }
 
   #changed(problem: string | null): void {
     const controlIsUp = this.#lanes.control.ready;
-    if (this.#controlWasUp && !controlIsUp) this.#context.handlers.suspicion(this.peer.id, SUSPECT_PHI);
+    if (this.#controlWasUp && !controlIsUp) {
+      this.#isLost = true;
+      this.checkSuspicion();
+    }
     this.#controlWasUp = controlIsUp;
     const connected = this.#lanes.control.ready && this.#lanes.bulk.ready;
     if (connected) this.#dialBack?.end();

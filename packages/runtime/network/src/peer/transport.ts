@@ -19,7 +19,8 @@ export interface TransportHandlers {
   /**
    * Reports a significant change in a peer's suspicion level, which is only a hint. The value is scaled so that
    * `SUSPECT_PHI`, the only threshold that mechanisms know, corresponds to the configured threshold. A closed
-   * connection is reported as `SUSPECT_PHI` immediately, because live processes rarely drop theirs.
+   * connection is reported as `SUSPECT_PHI` immediately, because live processes rarely drop theirs. The level then
+   * stays at least that high until a heartbeat arrives.
    */
   suspicion(peer: NodeId, phi: number): void;
   /** Called when a peer connects, disconnects or is rejected. */
