@@ -21,7 +21,7 @@ export interface RunOverrides {
   readonly members?: readonly { readonly id: string; readonly weight: number }[];
   readonly config?: Readonly<Record<string, unknown>>;
   /** Attacker names. `own` is the mechanism's `ownAttacker`. */
-  readonly attackers?: readonly (AttackerName | 'own')[];
+  readonly attackers?: readonly (AttackerName | 'own' | 'misreporting')[];
   readonly faults?: FaultPlan | 'swarm' | 'none';
   readonly duration?: number;
   readonly recoverWithin?: number;
@@ -99,7 +99,7 @@ const RULES: Readonly<Record<keyof RunOverrides, Rule>> = {
   nodes: whole(1),
   members: listOf(mapping({ id: (value) => (typeof value === 'string' ? null : 'a string'), weight: whole(1) })),
   config: anyMapping,
-  attackers: listOf(oneOf([...Object.keys(ATTACKERS), 'own'])),
+  attackers: listOf(oneOf([...Object.keys(ATTACKERS), 'own', 'misreporting'])),
   faults,
   duration: whole(1000),
   recoverWithin: whole(1000),

@@ -2,6 +2,7 @@ import {
   ATTACKERS,
   campaignRun,
   explore,
+  misreporting,
   worldOf,
   runSimulation,
   sizeWithFaulty,
@@ -58,7 +59,8 @@ export function runOf(simulation: ComplianceOptions, overrides: RunOverrides, se
   };
 }
 
-function attackerOf({ ownAttacker, plugin }: ComplianceOptions, name: AttackerName | 'own'): Attacker {
+function attackerOf({ ownAttacker, plugin }: ComplianceOptions, name: AttackerName | 'own' | 'misreporting'): Attacker {
+  if (name === 'misreporting') return misreporting;
   if (name !== 'own') return ATTACKERS[name];
   if (ownAttacker === undefined)
     throw new Error(`The simulation options of mechanism "${plugin.descriptor.id}" have no ownAttacker.`);

@@ -1,4 +1,4 @@
-import { ByteReader } from '@hypersync/consensus-kit';
+import { ByteReader, describeReadMessage } from '@hypersync/consensus-kit';
 import { MESSAGE_NAMES } from './messages.ts';
 
 /**
@@ -30,6 +30,8 @@ function headOf(reader: ByteReader, name: (typeof MESSAGE_NAMES)[number]): strin
       return `status round ${reader.varint()}, highest QC ${reader.varint()}, height ${reader.varint()}`;
     case 'fetch':
       return `fetch above height ${reader.varint()}`;
+    case 'read':
+      return describeReadMessage(reader);
     case 'batch':
     case 'blocks':
     case 'want':

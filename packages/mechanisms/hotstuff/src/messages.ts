@@ -3,10 +3,13 @@ import {
   ByteWriter,
   readSignedBatch,
   readCompaction,
+  readReadMessage,
   writeSignedBatch,
   writeCompaction,
+  writeReadMessage,
   type SignedBatch,
   type CompactionMessage,
+  type ReadMessage,
   type WeightTable,
 } from '@hypersync/consensus-kit';
 import {
@@ -68,6 +71,8 @@ export type Message =
   | { readonly t: 'blocks'; readonly blocks: readonly FullBlock[]; readonly qc: QuorumCertificate | null }
   /** Requests bundles that a block lists. */
   | { readonly t: 'want'; readonly ids: readonly Uint8Array[] }
+  /** Confirms linearizable reads without a log entry. It is sent only from feature version 3 on. */
+  | { readonly t: 'read'; readonly message: ReadMessage }
   | { readonly t: 'compaction'; readonly message: CompactionMessage }
   /** Sent after a fork: the certificates of the sender's branch, for comparison with the receiver's. */
   | {
@@ -93,6 +98,7 @@ export const MESSAGE_NAMES = [
   'want',
   'compaction',
   'testimony',
+  'read',
 ] as const satisfies readonly Message['t'][];
 
 export function encodeMessage(message: Message, table: WeightTable): Uint8Array {
@@ -128,6 +134,9 @@ export function encodeMessage(message: Message, table: WeightTable): Uint8Array 
       return writer.finish();
     case 'want':
       return writer.list(message.ids, (w, id) => void w.raw(id)).finish();
+    case 'read':
+      writeReadMessage(writer, message.message);
+      return writer.finish();
     case 'compaction':
       writeCompaction(writer, message.message);
       return writer.finish();
@@ -177,6 +186,8 @@ function readBody(reader: ByteReader, t: Message['t'], shape: Shape): Message {
       return { t, blocks: reader.list(MAX_BLOCKS, (r) => readFullBlock(r, shape)), qc: optional(qc) };
     case 'want':
       return { t, ids: reader.list(MAX_BUNDLES, (r) => r.raw(32)) };
+    case 'read':
+      return { t, message: readReadMessage(reader) };
     case 'compaction':
       return { t, message: readCompaction(reader, table) };
     case 'testimony':

@@ -13,8 +13,8 @@ import { recordVote, sign } from './voting.ts';
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
 /**
- * Runs the DiemBFT pacemaker. A round starts with a QC or TC of the previous round, and times out if it lasts too long.
- * An idle member neither proposes nor times out, and sends only heartbeats.
+ * Runs the DiemBFT pacemaker. A round starts with a QC or TC of the previous round, and times out if it lasts too long
+ * or its leader is unreachable. An idle member neither proposes nor times out, and sends only heartbeats.
  */
 export function runPacemaker(s: State): void {
   if (!hasWork(s)) s.workSince = null;
@@ -23,7 +23,7 @@ export function runPacemaker(s: State): void {
   if (s.workSince === null) return;
   const end = roundEnd(s)!;
   if (s.timedOutRound < s.round) {
-    if (s.now >= end) timeOutRound(s);
+    if (s.now >= end || s.unreachable.has(s.leaderOf(s.round))) timeOutRound(s);
     else if (!s.forwarded && s.now >= forwardAt(s)!) forwardToLeader(s);
   } else if (s.repeatAt !== null && s.now >= s.repeatAt) retransmit(s);
 }
@@ -66,7 +66,8 @@ export function timeOutRound(s: State): void {
   if (s.isHalted || s.timedOutRound >= s.round) return;
   s.timedOutRound = s.round;
   const leader = s.leaderOf(s.round);
-  if (!s.proposals.has(s.round)) s.guard.suspect(s.now, leader, 'silence');
+  // A failed leader's turns pass so quickly that it would still be quarantined when it returns.
+  if (!s.proposals.has(s.round) && !s.unreachable.has(leader)) s.guard.suspect(s.now, leader, 'silence');
   s.repeatAt = s.now + s.setup.base;
   const record = s.safety.timeOut(s.round);
   const token = s.fx.persist([s.setup.journal.safety(record), ...s.takeUnsavedCertificates()]);

@@ -16,6 +16,7 @@ import { voteOnProposal, isWithinReach, recordVote } from './voting.ts';
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
+  s.unreachable.heard(s.now, from);
   const message = s.setup.table.has(from) ? decodeMessage(bytes, s.setup.shape) : null;
   if (message === null) return void drop(s, from);
   const useful = filterMessage(s, from, message);
@@ -58,6 +59,7 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
     case 'status':
     case 'fetch':
     case 'want':
+    case 'read':
       return message;
   }
 }
@@ -102,6 +104,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
     case 'status':
     case 'fetch':
     case 'want':
+    case 'read':
       return [];
   }
 }
@@ -158,6 +161,8 @@ function dispatch(s: State, from: NodeId, message: Message): void {
       return onBlocks(s, message);
     case 'want':
       return onWant(s, from, message);
+    case 'read':
+      return s.reads.receive(s, from, message.message);
     case 'compaction':
       return onCompaction(s, from, message.message);
     case 'testimony':

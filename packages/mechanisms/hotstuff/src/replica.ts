@@ -23,7 +23,7 @@ import { receive, onVerdict } from './receiving.ts';
 import { restore } from './restoring.ts';
 import type { SafetyRecord } from './safety.ts';
 import { makeState, type State } from './state.ts';
-import { voteOnProposal, recordVote, sendVote, takeSignature } from './voting.ts';
+import { onSuspicion, voteOnProposal, recordVote, sendVote, takeSignature } from './voting.ts';
 
 interface Observation {
   readonly votes: readonly SignedVote[];
@@ -66,6 +66,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     heartbeat(s);
     emitSealed(s);
     for (const report of s.guard.takeReports()) s.fx.evidence(report);
+    s.reads.advance(s);
     s.requestTracker.flush(s.fx, s.authenticator);
     return s.fx.take();
   }
@@ -75,8 +76,9 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     switch (input.t) {
       case 'message':
         return receive(s, input.from, input.bytes);
-      case 'propose':
       case 'read':
+        return s.reads.accept(s, input);
+      case 'propose':
       case 'stop':
         return s.requestTracker.accept(s.fx, s.now, input, s.ledger);
       case 'durable':
@@ -93,8 +95,9 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       case 'reconfigure':
         s.fx.open(input.ticket);
         return s.fx.reject(input.ticket, 'unsupported');
-      case 'time':
       case 'suspicion':
+        return onSuspicion(s, input.node, input.phi);
+      case 'time':
       case 'clock':
         return;
     }
@@ -155,6 +158,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     const times = [
       nextPacemakerDeadline(s),
       s.requestTracker.nextDeadline(),
+      s.reads.nextDeadline(),
       s.fetch?.until ?? null,
       s.want?.until ?? null,
       s.heartbeatAt,
@@ -190,6 +194,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         checkpointIndex: compaction.stableIndex,
         undecidedBundles: s.pool.size,
         pending: s.requestTracker.pending,
+        ...s.reads.counts,
         quarantined: s.guard.quarantined(s.now).length,
         quarantinedMembers: s.guard.quarantined(s.now).join(','),
         proven: new Set(s.guard.provenEvidence().map(({ culprit }) => culprit)).size,

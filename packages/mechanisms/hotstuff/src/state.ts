@@ -6,13 +6,16 @@ import {
   Inbox,
   Ledger,
   OPERATION_OVERHEAD,
+  QuorumReads,
   RequestTracker,
   Savepoints,
   ServingBudget,
   SignedBatchPool,
   StateWriter,
+  UnreachablePeers,
   WeightTable,
   type LedgerOptions,
+  type ReadProgress,
   type SignedBatch,
 } from '@hypersync/consensus-kit';
 import { ByzantineGuard, type PendingEvidenceCheck } from '@hypersync/governance';
@@ -25,7 +28,7 @@ import { MAX_PAYLOAD, offenceOf } from './faults/evidence.ts';
 import { PeerCertificates } from './faults/peer-certificates.ts';
 import { Journal, type Restored } from './journal.ts';
 import { LeaderSchedule } from './leaders.ts';
-import type { Message } from './messages.ts';
+import { encodeMessage, type Message } from './messages.ts';
 import { SafetyRules } from './safety.ts';
 import { VoteSet } from './vote-set.ts';
 
@@ -67,6 +70,7 @@ export interface Setup {
   /** Index of the last decision that the application had applied at startup. */
   readonly applied: number;
   readonly incarnation: number;
+  readonly featureVersion: number | undefined;
   readonly ledger: LedgerOptions;
   /** Replaces the leader schedule in scripted tests. */
   readonly leaders: ((round: number) => NodeId) | null;
@@ -94,6 +98,8 @@ export class State {
   inbox = new Inbox<Message | PendingEvidenceCheck>(MAX_PEER_BYTES);
   guard: ByzantineGuard;
   requestTracker: RequestTracker;
+  reads: QuorumReads;
+  unreachable: UnreachablePeers;
   pool = new SignedBatchPool();
   ledger: Ledger;
   tree: BlockTree;
@@ -187,6 +193,16 @@ export class State {
       queuePerPeer: 4096,
       cache: 4096,
     });
+    this.unreachable = new UnreachablePeers(self, table.ids);
+    this.reads = new QuorumReads({
+      self,
+      epoch,
+      incarnation: setup.incarnation,
+      featureVersion: setup.featureVersion,
+      timeout: Math.ceil(base / 2),
+      maxPending: config.maxPending,
+      encode: (message) => encodeMessage({ t: 'read', message }, table),
+    });
     this.requestTracker = new RequestTracker({
       self,
       epoch,
@@ -199,6 +215,16 @@ export class State {
 
   leaderOf(round: number): NodeId {
     return this.setup.leaders?.(round) ?? this.schedule.leaderOf(round);
+  }
+
+  /**
+   * The last vote of a commit chain commits the chain's first block. In a three-chain, that block is then our lock.
+   * In a two-chain, it is the parent of the block that we voted for, and no later vote can have a lower parent.
+   */
+  get readProgress(): ReadProgress {
+    const { lastVote, preferredRound } = this.safety.record;
+    const voted = this.setup.config.chainLength === 3 ? preferredRound : (lastVote?.parentRound ?? 0);
+    return { voted, decided: this.tree.tip.round, voters: this.setup.table };
   }
 
   /** Captures the current state as a starting point for log replay. */
@@ -231,6 +257,8 @@ export class State {
     copy.inbox = this.inbox.clone();
     copy.guard = this.guard.clone();
     copy.requestTracker = this.requestTracker.clone();
+    copy.reads = this.reads.clone();
+    copy.unreachable = this.unreachable.clone();
     copy.pool = this.pool.clone();
     copy.ledger = this.ledger.clone();
     copy.tree = this.tree.clone();
@@ -284,6 +312,8 @@ export class State {
       this.inbox,
       this.guard,
       this.requestTracker,
+      this.reads,
+      this.unreachable,
       this.pool,
       this.ledger,
       this.tree,
@@ -365,6 +395,7 @@ function makeSetup(init: MechanismInit, shape: Shape, incarnation: number, leade
     shape,
     journal: new Journal(shape),
     applied: init.applied,
+    featureVersion: init.featureVersion,
     incarnation,
     ledger: {
       epoch: init.epoch,

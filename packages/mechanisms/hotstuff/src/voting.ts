@@ -63,12 +63,24 @@ export function castVote(s: State, full: FullBlock, tc: TimeoutCertificate | nul
   return token;
 }
 
-/** Sends our vote to the next round's leader, which aggregates the QC. */
+/** Sends our vote to the next round's leader, which aggregates the QC, or to everyone if that leader is unreachable. */
 export function sendVote(s: State, vote: Vote, { signature, token }: PendingStatement): void {
   const collector = s.leaderOf(vote.round + 1);
   if (collector === s.setup.self || signature === null) return;
   const bytes = encodeMessage({ t: 'vote', vote, signature }, s.setup.table);
-  s.fx.send(collector, bytes, { after: token });
+  const to = s.unreachable.has(collector) ? 'all' : collector;
+  s.fx.send(to, bytes, { after: token });
+}
+
+/** Handles a report of the host's failure detector. A vote that an unreachable peer was to count goes to everyone. */
+export function onSuspicion(s: State, peer: NodeId, phi: number): void {
+  s.unreachable.report(s.now, peer, phi);
+  if (!s.unreachable.has(peer) || peer !== s.leaderOf(s.round + 1)) return;
+  const counted = s.votes.voteOf(s.setup.self, s.round);
+  if (counted !== null) s.fx.send('all', encodeMessage({ t: 'vote', ...counted }, s.setup.table));
+  for (const pending of s.pendingStatements.values()) {
+    if (pending.statement.kind === 'vote') sendVote(s, pending.statement, pending);
+  }
 }
 
 export function isWithinReach(s: State, round: number): boolean {

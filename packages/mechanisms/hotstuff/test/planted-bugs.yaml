@@ -55,8 +55,8 @@
     forms one.
 - id: vote-leaves-before-the-disk
   file: src/voting.ts
-  anchor: 's.fx.send(collector, bytes, { after: token });'
-  replacement: 's.fx.send(collector, bytes);'
+  anchor: 's.fx.send(to, bytes, { after: token });'
+  replacement: 's.fx.send(to, bytes);'
   story: The vote is not gated on its record; a power cut loses the record but not the vote, and the member votes again.
   run: { faults: { power-cut: 8, slow-disk: 6 } }
 - id: timeout-repeated-before-the-disk
@@ -149,7 +149,7 @@
     that block never gets it.
 - id: votes-to-everybody
   file: src/voting.ts
-  anchor: 's.fx.send(collector, bytes, { after: token });'
+  anchor: 's.fx.send(to, bytes, { after: token });'
   replacement: "s.fx.send('all', bytes, { after: token });"
   story: Votes are broadcast, as in PBFT, and the cost that the descriptor declares is linear no more.
   run: { check: cost }
@@ -181,3 +181,16 @@
   story: >-
     The member that committed the evidence is convicted instead of the offender.
   run: { nodes: 4, attackers: [equivocating], seal: true }
+
+- id: read-reports-decided
+  file: src/state.ts
+  anchor: "return { voted, decided: this.tree.tip.round,"
+  replacement: "return { voted: this.tree.tip.round, decided: this.tree.tip.round,"
+  story: >-
+    A member reports what it has decided instead of what it has voted for. A write that only its origin has decided is
+    acknowledged, and a later read misses it.
+  run:
+    nodes: 4
+    duration: 400000
+    faults: { loss: 0.2 }
+    workload: { clients: 8, readPercent: 85, think: [50, 2000] }

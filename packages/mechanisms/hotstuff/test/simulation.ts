@@ -6,6 +6,8 @@ import { undercutting } from './undercutting.ts';
 /** How this mechanism is simulated: by the compliance suite, the long runs, the planted bugs and the explorer alike. */
 export const simulation: ComplianceOptions<'total-order'> = {
   plugin,
+  quorumReads: true,
+  reportsCrashes: true,
   duration: 2_000_000,
   config: { baseTimeoutMs: 50, maxTimeoutMs: 2000, heartbeatMs: 200 },
   variants: [{ chainLength: 3 }],
@@ -20,6 +22,11 @@ export const simulation: ComplianceOptions<'total-order'> = {
   ],
   invariants: [certifiedHistory(), votesStrictlyIncrease(), lockedAsSigned(), convictionsAgree()],
   sometimes: [
+    { name: 'read confirmed by a quorum', seen: ({ status }) => Number(status?.detail['quorumReads']) > 0 },
+    {
+      name: 'read ordered after a quorum read',
+      seen: ({ status }) => Number(status?.detail['quorumReads']) > 0 && Number(status?.detail['orderedReads']) > 0,
+    },
     { name: 'a round entered by a TC', seen: (node) => numberOf(node, 'round') > numberOf(node, 'highQcRound') + 1 },
     { name: 'certified blocks that commit nothing', seen: (node) => numberOf(node, 'openBlocks') > 4 },
     { name: 'a leader left out', seen: ({ status }) => (status?.detail['skippedLeaders'] ?? '') !== '' },

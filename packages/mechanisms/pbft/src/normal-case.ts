@@ -212,6 +212,7 @@ function becomePrepared(s: State, slot: Slot, accepted: Accepted): void {
     return verifyHeldVotes(s, slot.number, 'PREPARE', primary + tally.good + tally.asked, tally.held);
   if (slot.batch === null || !s.maySign) return;
   slot.prepared = true;
+  s.highestPrepared = Math.max(s.highestPrepared, slot.number);
   slot.claimPrepared();
   s.writes.push(s.setup.journal.slot(slot));
   const { view, digest } = accepted;

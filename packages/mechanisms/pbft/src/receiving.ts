@@ -30,6 +30,7 @@ import { certificateStatements, encodeStatement } from './wire/statements.ts';
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   if (!s.setup.table.has(from) || from === s.setup.self) return s.drop('stranger', from);
   if (s.guard.admit(s.now, from) === 'drop') return s.drop('quarantine', from);
+  s.unreachable.heard(s.now, from);
   const message = decodeMessage(bytes, s.setup.shape);
   if (typeof message === 'string') return s.drop(message, from);
   if (isVote(message)) return onVote(s, from, message);
@@ -66,6 +67,7 @@ function filterMessage(s: State, from: NodeId, message: Exclude<Message, VoteMes
       return admitAccount(s, from) ? message : null;
     case 'STATUS':
     case 'FETCH':
+    case 'READ':
       return message;
   }
 }
@@ -101,6 +103,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
       return accountStatements(s, message);
     case 'STATUS':
     case 'FETCH':
+    case 'READ':
       return [];
   }
 }
@@ -135,6 +138,8 @@ function dispatch(s: State, from: NodeId, message: Exclude<Message, VoteMessage>
       return onStatus(s, from, message);
     case 'FETCH':
       return onFetch(s, from, message);
+    case 'READ':
+      return s.reads.receive(s, from, message.message);
     case 'META-DATA':
       return onMetaData(s, from, message);
     case 'DATA':

@@ -15,17 +15,17 @@ import { admitRequest, propose, retryIncompleteBatches } from './normal-case.ts'
 import { countDurable, flushStep, onStatementSigned } from './outbox.ts';
 import { onVerdict, receive } from './receiving.ts';
 import { restore } from './restoring.ts';
+import { makeSetup } from './setup.ts';
 import { compact, installDownload, snapshotSigned } from './snapshots.ts';
-import { makeSetup, State } from './state.ts';
+import { State } from './state.ts';
 import { nextTimerDeadline, runTimers } from './timers.ts';
 import { bodyDeadline, fetchDeadline, fetchMissing } from './transfer.ts';
 import { isStalled } from './views/pre-vote.ts';
 import { advanceResignation, resign, resignationDeadline } from './views/resignation.ts';
-import { onSuspicion } from './views/view-change-handlers.ts';
 import { encodeMessage } from './wire/messages.ts';
 
 type TotalOrderInput = Input<'total-order'>;
-type Request = Extract<TotalOrderInput, { t: 'propose' | 'read' | 'stop' }>;
+type Request = Extract<TotalOrderInput, { t: 'propose' | 'stop' }>;
 
 /** A PBFT replica. Adapts the `ConsensusMechanism` interface to the protocol rules in the other modules. */
 export class Replica implements ConsensusMechanism<'total-order'> {
@@ -62,6 +62,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     flushStep(s);
     reportMisbehaviour(s, s.maySign);
     emitSealed(s);
+    s.reads.advance(s);
     s.requestTracker.flush(s.fx, s.authenticator);
     return s.fx.take();
   }
@@ -69,8 +70,9 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   #take(input: Exclude<TotalOrderInput, { t: 'message' }>): void {
     const s = this.#s;
     switch (input.t) {
-      case 'propose':
       case 'read':
+        return s.reads.accept(s, input);
+      case 'propose':
       case 'stop':
         return this.#accept(input);
       case 'durable':
@@ -87,7 +89,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
       case 'compact':
         return compact(s, input.index, input.state);
       case 'suspicion':
-        return onSuspicion(s, input.node, input.phi);
+        return s.unreachable.report(s.now, input.node, input.phi);
       case 'time':
       case 'clock':
         return;
@@ -133,6 +135,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     const times = [
       nextTimerDeadline(s),
       s.requestTracker.nextDeadline(),
+      s.reads.nextDeadline(),
       fetchDeadline(s),
       bodyDeadline(s),
       resignationDeadline(s),
@@ -161,6 +164,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         snapshotIndex: s.compaction.stableIndex,
         undecided: s.pool.size,
         pending: s.requestTracker.pending,
+        ...s.reads.counts,
         failedViews: s.attempts,
         newViewRequests: s.viewStart?.keys.length ?? 0,
         transferring: s.plan !== null,

@@ -71,6 +71,7 @@ function restoreSlot(s: State, stored: StoredSlot, bodyAt: (number: number, key:
     s.batches.hold(batch);
   }
   slot.preparedClaim = stored.prepared;
+  if (stored.prepared !== null) s.highestPrepared = Math.max(s.highestPrepared, slot.number);
 }
 
 /** Resumes the view or view change that was in progress. */

@@ -12,7 +12,8 @@ import { verifyPendingEvidence } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
 import { checkAgainstStable } from './checkpointing.ts';
 import { executeReady } from './executing.ts';
-import { makeGuard, type State } from './state.ts';
+import { makeGuard } from './setup.ts';
+import type { State } from './state.ts';
 import { encodeMessage } from './wire/messages.ts';
 
 // Application snapshots, which allow the executed log to be truncated.

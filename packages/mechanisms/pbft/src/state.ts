@@ -1,35 +1,32 @@
 import {
   Authenticator,
-  BATCH_OVERHEAD,
   Compaction,
   EffectsBuilder,
   Inbox,
   Ledger,
-  OPERATION_OVERHEAD,
+  QuorumReads,
   RequestTracker,
   Savepoints,
   ServingBudget,
   SignedBatchPool,
   StateWriter,
-  WeightTable,
-  type LedgerOptions,
+  UnreachablePeers,
+  type ReadProgress,
   type Signed,
 } from '@hypersync/consensus-kit';
-import { ByzantineGuard, type PendingEvidenceCheck, type Suspicion } from '@hypersync/governance';
-import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, StoreOp, Ticket, Token } from '@hypersync/interface';
-import { mergeConfig, type Config } from './config.ts';
+import type { ByzantineGuard, PendingEvidenceCheck, Suspicion } from '@hypersync/governance';
+import type { Micros, NodeId, StoreOp, Ticket, Token } from '@hypersync/interface';
 import { FlowControl } from './flow-control.ts';
-import { domainOf, genesisOf } from './genesis.ts';
-import { Journal } from './journal.ts';
+import { domainOf } from './genesis.ts';
 import { ExecutedLog, type Savepoint } from './log.ts';
+import { makeGuard, type Setup } from './setup.ts';
 import { BatchStore, Slots } from './slots.ts';
 import { PrimaryMonitor } from './views/primary-monitor.ts';
 import { Stragglers } from './views/stragglers.ts';
 import type { NewView, ViewChange } from './views/view-change.ts';
 import type { Batch } from './wire/batch.ts';
-import { conflictRule } from './wire/conflicts.ts';
-import type { Message, Shape } from './wire/messages.ts';
-import { CLAIM_BYTES, makeCertificate, MAX_STATEMENT, type Phase, type StableCheckpoint } from './wire/statements.ts';
+import { encodeMessage, type Message, type StatusReport } from './wire/messages.ts';
+import { makeCertificate, type Phase, type StableCheckpoint } from './wire/statements.ts';
 
 /**
  * A pending request to give up the role of primary. The primary stops proposing, lets its batches finish and sends an
@@ -49,7 +46,7 @@ export interface Resignation {
  *
  * - `timeout`: a request or the NEW-VIEW is overdue.
  * - `slow`: the primary is too slow.
- * - `unreachable`: the primary that should take over in a handover is unreachable.
+ * - `unreachable`: the host's failure detector suspects the primary.
  * - `straggler`: another replica has left the view alone.
  */
 export type ComplaintReason = 'timeout' | 'slow' | 'unreachable' | 'straggler';
@@ -75,23 +72,6 @@ export type Fetch = {
   /** The peer that was asked. DATA from any other peer is ignored. */
   readonly peer: NodeId;
 };
-
-/** The part of a replica's state that is constant until it restarts. */
-export interface Setup {
-  readonly self: NodeId;
-  readonly epoch: Epoch;
-  readonly table: WeightTable;
-  readonly config: Config;
-  /** Hash of the empty log, which binds it to this epoch and member list. */
-  readonly genesis: Uint8Array;
-  readonly shape: Shape;
-  readonly journal: Journal;
-  /** Index of the last decision that the application had applied at startup. */
-  readonly applied: number;
-  readonly incarnation: number;
-  readonly image: DurableImage;
-  readonly ledger: LedgerOptions;
-}
 
 /** One of our statements. It is sent once it is signed and durable. */
 export type OutgoingStatement =
@@ -140,6 +120,8 @@ export class State {
   authenticator: Authenticator<'total-order'>;
   inbox = new Inbox<Message | Conflict | PendingEvidenceCheck>(MAX_PEER_BYTES);
   requestTracker: RequestTracker;
+  reads: QuorumReads;
+  unreachable: UnreachablePeers;
   pool = new SignedBatchPool();
   ledger: Ledger;
   slots: Slots;
@@ -173,12 +155,6 @@ export class State {
   changes = new Map<NodeId, ViewChange>();
   /** When waiting for a NEW-VIEW times out; null until a quorum has left the old view. */
   viewDeadline: Micros | null = null;
-  /** Whether the current view change began without a failure, as when the primary left its view. */
-  isHandover = false;
-  /** When a handover moves past a next primary that is unreachable; null if it is reachable. */
-  skipAt: Micros | null = null;
-  /** The members that the host's failure detector suspects. */
-  unreachable = new Set<NodeId>();
   resignation: Resignation | null = null;
   /** New primary only: the NEW-VIEW that we have signed, or are signing, for this view. */
   offered: NewView | null = null;
@@ -194,14 +170,21 @@ export class State {
   /** Whether this step left or entered a view. `viewToken` identifies the write that records the change. */
   viewChanged = false;
   viewToken: Token = 0;
-  /** Summary of `newView`: its checkpoint and the keys of the batches at `stable + 1`, `stable + 2` and so on. */
-  viewStart: { readonly view: number; readonly stable: number; readonly keys: readonly string[] } | null = null;
+  /** Summary of `newView`: its checkpoint and the batches at `stable + 1`, `stable + 2` and so on. */
+  viewStart: {
+    readonly view: number;
+    readonly stable: number;
+    readonly digests: readonly Uint8Array[];
+    readonly keys: readonly string[];
+  } | null = null;
   /** New primary only: whether the NEW-VIEW must be broadcast at the end of this step. */
   mustBroadcastNewView = false;
   /** Sequence numbers up to this one were fixed by the NEW-VIEW, so the primary may not assign them. */
   newViewHigh = 0;
   /** The highest sequence number with a PRE-PREPARE in this view. */
   assigned = 0;
+  /** The highest sequence number that this replica has prepared in any view, and so may have sent a COMMIT for. */
+  highestPrepared = 0;
   /** Keys of the requests in batches that are accepted but not yet executed. */
   inFlight = new Set<string>();
   /** Sequence numbers whose batch is incomplete, with the time at which their PRE-PREPARE was accepted. */
@@ -211,8 +194,8 @@ export class State {
   /** When this replica first forwarded one of an origin's pending requests to the primary. */
   forwardedAt = new Map<NodeId, Micros>();
   plan: TransferPlan | null = null;
-  /** The execution progress that each peer reported in its last STATUS. */
-  peerProgress = new Map<NodeId, { readonly executed: number; readonly chain: Uint8Array }>();
+  /** The view and the execution progress that each peer reported in its last STATUS. */
+  peerProgress = new Map<NodeId, Pick<StatusReport, 'view' | 'executed' | 'chain'>>();
   /** Fetched batches, by key, that are not yet executed and belong to no slot. */
   fetched = new Map<string, Batch>();
   fetch: Fetch | null = null;
@@ -268,6 +251,16 @@ export class State {
       queuePerPeer: 16_384,
       cache: 4096,
     });
+    this.unreachable = new UnreachablePeers(self, table.ids);
+    this.reads = new QuorumReads({
+      self,
+      epoch,
+      incarnation: setup.incarnation,
+      featureVersion: setup.featureVersion,
+      timeout: config.viewChangeTimeoutMs * 250,
+      maxPending: config.maxPending,
+      encode: (message) => encodeMessage({ t: 'READ', message }, shape),
+    });
     this.requestTracker = new RequestTracker({
       self,
       epoch,
@@ -297,6 +290,12 @@ export class State {
   /** The last executed sequence number. */
   get executed(): number {
     return this.log.executed;
+  }
+
+  /** The slots up to the low watermark are discarded with their P entries, so it stands for their COMMITs. */
+  get readProgress(): ReadProgress {
+    const voted = Math.max(this.highestPrepared, this.slots.low);
+    return { voted, decided: this.executed, voters: this.setup.table };
   }
 
   /** Whether this replica may sign new statements. */
@@ -330,7 +329,6 @@ export class State {
     copy.changes = new Map(this.changes);
     copy.peerComplaints = new Map(this.peerComplaints);
     copy.inFlight = new Set(this.inFlight);
-    copy.unreachable = new Set(this.unreachable);
     copy.accused = new Set(this.accused);
     copy.awaiting = new Map(this.awaiting);
     copy.requestTimers = new Map(this.requestTimers);
@@ -363,7 +361,7 @@ export class State {
       this.plan?.first,
       this.plan?.digests.length,
     ]);
-    state.data([this.isHandover, this.skipAt, this.unreachable, this.resignation && { ...this.resignation }]);
+    state.data([this.highestPrepared, this.resignation && { ...this.resignation }]);
     state.data([this.complaint, this.complainedInView, this.peerComplaints]);
     state.data([this.fetch, this.checking, this.resendAt, this.heartbeatAt, this.bootToken, this.floor]);
     state.data([this.delivered, this.heldUntil, this.sealedTold, this.broken, this.dropped]);
@@ -379,7 +377,7 @@ export class State {
       this.accountReceivedAt,
     ]);
     state.set(new Set(this.fetched.keys())).data([this.mustBroadcastNewView, this.newViewHigh]);
-    state.map(this.peerProgress, (w, { executed, chain }) => void w.data([executed, chain]));
+    state.map(this.peerProgress, (w, { view, executed, chain }) => void w.data([view, executed, chain]));
     state.map(this.checkpoints, (w, votes) => void w.map(votes, (w2, { digest }) => void w2.raw(digest)));
     state.map(this.changes, (w, { view, digest }) => void w.data([view, digest]));
     state.map(this.beingSigned, (w, { token }) => void w.varint(token));
@@ -392,6 +390,8 @@ const COMPONENTS = [
   'authenticator',
   'inbox',
   'requestTracker',
+  'reads',
+  'unreachable',
   'pool',
   'ledger',
   'slots',
@@ -416,8 +416,7 @@ const FIELDS = [
   'complaint',
   'complainedInView',
   'viewDeadline',
-  'isHandover',
-  'skipAt',
+  'highestPrepared',
   'resignation',
   'offered',
   'chosen',
@@ -440,39 +439,3 @@ const FIELDS = [
   'sealedTold',
   'broken',
 ] as const satisfies readonly (keyof State)[];
-
-export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
-  const config = mergeConfig(init.config);
-  const table = new WeightTable(init.members);
-  const maxBundleBytes = config.maxValueBytes + BATCH_OVERHEAD + OPERATION_OVERHEAD;
-  const limits = { maxValueBytes: config.maxValueBytes, maxBundleBytes };
-  const { maxBatchBytes, watermarkWindow: window } = config;
-  const shape = { epoch: init.epoch, table, limits, maxBatchBytes, window };
-  const journal = new Journal(shape);
-  return {
-    self: init.self,
-    epoch: init.epoch,
-    table,
-    config,
-    genesis: genesisOf(init.epoch, table.members),
-    shape,
-    journal,
-    applied: init.applied,
-    incarnation: journal.incarnationIn(image) + 1,
-    image,
-    ledger: {
-      epoch: init.epoch,
-      mayStop: (origins) => table.hasOneThird(origins),
-    },
-  };
-}
-
-export function makeGuard({
-  self,
-  epoch,
-  table,
-  config,
-}: Pick<Setup, 'self' | 'epoch' | 'table' | 'config'>): ByzantineGuard {
-  const maxPayload = MAX_STATEMENT + CLAIM_BYTES * config.watermarkWindow;
-  return new ByzantineGuard({ self, members: table, epoch, conflict: conflictRule, maxPayload });
-}

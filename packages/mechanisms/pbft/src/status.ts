@@ -5,6 +5,7 @@ import { sendAccount } from './forensics.ts';
 import { sendGated, sendOwnVote } from './sending.ts';
 import type { State } from './state.ts';
 import { sendMetaData } from './transfer.ts';
+import { acceptNewViewSlots } from './views/new-view-slots.ts';
 import { recordComplaint } from './views/pre-vote.ts';
 import { encodeMessage, SLOT, type Message, type StatusReport } from './wire/messages.ts';
 
@@ -56,7 +57,8 @@ export function onStatus(s: State, from: NodeId, report: StatusReport): void {
   if (s.served.spend(from, STATUS_COST_BYTES, s.now)) retransmit(s, from, report);
   const known = s.log.chainAt(report.executed);
   if (known !== undefined && hashKey(known) !== hashKey(report.chain)) sendAccount(s, from);
-  s.peerProgress.set(from, { executed: report.executed, chain: report.chain });
+  s.peerProgress.set(from, { view: report.view, executed: report.executed, chain: report.chain });
+  if (report.executed < s.newViewHigh) acceptNewViewSlots(s);
   recordComplaint(s, from, report);
   const behind = report.view > s.view || report.stable > s.slots.low || report.executed > s.executed;
   if (!behind || s.now - (s.statusRepliedAt.get(from) ?? -Infinity) < s.setup.config.retransmitMs * 1000) return;

@@ -217,3 +217,13 @@ describe('Byzantine members', () => {
     expect(cluster.decide('n2', 'x')?.kind).toBe('committed');
   });
 });
+
+it('a CHECKPOINT with another digest does not count towards a stable checkpoint', () => {
+  const cluster = new Cluster();
+  cluster.crash('n4');
+  cluster.passes = ({ from, message }) => from !== 'n3' || message.t !== 'CHECKPOINT';
+  const statement = { t: 'CHECKPOINT', number: 4, digest: new Uint8Array(32) } as const;
+  cluster.inject('n4', 'n2', { ...statement, signature: cluster.signStatement('n4', statement) });
+  for (const text of ['a', 'b', 'c', 'd']) cluster.decide('n2', text);
+  expect([cluster.detail('n2', 'stable'), cluster.detail('n3', 'stable')]).toEqual([0, 4]);
+});

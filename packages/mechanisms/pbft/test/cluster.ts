@@ -10,7 +10,7 @@ import * as testkit from '@hypersync/testkit/signed-cluster';
 import { makeBatch } from '../src/wire/batch.ts';
 import plugin from '../src/index.ts';
 import { decodeMessage, encodeMessage, type Message, type VoteMessage } from '../src/wire/messages.ts';
-import { makeSetup } from '../src/state.ts';
+import { makeSetup } from '../src/setup.ts';
 import { encodeStatement, makeCertificate, type Statement } from '../src/wire/statements.ts';
 import { makeNewView, makeViewChange, type NewView, type ViewChange } from '../src/views/view-change.ts';
 

@@ -130,22 +130,21 @@ describe('a next primary that is down', () => {
     return cluster;
   }
 
-  it.each(['before', 'after'])('costs a quarter of the timeout if it is suspected %s the handover', (when) => {
+  it.each(['before', 'after'])('is skipped at once if it is suspected %s the handover', (when) => {
     const cluster = withoutSuccessor();
     if (when === 'before')
       for (const id of cluster.ids) cluster.input(id, { t: 'suspicion', node: 'n2', phi: SUSPECT_PHI });
     const outcome = resign(cluster, 'n1');
     if (when === 'after') suspect(cluster, 'n2');
-    cluster.advance(TIMEOUT / 4);
     expect(cluster.values('n5')).toEqual(['x']);
     expect(outcome()?.kind).toBe('committed');
   });
 
   it('gets the whole timeout, not doubled, once the suspicion is withdrawn', () => {
     const cluster = withoutSuccessor();
-    resign(cluster, 'n1');
     suspect(cluster, 'n2');
     suspect(cluster, 'n2', 0);
+    resign(cluster, 'n1');
     cluster.advance(TIMEOUT - 1);
     expect(cluster.detail('n5', 'view')).toBe(1);
     cluster.advance(1);

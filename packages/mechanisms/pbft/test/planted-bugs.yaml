@@ -105,7 +105,7 @@
   story: >-
     CHECKPOINTs are matched regardless of digest, so the certificate is invalid and a replica that relays it appears
     Byzantine.
-  run: { nodes: 4, attackers: [mutating], config: { checkpointInterval: 1, watermarkWindow: 4 }, faults: { loss: 0.1, partition-symmetric: 12 }, duration: 1000000 }
+  run: { test: { file: test/byzantine.test.ts, name: a CHECKPOINT with another digest does not count } }
 
 - id: reply-cache-answers-the-latest
   file: ../../sdk/consensus-kit/src/operations/ledger.ts
@@ -262,7 +262,7 @@
 
 - id: view-change-without-pre-vote
   file: src/views/pre-vote.ts
-  anchor: "if (reason !== null && s.setup.table.hasOneThird(wantingToLeave(s))) return leave(s, reason);"
+  anchor: "if (reason !== null && hasSupport(s, reason)) return leave(s, reason);"
   replacement: "if (reason !== null) return leave(s, reason);"
   story: >-
     A replica leaves its view as soon as it times out (OSDI 4.4). After a short isolation, it cannot vote until the
@@ -284,3 +284,55 @@
   story: >-
     Every straggler is readmitted after the same wait, so one Byzantine backup can unseat each primary in turn.
   run: { test: { file: test/rejoin.test.ts, name: is followed a second time after a backoff } }
+
+- id: read-from-a-third
+  file: ../../sdk/consensus-kit/src/operations/quorum-reads.ts
+  anchor: "return voters.isByzantineQuorum(weight);"
+  replacement: "return voters.isOneThird(weight);"
+  story: >-
+    A read is answered after f + 1 matching replies, as a client's write is. The read-only optimization needs 2f + 1
+    (TOCS 2002, section 6.1), because a Byzantine replica can confirm a lagging one's stale state.
+  run:
+    nodes: 4
+    attackers: [misreporting]
+    duration: 400000
+    faults: { loss: 0.2 }
+    workload: { clients: 8, readPercent: 85, think: [50, 2000] }
+
+- id: read-ignores-votes
+  file: ../../sdk/consensus-kit/src/operations/quorum-reads.ts
+  anchor: "if (voted <= decided) weight +="
+  replacement: "if (voted >= 0) weight +="
+  story: >-
+    A quorum of replies is taken as proof that the replica is up to date, as it is for a Raft leader. A lagging replica
+    then serves stale reads.
+
+- id: read-reports-executed
+  file: src/state.ts
+  anchor: "const voted = Math.max(this.highestPrepared, this.slots.low);"
+  replacement: "const voted = this.executed;"
+  story: >-
+    A replica reports what it has executed instead of what it has voted for. A write that only its origin has executed
+    is acknowledged, and a later read misses it.
+  run:
+    nodes: 4
+    duration: 400000
+    faults: { loss: 0.2 }
+    workload: { clients: 8, readPercent: 85, think: [50, 2000] }
+
+- id: read-forgets-votes-at-restart
+  file: src/restoring.ts
+  anchor: "if (stored.prepared !== null) s.highestPrepared = Math.max(s.highestPrepared, slot.number);"
+  replacement: ""
+  story: >-
+    A restarted replica no longer reports the COMMITs that it sent before, so a read can miss an acknowledged write.
+  run: { test: { file: test/restart.test.ts, name: reports its earlier COMMITs } }
+
+- id: failover-without-quorum
+  file: src/views/pre-vote.ts
+  anchor: "reason === 'unreachable' ? table.hasByzantineQuorum(members) : table.hasOneThird(members)"
+  replacement: "table.hasOneThird(members)"
+  story: >-
+    A lost connection counts like a timeout, so a Byzantine backup unseats a healthy primary whenever another backup
+    reconnects.
+  run: { test: { file: test/failover.test.ts, name: keeps its view if a Byzantine backup joins } }

@@ -125,3 +125,14 @@ describe('a restart', () => {
     expect(() => cluster.settle()).toThrow(/slot.*damaged/);
   });
 });
+
+it('a restarted replica reports its earlier COMMITs to a reader', () => {
+  const cluster = new Cluster();
+  cluster.passes = ({ message }) => message.t !== 'COMMIT';
+  cluster.decide('n2', 'x');
+  cluster.crash('n2');
+  cluster.restart('n2');
+  cluster.read('n4');
+  cluster.settle();
+  expect(cluster.sentBy('n2', 'READ').map(({ message }) => message)).toMatchObject([{ t: 'reply', voted: 1 }]);
+});

@@ -13,6 +13,8 @@ const FOUR = { nodes: 4, order: 'prompt' } as const;
 /** How this mechanism is simulated: by the compliance suite, the long runs, the planted bugs and the explorer alike. */
 export const simulation: ComplianceOptions<'total-order'> = {
   plugin,
+  quorumReads: true,
+  reportsCrashes: true,
   duration: 2_000_000,
   config: {
     viewChangeTimeoutMs: 80,
@@ -49,6 +51,11 @@ export const simulation: ComplianceOptions<'total-order'> = {
     },
   ],
   sometimes: [
+    { name: 'read confirmed by a quorum', seen: ({ status }) => Number(status?.detail['quorumReads']) > 0 },
+    {
+      name: 'read ordered after a quorum read',
+      seen: ({ status }) => Number(status?.detail['quorumReads']) > 0 && Number(status?.detail['orderedReads']) > 0,
+    },
     { name: 'view begun with prepared requests', seen: ({ status }) => Number(status?.detail['newViewRequests']) > 0 },
     { name: 'two views failed in a row', seen: ({ status }) => Number(status?.detail['failedViews']) > 1 },
     { name: 'complaint for a straggler', seen: ({ status }) => status?.detail['complaint'] === 'straggler' },

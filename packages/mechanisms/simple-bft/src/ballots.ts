@@ -27,6 +27,11 @@ export class Ballots {
     return [...this.#heights.keys()].sort((a, b) => a - b);
   }
 
+  /** The highest height at which this node voted to finalize a block, or 0. */
+  get highestFinalizeVote(): number {
+    return this.heights.findLast((height) => this.at(height).finalized !== '') ?? 0;
+  }
+
   allows(vote: Vote): boolean {
     const { notarized, finalized, dummy } = this.at(vote.height);
     if (vote.kind === 'notarize') return notarized === '';

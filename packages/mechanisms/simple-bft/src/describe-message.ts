@@ -1,4 +1,4 @@
-import { ByteReader } from '@hypersync/consensus-kit';
+import { ByteReader, describeReadMessage } from '@hypersync/consensus-kit';
 import { MESSAGE_NAMES } from './messages.ts';
 import { readVote } from './vote.ts';
 
@@ -12,6 +12,10 @@ export function describeMessage(bytes: Uint8Array): string {
   if (name === 'vote') {
     const vote = readVote(reader);
     return reader.ok ? `${vote.kind} ${vote.height}` : `damaged ${name}`;
+  }
+  if (name === 'read') {
+    const text = describeReadMessage(reader);
+    return reader.ok ? text : `damaged ${name}`;
   }
   if (name === 'status') {
     const [iteration, finalized] = [reader.varint(), reader.varint()];

@@ -3,11 +3,14 @@ import {
   ByteWriter,
   readSignedBatch,
   readCompaction,
+  readReadMessage,
   writeSignedBatch,
   writeCompaction,
+  writeReadMessage,
   type SignedBatch,
   type SignedBatchLimits,
   type CompactionMessage,
+  type ReadMessage,
   type WeightTable,
 } from '@hypersync/consensus-kit';
 import { readBlock, writeBlock, type Block } from './block.ts';
@@ -38,6 +41,8 @@ export type Message =
   /** Requests the finalized blocks above `finalized`, or at least the block `hash` at `height`. */
   | { readonly t: 'fetch'; readonly finalized: number; readonly height: number; readonly hash: Uint8Array }
   | { readonly t: 'blocks'; readonly blocks: readonly Block[]; readonly certificates: readonly Certificate[] }
+  /** Confirms linearizable reads without a log entry. It is sent only from feature version 3 on. */
+  | { readonly t: 'read'; readonly message: ReadMessage }
   | { readonly t: 'compaction'; readonly message: CompactionMessage };
 
 export interface Shape {
@@ -59,6 +64,7 @@ export const MESSAGE_NAMES = [
   'fetch',
   'blocks',
   'compaction',
+  'read',
 ] as const;
 
 export function encodeMessage(message: Message, table: WeightTable): Uint8Array {
@@ -89,6 +95,9 @@ export function encodeMessage(message: Message, table: WeightTable): Uint8Array 
     case 'blocks':
       writer.list(message.blocks, writeBlock);
       certificates(message.certificates);
+      break;
+    case 'read':
+      writeReadMessage(writer, message.message);
       break;
     case 'compaction':
       writeCompaction(writer, message.message);
@@ -128,6 +137,8 @@ function readBody(reader: ByteReader, t: (typeof MESSAGE_NAMES)[number], { table
       return { t, finalized: reader.varint(), height: reader.varint(), hash: reader.raw(32) };
     case 'blocks':
       return { t, blocks: reader.list(MAX_BLOCKS, (r) => readBlock(r, limits)), certificates: certificates() };
+    case 'read':
+      return { t, message: readReadMessage(reader) };
     case 'compaction':
       return { t, message: readCompaction(reader, table) };
   }

@@ -11,6 +11,7 @@ import { certificateStatements, proposalStatement, voteStatement, type Certifica
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
+  s.unreachable.heard(s.now, from);
   const message = decodeMessage(bytes, s.setup.shape);
   if (message === null) return refuse(s, from, 'malformed');
   const useful = filterMessage(s, from, message);
@@ -53,6 +54,7 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
       return s.compaction.wants(message.message, s.ledger.index) ? message : null;
     case 'status':
     case 'fetch':
+    case 'read':
       return message;
   }
 }
@@ -84,6 +86,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
       return s.compaction.statements(from, message.message);
     case 'status':
     case 'fetch':
+    case 'read':
       return [];
   }
 }
@@ -118,6 +121,8 @@ function dispatch(s: State, from: NodeId, message: Message): void {
       return onStatus(s, from, message);
     case 'fetch':
       return onFetch(s, from, message);
+    case 'read':
+      return s.reads.receive(s, from, message.message);
     case 'compaction':
       return onCompaction(s, from, message.message);
   }

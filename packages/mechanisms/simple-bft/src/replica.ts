@@ -48,6 +48,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     fetchMissing(s);
     if (s.now >= s.heartbeatAt) sendStatus(s);
     emitSealed(s);
+    s.reads.advance(s);
     s.requestTracker.flush(s.fx, s.authenticator);
     return s.fx.take();
   }
@@ -57,8 +58,9 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     switch (input.t) {
       case 'message':
         return receive(s, input.from, input.bytes);
-      case 'propose':
       case 'read':
+        return s.reads.accept(s, input);
+      case 'propose':
       case 'stop':
         return s.requestTracker.accept(s.fx, s.now, input, s.ledger);
       case 'durable':
@@ -70,10 +72,11 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         return this.#signed(input.token, input.signature);
       case 'compact':
         return compact(s, input.index, input.state);
+      case 'suspicion':
+        return s.unreachable.report(s.now, input.node, input.phi);
       case 'time':
       case 'transfer': // Simple BFT does not use these inputs.
       case 'reconfigure':
-      case 'suspicion':
       case 'clock':
         return;
     }
@@ -103,7 +106,13 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   nextDeadline(): Micros | null {
     const s = this.#s;
     if (!s.started) return s.now;
-    const times = [nextTimerDeadline(s), s.requestTracker.nextDeadline(), s.fetch?.until ?? null, s.heartbeatAt];
+    const times = [
+      nextTimerDeadline(s),
+      s.requestTracker.nextDeadline(),
+      s.reads.nextDeadline(),
+      s.fetch?.until ?? null,
+      s.heartbeatAt,
+    ];
     if (s.compaction.isComplete) times.push(s.now);
     return Math.min(...times.filter((time) => time !== null));
   }
@@ -129,6 +138,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         checkpointIndex: compaction.stableIndex,
         undecidedBundles: s.pool.size,
         pending: s.requestTracker.pending,
+        ...s.reads.counts,
         dropped: s.authenticator.dropped + s.malformed,
         sealed: ledger.sealed !== null,
         broken: s.broken,

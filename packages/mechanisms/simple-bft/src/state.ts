@@ -6,13 +6,16 @@ import {
   Inbox,
   Ledger,
   OPERATION_OVERHEAD,
+  QuorumReads,
   RequestTracker,
   Savepoints,
   ServingBudget,
   SignedBatchPool,
   StateWriter,
+  UnreachablePeers,
   WeightTable,
   type LedgerOptions,
+  type ReadProgress,
 } from '@hypersync/consensus-kit';
 import { ByzantineGuard, type PendingEvidenceCheck } from '@hypersync/governance';
 import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
@@ -22,7 +25,7 @@ import { Chain } from './chain.ts';
 import { mergeConfig, type Config } from './config.ts';
 import { MAX_PAYLOAD, offenceOf } from './evidence.ts';
 import { Journal } from './journal.ts';
-import type { Message, Shape } from './messages.ts';
+import { encodeMessage, type Message, type Shape } from './messages.ts';
 import { VoteSet } from './vote-set.ts';
 
 export interface Proposal {
@@ -50,6 +53,7 @@ export interface Setup {
   /** Index of the last decision that the application had applied at startup. */
   readonly applied: number;
   readonly incarnation: number;
+  readonly featureVersion: number | undefined;
   readonly image: DurableImage;
   readonly ledger: LedgerOptions;
 }
@@ -73,6 +77,8 @@ export class State {
   authenticator: Authenticator<'total-order'>;
   inbox = new Inbox<Message | PendingEvidenceCheck>(MAX_PEER_BYTES);
   requestTracker: RequestTracker;
+  reads: QuorumReads;
+  unreachable: UnreachablePeers;
   pool = new SignedBatchPool();
   ledger: Ledger;
   chain: Chain;
@@ -133,6 +139,16 @@ export class State {
       queuePerPeer: 4096,
       cache: 4096,
     });
+    this.unreachable = new UnreachablePeers(self, table.ids);
+    this.reads = new QuorumReads({
+      self,
+      epoch,
+      incarnation: setup.incarnation,
+      featureVersion: setup.featureVersion,
+      timeout: 2 * setup.delta,
+      maxPending: config.maxPending,
+      encode: (message) => encodeMessage({ t: 'read', message }, table),
+    });
     this.requestTracker = new RequestTracker({
       self,
       epoch,
@@ -147,6 +163,12 @@ export class State {
   leaderOf(height: number): NodeId {
     const { ids } = this.setup.table;
     return ids[(height + this.setup.epoch) % ids.length]!;
+  }
+
+  /** Finalize votes decide a block. The ballots up to the tip are discarded, so it stands for their votes. */
+  get readProgress(): ReadProgress {
+    const decided = this.chain.tip.height;
+    return { voted: Math.max(decided, this.ballots.highestFinalizeVote), decided, voters: this.setup.table };
   }
 
   /** Captures the current state as a starting point for log replay. */
@@ -167,6 +189,8 @@ export class State {
     copy.authenticator = this.authenticator.clone();
     copy.inbox = this.inbox.clone();
     copy.requestTracker = this.requestTracker.clone();
+    copy.reads = this.reads.clone();
+    copy.unreachable = this.unreachable.clone();
     copy.pool = this.pool.clone();
     copy.ledger = this.ledger.clone();
     copy.chain = this.chain.clone();
@@ -203,6 +227,8 @@ export class State {
       this.authenticator,
       this.inbox,
       this.requestTracker,
+      this.reads,
+      this.unreachable,
       this.pool,
       this.ledger,
       this.chain,
@@ -239,6 +265,7 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
     shape,
     journal,
     applied: init.applied,
+    featureVersion: init.featureVersion,
     incarnation: journal.restore(image).incarnation + 1,
     image,
     ledger: {

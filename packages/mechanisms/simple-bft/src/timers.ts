@@ -12,14 +12,15 @@ import { resendVotes, skip } from './voting.ts';
  * 2. After Delta, every replica forwards its pending bundles to the leader. Otherwise a faulty origin could send a
  *    bundle to a few replicas and make only those time out. A leader without new bundles proposes an empty block, which
  *    finalizes its parent.
- * 3. After another 3 Delta (the paper's timer T_h), the replica votes for the dummy block.
+ * 3. After another 3 Delta (the paper's timer T_h), the replica votes for the dummy block. It does so at once if the
+ *    leader is unreachable. Only a quorum of such votes skips the leader.
  */
 export function runTimers(s: State): void {
   noteWork(s);
   if (s.workSince === null) return;
-  if (mayPropose(s)) propose(s, s.now >= graceEnd(s));
+  if (mayPropose(s)) propose(s, s.now >= graceEnd(s) || cannotFinalizeParent(s));
   if (!s.forwarded && s.now >= graceEnd(s)) forwardToLeader(s);
-  if (s.now >= timeoutAt(s)) skip(s);
+  if (s.now >= timeoutAt(s) || s.unreachable.has(s.leaderOf(s.iteration))) skip(s);
   if (s.resendAt === null) s.resendAt = s.now + 2 * s.setup.delta;
   else if (s.now >= s.resendAt) resend(s);
 }
@@ -30,6 +31,12 @@ function noteWork(s: State): void {
     s.workSince = null;
     s.resendAt = null;
   } else s.workSince ??= s.now;
+}
+
+/** Whether we voted to skip the parent's height, so that it may take a child to finalize the parent. */
+function cannotFinalizeParent(s: State): boolean {
+  const parent = s.chain.parentFor(s.iteration);
+  return parent !== null && s.ballots.at(parent.height).dummy;
 }
 
 function graceEnd(s: State): Micros {

@@ -147,3 +147,16 @@
     duration: 300000
     config: { ticketTimeoutMs: 600000 }
     workload: { clients: 48, think: [50, 500], readPercent: 0, valueBytes: 1000000, maxOperations: 48 }
+
+- id: read-reports-decided
+  file: src/state.ts
+  anchor: "voted: Math.max(decided, this.ballots.highestFinalizeVote)"
+  replacement: "voted: decided"
+  story: >-
+    A member reports what it has decided instead of what it has voted for. A write that only its origin has decided is
+    acknowledged, and a later read misses it.
+  run:
+    nodes: 4
+    duration: 400000
+    faults: { loss: 0.2 }
+    workload: { clients: 8, readPercent: 85, think: [50, 2000] }

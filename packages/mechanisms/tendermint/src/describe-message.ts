@@ -1,4 +1,4 @@
-import { ByteReader, hashKey } from '@hypersync/consensus-kit';
+import { ByteReader, describeReadMessage, hashKey } from '@hypersync/consensus-kit';
 import { MESSAGE_NAMES } from './messages.ts';
 import { readVote } from './chain/vote.ts';
 
@@ -34,6 +34,8 @@ function describeBody(reader: ByteReader, name: (typeof MESSAGE_NAMES)[number], 
     }
     case 'fetch':
       return `fetch ${reader.varint()}`;
+    case 'read':
+      return describeReadMessage(reader);
     case 'bundles':
     case 'certificates':
     case 'block':

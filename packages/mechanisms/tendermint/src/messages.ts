@@ -4,11 +4,14 @@ import {
   ByteWriter,
   readSignedBatch,
   readCompaction,
+  readReadMessage,
   writeSignedBatch,
   writeCompaction,
+  writeReadMessage,
   type SignedBatch,
   type SignedBatchLimits,
   type CompactionMessage,
+  type ReadMessage,
   type WeightTable,
 } from '@hypersync/consensus-kit';
 import {
@@ -76,6 +79,8 @@ export type Message =
   /** Consecutive decided blocks, lowest first. */
   | { readonly t: 'decided'; readonly blocks: readonly Decided[] }
   | { readonly t: 'evidence'; readonly proofs: readonly Uint8Array[] }
+  /** Confirms linearizable reads without a log entry. It is sent only from feature version 3 on. */
+  | { readonly t: 'read'; readonly message: ReadMessage }
   | { readonly t: 'compaction'; readonly message: CompactionMessage };
 
 export interface Shape {
@@ -100,6 +105,7 @@ export const MESSAGE_NAMES = [
   'decided',
   'evidence',
   'compaction',
+  'read',
 ] as const;
 
 export function encodeMessage(message: Message, table: WeightTable): Uint8Array {
@@ -143,6 +149,9 @@ export function encodeMessage(message: Message, table: WeightTable): Uint8Array 
       break;
     case 'evidence':
       writer.list(message.proofs, (w, proof) => void w.bytes(proof));
+      break;
+    case 'read':
+      writeReadMessage(writer, message.message);
       break;
     case 'compaction':
       writeCompaction(writer, message.message);
@@ -191,6 +200,8 @@ function readBody(reader: ByteReader, t: (typeof MESSAGE_NAMES)[number], { table
       };
     case 'evidence':
       return { t, proofs: reader.list(MAX_EVIDENCE, (r) => r.bytes(MAX_EVIDENCE_BYTES)) };
+    case 'read':
+      return { t, message: readReadMessage(reader) };
     case 'compaction':
       return { t, message: readCompaction(reader, table) };
   }

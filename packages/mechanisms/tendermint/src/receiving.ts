@@ -19,6 +19,7 @@ const PROPOSALS_AHEAD = 8;
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
+  s.unreachable.heard(s.now, from);
   const message = decodeMessage(bytes, s.setup.shape);
   if (message === null) return refuse(s, from, 'malformed');
   if (bufferIfEarly(s, from, message, bytes)) return;
@@ -88,6 +89,7 @@ function filterMessage(s: State, message: Message): Message | null {
       return s.compaction.wants(message.message, s.ledger.index) ? message : null;
     case 'status':
     case 'fetch':
+    case 'read':
       return message;
   }
 }
@@ -156,6 +158,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
       return s.compaction.statements(from, message.message);
     case 'status':
     case 'fetch':
+    case 'read':
       return [];
   }
 }
@@ -208,6 +211,8 @@ function dispatch(s: State, from: NodeId, message: Message): void {
     case 'evidence':
       for (const proof of message.proofs) recordProof(s, proof);
       return;
+    case 'read':
+      return s.reads.receive(s, from, message.message);
     case 'compaction':
       return onCompaction(s, from, message.message);
   }

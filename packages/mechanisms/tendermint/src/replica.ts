@@ -62,6 +62,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     emitSealed(s);
     s.guard.tick(s.now);
     for (const suspicion of s.guard.takeReports()) s.fx.evidence(suspicion);
+    s.reads.advance(s);
     s.requestTracker.flush(s.fx, s.authenticator);
     return s.fx.take();
   }
@@ -82,8 +83,9 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     switch (input.t) {
       case 'message':
         return receive(s, input.from, input.bytes);
-      case 'propose':
       case 'read':
+        return s.reads.accept(s, input);
+      case 'propose':
       case 'stop':
         return s.requestTracker.accept(s.fx, s.now, input, s.ledger);
       case 'durable':
@@ -101,8 +103,9 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         return compact(s, input.index, input.state);
       case 'clock':
         return s.clock.set(s.now, input.earliest, input.latest);
-      case 'time':
       case 'suspicion':
+        return s.unreachable.report(s.now, input.node, input.phi);
+      case 'time':
         return;
     }
   }
@@ -131,7 +134,13 @@ export class Replica implements ConsensusMechanism<'total-order'> {
   nextDeadline(): Micros | null {
     const s = this.#s;
     if (!s.started) return s.now;
-    const times = [nextTimerDeadline(s), s.requestTracker.nextDeadline(), s.fetch?.until ?? null, s.heartbeatAt];
+    const times = [
+      nextTimerDeadline(s),
+      s.requestTracker.nextDeadline(),
+      s.reads.nextDeadline(),
+      s.fetch?.until ?? null,
+      s.heartbeatAt,
+    ];
     if (s.compaction.isComplete) times.push(s.now);
     return Math.min(...times.filter((time) => time !== null));
   }
@@ -165,6 +174,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
         quarantined: s.guard.quarantined(s.now).join(','),
         undecidedBundles: s.pool.size,
         pending: s.requestTracker.pending,
+        ...s.reads.counts,
         dropped: s.authenticator.dropped + s.dropped,
         sealed: ledger.sealed !== null,
         broken: s.broken,

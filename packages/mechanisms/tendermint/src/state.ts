@@ -3,6 +3,7 @@ import {
   Authenticator,
   BATCH_OVERHEAD,
   SignedBatchPool,
+  QuorumReads,
   RequestTracker,
   Compaction,
   EffectsBuilder,
@@ -12,8 +13,10 @@ import {
   Savepoints,
   ServingBudget,
   StateWriter,
+  UnreachablePeers,
   WeightTable,
   type LedgerOptions,
+  type ReadProgress,
 } from '@hypersync/consensus-kit';
 import { ByzantineGuard } from '@hypersync/governance';
 import { domainOf } from './chain/block.ts';
@@ -25,7 +28,7 @@ import { offenceOf } from './evidence.ts';
 import type { HeightVotes } from './rounds/height-votes.ts';
 import { Instance } from './instance.ts';
 import { Journal } from './journal.ts';
-import type { Message, Shape } from './messages.ts';
+import { encodeMessage, type Message, type Shape } from './messages.ts';
 import { SignState } from './sign-state.ts';
 import { MAX_STATEMENT, readStatement } from './chain/vote.ts';
 import { WallClock } from './wall-clock.ts';
@@ -50,6 +53,7 @@ export interface Setup {
   /** Index of the last decision that the application had applied at startup. */
   readonly applied: number;
   readonly incarnation: number;
+  readonly featureVersion: number | undefined;
   readonly image: DurableImage;
   readonly ledger: LedgerOptions;
   readonly genesis: ChainState;
@@ -74,6 +78,8 @@ export class State {
   inbox = new Inbox<Message>(MAX_PEER_BYTES);
   early: FutureMessages;
   requestTracker: RequestTracker;
+  reads: QuorumReads;
+  unreachable: UnreachablePeers;
   pool = new SignedBatchPool();
   ledger: Ledger;
   chain: ChainState;
@@ -162,6 +168,16 @@ export class State {
       queuePerPeer: 4096,
       cache: 4096,
     });
+    this.unreachable = new UnreachablePeers(self, table.ids);
+    this.reads = new QuorumReads({
+      self,
+      epoch,
+      incarnation: setup.incarnation,
+      featureVersion: setup.featureVersion,
+      timeout: config.timeoutVoteMs * 1000,
+      maxPending: config.maxPending,
+      encode: (message) => encodeMessage({ t: 'read', message }, table),
+    });
     this.requestTracker = new RequestTracker({
       self,
       epoch,
@@ -175,6 +191,13 @@ export class State {
   /** Whether this node may sign at the current height. */
   get mayVote(): boolean {
     return !this.broken && this.ledger.sealed === null && this.chain.validators.has(this.setup.self);
+  }
+
+  /** Precommits for a value decide it, and a validator locks every value that it precommits. */
+  get readProgress(): ReadProgress {
+    const { chain, instance } = this;
+    const voted = instance.locked.round >= 0 ? instance.height : chain.height;
+    return { voted, decided: chain.height, voters: chain.validators.table };
   }
 
   /** Captures the current state as a starting point for log replay. */
@@ -197,6 +220,8 @@ export class State {
       inbox: this.inbox.clone(),
       early: this.early.clone(),
       requestTracker: this.requestTracker.clone(),
+      reads: this.reads.clone(),
+      unreachable: this.unreachable.clone(),
       pool: this.pool.clone(),
       ledger: this.ledger.clone(),
       chain: this.chain,
@@ -238,6 +263,8 @@ export class State {
       this.inbox,
       this.early,
       this.requestTracker,
+      this.reads,
+      this.unreachable,
       this.pool,
       this.ledger,
       this.log,
@@ -274,6 +301,7 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
     shape,
     journal,
     applied: init.applied,
+    featureVersion: init.featureVersion,
     incarnation: journal.incarnationOf(image) + 1,
     image,
     ledger: {

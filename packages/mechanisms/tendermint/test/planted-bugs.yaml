@@ -169,3 +169,16 @@
     A snapshot includes later blocks without decisions, such as reads and empty blocks, as far as each member has them.
     Snapshots then differ, none becomes stable, and logs grow forever.
   run: { workload: { readPercent: 85 } }
+
+- id: read-reports-decided
+  file: src/state.ts
+  anchor: "instance.locked.round >= 0 ? instance.height : chain.height"
+  replacement: "chain.height"
+  story: >-
+    A member reports what it has decided instead of what it has voted for. A write that only its origin has decided is
+    acknowledged, and a later read misses it.
+  run:
+    nodes: 4
+    duration: 400000
+    faults: { loss: 0.2 }
+    workload: { clients: 8, readPercent: 85, think: [50, 2000] }

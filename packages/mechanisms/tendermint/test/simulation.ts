@@ -10,6 +10,8 @@ import { oneBlockOneVote, snapshotsAgree } from './invariants.ts';
  */
 export const simulation: ComplianceOptions<'total-order'> = {
   plugin,
+  quorumReads: true,
+  reportsCrashes: true,
   duration: 2_000_000,
   config: {
     timeoutProposeMs: 60,
@@ -29,6 +31,11 @@ export const simulation: ComplianceOptions<'total-order'> = {
   ],
   invariants: [oneBlockOneVote(), snapshotsAgree()],
   sometimes: [
+    { name: 'read confirmed by a quorum', seen: ({ status }) => Number(status?.detail['quorumReads']) > 0 },
+    {
+      name: 'read ordered after a quorum read',
+      seen: ({ status }) => Number(status?.detail['quorumReads']) > 0 && Number(status?.detail['orderedReads']) > 0,
+    },
     { name: 'a lock that outlives its round', seen: ({ status }) => isAbove(status, 'round', 'lockedRound', 0) },
     { name: 'a valid value without a lock', seen: ({ status }) => isAbove(status, 'validRound', 'lockedRound', -1) },
     { name: 'a fifth round', seen: ({ status }) => Number(status?.detail['round']) >= 4 },

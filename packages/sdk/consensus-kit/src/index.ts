@@ -5,6 +5,7 @@
 export { ByteReader, ByteWriter, compareBytes, sameBytes } from './codec.ts';
 export { Prng } from './prng.ts';
 export { WeightTable } from './weights.ts';
+export { UnreachablePeers } from './unreachable-peers.ts';
 export { EffectsBuilder } from './effects-builder.ts';
 export { NONE, withOneMore, withoutFirst } from './short-list.ts';
 export { StateWriter, type PlainData } from './state-writer.ts';
@@ -63,6 +64,14 @@ export {
   type LedgerOptions,
   type Operation,
   type OperationKind,
+  describeReadMessage,
+  QuorumReads,
+  readReadMessage,
+  writeReadMessage,
+  type QuorumReadsOptions,
+  type ReadingReplica,
+  type ReadMessage,
+  type ReadProgress,
 } from './operations/index.ts';
 export { SESSION_WINDOW, Sessions } from './operations/sessions.ts';
 export { AntiEntropyTimer } from './convergence/anti-entropy-timer.ts';

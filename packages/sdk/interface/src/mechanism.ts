@@ -23,6 +23,12 @@ export interface MechanismInit {
   readonly config: Readonly<Record<string, unknown>>;
   /** For total order, the last index that the application has durably applied, or 0. Delivery resumes after it. */
   readonly applied: number;
+  /**
+   * The cluster's feature version, which is the same on all members throughout an epoch. It says which releases they
+   * may run, so a mechanism sends a new kind of message only from the version on that introduced it. It is absent below
+   * version 3.
+   */
+  readonly featureVersion?: number;
 }
 
 /** A mechanism's current status, for monitoring and invariant checks. Computing it is cheap and has no side effects. */

@@ -211,9 +211,10 @@ describe('round trips are exact', () => {
       applied: uint,
     });
     fc.assert(
-      fc.property(init, fc.dictionary(key, bytes, { maxKeys: 4, noNullPrototype: true }), (value, kept) => {
+      fc.property(init, fc.dictionary(key, bytes, { maxKeys: 4, noNullPrototype: true }), (older, kept) => {
         const image = new Map(Object.entries(kept));
-        expect(decodeInit(encoded((w) => encodeInit(w, value, image)))).toStrictEqual({ init: value, image });
+        for (const value of [older, { ...older, featureVersion: 3 }])
+          expect(decodeInit(encoded((w) => encodeInit(w, value, image)))).toStrictEqual({ init: value, image });
       }),
     );
   });

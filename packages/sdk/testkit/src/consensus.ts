@@ -37,6 +37,7 @@ export { fuzz, type FuzzReport } from './compliance/fuzz.ts';
 export { campaignRun, sizeWithFaulty, type CampaignRun } from './compliance/campaign.ts';
 export { addTotals, runCampaign, unmet, type CampaignTotals } from './compliance/campaign-totals.ts';
 export { STATE_CHECKS, stateProblem, type StateCheck } from './compliance/state-checks.ts';
+export { misreporting } from './attackers/misreporting.ts';
 export { ATTACKERS, mutateBytes, randomBytes, type AttackerName } from './attackers/attackers.ts';
 export { colluders } from './attackers/twins.ts';
 export { attacker, type Attack, type AttackContext } from './attackers/wrapper.ts';

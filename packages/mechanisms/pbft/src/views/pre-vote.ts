@@ -18,10 +18,10 @@ export function runPreVote(s: State): void {
   if (s.complaint?.reason === 'slow' && s.now >= s.complaint.since + SLOW_COMPLAINT_TIMEOUTS * baseTimeout(s))
     s.primaryMonitor.discardSamples(s.now);
   const reason = s.maySign ? reasonToLeave(s) : null;
-  if (reason !== null && s.setup.table.hasOneThird(wantingToLeave(s))) return leave(s, reason);
+  if (reason !== null && hasSupport(s, reason)) return leave(s, reason);
   if (reason === (s.complaint?.reason ?? null)) return;
   s.complaint = reason === null ? null : { reason, since: s.now };
-  if (reason !== null) s.complainedInView = s.view;
+  if (reason !== null && reason !== 'unreachable') s.complainedInView = s.view;
   s.heartbeatAt = s.now;
 }
 
@@ -40,20 +40,32 @@ export function isStalled(s: State): boolean {
 /** Returns the next time at which a reason to leave the view arises without any input, or null. */
 export function preVoteDeadline(s: State): Micros | null {
   if (!s.maySign) return null;
-  const times = [timeoutAt(s), s.skipAt].filter((time) => time !== null);
-  const pending = s.complaint === null ? times : times.filter((time) => time > s.now);
-  const earliest = Math.min(...pending, s.stragglers.nextDeadline(s.now));
+  const timeout = timeoutAt(s) ?? Infinity;
+  const isPending = s.complaint === null || timeout > s.now;
+  const earliest = Math.min(isPending ? timeout : Infinity, s.stragglers.nextDeadline(s.now));
   return earliest === Infinity ? null : earliest;
 }
 
 function reasonToLeave(s: State): ComplaintReason | null {
   if (s.now >= (timeoutAt(s) ?? Infinity)) return 'timeout';
-  if (s.now >= (s.skipAt ?? Infinity)) return 'unreachable';
   if (s.active && s.executed >= s.slots.low && s.primaryMonitor.isTooSlow) return 'slow';
   const waiting = laterChanges(s).filter(({ view }) => view === s.view + 1);
   // A replica may have left because of a complaint that we have since withdrawn, so we follow it at once.
   const follows = waiting.some(({ sender }) => s.complainedInView === s.view || s.stragglers.isDue(s.now, sender));
-  return follows ? 'straggler' : null;
+  if (follows) return 'straggler';
+  // A view that has not started is skipped only once a quorum has left the one before.
+  const awaitsPrimary = s.active || s.viewDeadline !== null;
+  return awaitsPrimary && s.unreachable.has(s.primaryOf(s.view)) ? 'unreachable' : null;
+}
+
+/**
+ * Returns whether enough replicas want to leave the view. A lost connection is acted on without any wait, so it takes a
+ * quorum. Otherwise a Byzantine replica could end a healthy primary's view whenever one backup reconnects.
+ */
+function hasSupport(s: State, reason: ComplaintReason): boolean {
+  const { table } = s.setup;
+  const members = wantingToLeave(s);
+  return reason === 'unreachable' ? table.hasByzantineQuorum(members) : table.hasOneThird(members);
 }
 
 /**

@@ -1,12 +1,12 @@
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
-import { SUSPECT_PHI, type Micros, type NodeId } from '@hypersync/interface';
+import type { Micros } from '@hypersync/interface';
 import { becomeStable } from '../checkpointing.ts';
 import { executeReady, hasBatch } from '../executing.ts';
-import { accept } from '../normal-case.ts';
 import { sendGated } from '../sending.ts';
 import type { State } from '../state.ts';
 import { ACCOUNT, encodeMessage } from '../wire/messages.ts';
 import { encodeStatement } from '../wire/statements.ts';
+import { acceptNewViewSlots } from './new-view-slots.ts';
 import {
   chooseChanges,
   decideNewView,
@@ -34,10 +34,8 @@ export function startViewChange(s: State, view: number, cause: 'failure' | 'hand
   if (view <= s.view || !s.maySign) return;
   s.view = view;
   s.active = false;
-  s.isHandover = cause === 'handover';
-  if (!s.isHandover) s.attempts++;
+  if (cause === 'failure') s.attempts++;
   s.viewDeadline = null;
-  s.skipAt = null;
   s.offered = null;
   s.chosen = [];
   s.awaiting.clear();
@@ -114,20 +112,6 @@ function followPrimary(s: State): void {
   startViewChange(s, s.view + 1, 'handover');
 }
 
-/** Records a report of the host's failure detector. It only shortens a handover's wait for the next primary. */
-export function onSuspicion(s: State, member: NodeId, phi: number): void {
-  if (member === s.setup.self || !s.setup.table.has(member)) return;
-  if (phi >= SUSPECT_PHI) s.unreachable.add(member);
-  else s.unreachable.delete(member);
-  if (s.viewDeadline !== null) updateSkip(s);
-}
-
-/** In a handover, an unreachable next primary gets a quarter of the timeout. */
-function updateSkip(s: State): void {
-  if (s.isHandover && s.unreachable.has(s.primaryOf(s.view))) s.skipAt ??= s.now + viewTimeout(s) / 4;
-  else s.skipAt = null;
-}
-
 /** Joins a view change once over 1/3 of the weight, and therefore an honest replica, wants a later view. */
 function joinOthers(s: State): void {
   const later = [...s.changes.values()].filter(({ view, sender }) => view > s.view && sender !== s.setup.self);
@@ -146,7 +130,6 @@ export function considerNewView(s: State): void {
   const leaving = [...s.changes.values()].filter(({ view }) => view >= s.view);
   if (!table.hasByzantineQuorum(leaving.map(({ sender }) => sender))) return;
   s.viewDeadline ??= s.now + viewTimeout(s);
-  updateSkip(s);
   const wanting = leaving.filter(({ view }) => view === s.view);
   if (!s.isPrimary || s.offered !== null || !s.maySign || !wanting.some(({ sender }) => sender === s.setup.self))
     return;
@@ -199,7 +182,6 @@ function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
   s.offered = null;
   s.chosen = [];
   s.viewDeadline = null;
-  s.skipAt = null;
   s.awaiting.clear();
   s.inFlight.clear();
   if (start > s.slots.low) becomeStable(s, plan.stable);
@@ -209,11 +191,7 @@ function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
   s.assigned = Math.max(s.newViewHigh, s.slots.low, s.executed);
   s.viewChanged = true;
   s.writes.push(s.setup.journal.view(s.view, true, s.attempts), s.setup.journal.newView(newView));
-  for (const [i, digest] of plan.digests.entries()) {
-    const slot = s.slots.ensure(start + 1 + i);
-    if (slot === null) continue;
-    accept(s, slot, { view: s.view, digest, key: hashKey(digest), ids: null, signature: new Uint8Array(0) });
-  }
+  acceptNewViewSlots(s);
   for (const origin of s.requestTimers.keys()) s.requestTimers.set(origin, s.now);
   s.forwardedAt.clear();
   for (const [sender, change] of s.changes) if (change.view <= s.view) s.changes.delete(sender);
@@ -221,13 +199,14 @@ function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
   endPreVote(s);
   s.resendAt = null;
   // PRE-PREPAREs that arrived while the NEW-VIEW was being verified were dropped. A STATUS has them resent at once.
-  if (!s.isPrimary) s.heartbeatAt = s.now;
+  // It also tells the others which of the NEW-VIEW's batches this replica still needs votes for.
+  if (!s.isPrimary || s.executed < s.newViewHigh) s.heartbeatAt = s.now;
   executeReady(s);
   followPrimary(s);
 }
 
 export function startOf(view: number, { stable, digests }: NewViewPlan): State['viewStart'] {
-  return { view, stable: stable.statement.number, keys: digests.map(hashKey) };
+  return { view, stable: stable.statement.number, digests, keys: digests.map(hashKey) };
 }
 
 export function broadcastNewView(s: State): void {

@@ -1,4 +1,4 @@
-import { ByteReader } from '@hypersync/consensus-kit';
+import { ByteReader, describeReadMessage } from '@hypersync/consensus-kit';
 import { MESSAGE_NAMES } from './messages.ts';
 
 /**
@@ -13,6 +13,10 @@ export function describeMessage(bytes: Uint8Array): string {
     const [view, number] = [reader.varint(), reader.varint()];
     const count = name === 'PRE-PREPARE' ? `, ${reader.varint()} requests` : '';
     return reader.ok ? `${name} view ${view} number ${number}${count}` : `damaged ${name}`;
+  }
+  if (name === 'READ') {
+    const text = describeReadMessage(reader);
+    return reader.ok ? text : `damaged ${name}`;
   }
   if (name === 'CHECKPOINT') {
     const number = reader.varint();

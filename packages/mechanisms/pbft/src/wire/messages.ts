@@ -4,11 +4,14 @@ import {
   ByteWriter,
   readSignedBatch,
   readCompaction,
+  readReadMessage,
   writeSignedBatch,
   writeCompaction,
+  writeReadMessage,
   type SignedBatch,
   type SignedBatchLimits,
   type CompactionMessage,
+  type ReadMessage,
   type WeightTable,
 } from '@hypersync/consensus-kit';
 import { digestOfIds, MAX_REQUESTS, readBatch, writeBatch, type Batch } from './batch.ts';
@@ -96,6 +99,8 @@ export type Message =
       readonly commits: readonly Certificate<Commit>[];
       readonly newViews: readonly NewView[];
     }
+  /** Confirms linearizable reads without a log entry. It is sent only from feature version 3 on. */
+  | { readonly t: 'READ'; readonly message: ReadMessage }
   /** Snapshot agreement and transfer: signed digests, offers and chunks. */
   | { readonly t: 'SNAPSHOT'; readonly message: CompactionMessage };
 
@@ -134,6 +139,7 @@ export const MESSAGE_NAMES = [
   'DATA',
   'SNAPSHOT',
   'ACCOUNT',
+  'READ',
 ] as const satisfies readonly Message['t'][];
 
 export const MAX_FETCH = 1024;
@@ -184,6 +190,9 @@ export function encodeMessage(message: Message, { epoch, table }: Shape): Uint8A
       break;
     case 'DATA':
       writer.list(message.batches, writeBatch);
+      break;
+    case 'READ':
+      writeReadMessage(writer, message.message);
       break;
     case 'SNAPSHOT':
       writeCompaction(writer, message.message);
@@ -253,6 +262,8 @@ function readBody(reader: ByteReader, t: Message['t'], shape: Shape): Message {
     }
     case 'DATA':
       return { t, batches: reader.list(MAX_FETCH, (r) => readBatch(r, limits, shape.maxBatchBytes)) };
+    case 'READ':
+      return { t, message: readReadMessage(reader) };
     case 'SNAPSHOT':
       return { t, message: readCompaction(reader, table) };
     case 'ACCOUNT':

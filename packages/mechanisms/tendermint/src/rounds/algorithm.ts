@@ -16,6 +16,7 @@ const RULES: readonly ((s: State) => boolean)[] = [
   decideCommitted,
   skipRound,
   prevoteProposal,
+  prevoteWithoutProposer,
   lockOrFollow,
   precommitNil,
   scheduleTimeouts,
@@ -87,6 +88,16 @@ function prevoteProposal(s: State): boolean {
   const accepts = polRound >= needed && isAcceptable(s, value, polRound);
   if (accepts) castVote(s, 'prevote', value.id, polRound);
   else castVote(s, 'prevote', NIL, -1);
+  return true;
+}
+
+/**
+ * Prevotes nil without waiting for the timeout of line 57, if the proposer is unreachable and we lack its value.
+ */
+function prevoteWithoutProposer(s: State): boolean {
+  const { instance: i } = s;
+  if (i.step !== 'propose' || !s.unreachable.has(i.proposer(i.round))) return false;
+  castVote(s, 'prevote', NIL, -1);
   return true;
 }
 

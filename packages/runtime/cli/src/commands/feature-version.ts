@@ -30,7 +30,10 @@ const CONSEQUENCE = 'This cannot be undone: afterwards, no member can be rolled 
 /** What each feature version adds, worded to follow its number. */
 const ADDITIONS: ReadonlyMap<number, string> = new Map([
   [2, 'keeps the state on disk, and adds revisions, transactions, leases and key watches'],
-  [3, 'recognizes a retry whose result is gone, keeps the remaining time of leases, and frees disk space when idle'],
+  [
+    3,
+    'recognizes a retry whose result is gone, keeps the remaining time of leases, frees disk space when idle, and serves Byzantine reads without a log entry',
+  ],
 ]);
 
 /** Shows the cluster feature version and whether it can be raised. The action `raise` raises it to the newest. */

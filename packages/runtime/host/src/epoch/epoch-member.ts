@@ -26,7 +26,7 @@ import { BuiltInMachine } from '../state/state-machine.ts';
 import { complete, type Work } from '../state/work.ts';
 import type { Disk } from '../storage/disk.ts';
 import type { Genesis } from './epoch.ts';
-import { mechanismConfigOf } from './features.ts';
+import { featureVersionOf, mechanismConfigOf } from './features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
 import type { Snapshots } from './snapshots.ts';
 import { importState, storesOwnState } from './state-import.ts';
@@ -251,6 +251,7 @@ export class EpochMember {
 
   #init(): MechanismInit {
     const { number, members } = this.genesis.epoch;
+    const featureVersion = featureVersionOf(this.genesis.epoch);
     return {
       self: this.self,
       members: members.map(({ id, weight }) => ({ id, weight })),
@@ -259,6 +260,7 @@ export class EpochMember {
       now: this.deps.time.monotonic(),
       config: mechanismConfigOf(this.genesis.epoch),
       applied: this.state.logIndex,
+      ...(featureVersion >= 3 && { featureVersion }),
     };
   }
 

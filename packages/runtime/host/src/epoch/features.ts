@@ -10,6 +10,7 @@
  *    commands skip the reserved keys. The epoch record can hold an upgrade policy and
  *    the security settings. A genesis holds the members and weights of earlier epochs. Requests have etcd's limits:
  *    a command can span several log entries, and a lease can have a 64-bit ID. The store keeps claims on locks.
+ *    The Byzantine mechanisms exchange messages that confirm a read without a log entry.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';

@@ -19,6 +19,8 @@ export {
 } from './signed-batch.ts';
 export { certifierOf, isProven, type DecisionClaim, type ProofRules } from './decision-certificate.ts';
 export { SignedBatchPool } from './signed-batch-pool.ts';
+export { QuorumReads, type QuorumReadsOptions, type ReadingReplica, type ReadProgress } from './quorum-reads.ts';
+export { describeReadMessage, readReadMessage, writeReadMessage, type ReadMessage } from './read-messages.ts';
 export { RequestTracker, type RequestTrackerOptions } from './request-tracker.ts';
 export { hashKey, hashList } from './hash-key.ts';
 export { decodeStopSign, encodeStopSign, Ledger, ORIGIN_WINDOW, type Applied, type LedgerOptions } from './ledger.ts';

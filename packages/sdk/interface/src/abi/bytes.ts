@@ -322,8 +322,12 @@ export class AbiReader {
     return this.#copy ? this.#bytes.slice(start) : this.#bytes.subarray(start);
   }
 
+  get isAtEnd(): boolean {
+    return this.#offset === this.#bytes.length;
+  }
+
   end(): void {
-    if (this.#offset !== this.#bytes.length) throw new RangeError('unexpected trailing bytes');
+    if (!this.isAtEnd) throw new RangeError('unexpected trailing bytes');
   }
 
   #take(length: number): number {

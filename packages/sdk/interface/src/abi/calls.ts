@@ -198,6 +198,8 @@ export function encodeInit(writer: AbiWriter, init: MechanismInit, image: Durabl
     writer.text(key);
     writer.bytes(value);
   });
+  // Recordings without this field must still decode, so it is last and optional.
+  if (init.featureVersion !== undefined) writer.uint(init.featureVersion);
 }
 
 export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; readonly image: DurableImage } {
@@ -207,8 +209,9 @@ export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; r
   const [epoch, seed, now, applied] = [reader.uint(), reader.uint(), reader.uint(), reader.uint()];
   const config = readObject(reader);
   const image = new Map(reader.list(() => [reader.text(), reader.bytes()] as const));
+  const features = reader.isAtEnd ? {} : { featureVersion: reader.uint() };
   reader.end();
-  return { init: { self, members, epoch, seed, now, applied, config }, image };
+  return { init: { self, members, epoch, seed, now, applied, config, ...features }, image };
 }
 
 /** Encodes the arguments of `validateConfig`. */

@@ -19,6 +19,7 @@ import type {
   Token,
 } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
+import { featuresAt } from '../feature-version.ts';
 import { SignatureOracle } from '../simulator/crypto.ts';
 
 /** A message between two nodes. `text` is the output of `describeMessage`. */
@@ -73,6 +74,8 @@ export interface ClusterOptions {
    * @default 1
    */
   readonly epoch?: number;
+  /** The cluster's feature version. The default is the newest. */
+  readonly featureVersion?: number;
   /** State transferred from the previous epoch. By default, the epoch starts empty. */
   readonly inheritance?: Inheritance;
 }
@@ -137,8 +140,17 @@ export class Cluster<G extends Guarantee> {
     const ids = this.#options.members ?? [...this.sites.keys()];
     const members = [...ids].sort().map((member) => ({ id: member, weight: 1 }));
     const seed = (this.#options.seed ?? 1) * 1000 + this.#incarnation;
-    const { config = {}, epoch = 1 } = this.#options;
-    return { self: id, members, epoch, seed, now: this.now, config, applied: this.site(id).applied };
+    const { config = {}, epoch = 1, featureVersion } = this.#options;
+    return {
+      self: id,
+      members,
+      epoch,
+      seed,
+      now: this.now,
+      config,
+      applied: this.site(id).applied,
+      ...featuresAt(featureVersion),
+    };
   }
 
   site(id: NodeId): SimulatedNode<G> {

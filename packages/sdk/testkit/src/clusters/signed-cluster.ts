@@ -16,6 +16,7 @@ import type {
 } from '@hypersync/interface';
 import { mock } from 'node:test';
 import { ByteWriter, ServingBudget } from '@hypersync/consensus-kit';
+import { featuresAt } from '../feature-version.ts';
 
 type G = 'total-order';
 
@@ -72,6 +73,8 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
   readonly members: readonly Member[];
   readonly config: Record<string, unknown>;
   now = 1_000_000;
+  /** The feature version with which members start from now on. The default is the newest. */
+  featureVersion: number | undefined;
   /** Message filter. Return false to drop the message. */
   passes: (flight: Flight<M>) => boolean = () => true;
   /** Flush filter. Return false to leave the host's batches unflushed. */
@@ -128,7 +131,16 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
   }
 
   protected init(id: NodeId, applied: number): MechanismInit {
-    return { self: id, members: this.members, epoch: EPOCH, seed: 7, now: this.now, config: this.config, applied };
+    return {
+      self: id,
+      members: this.members,
+      epoch: EPOCH,
+      seed: 7,
+      now: this.now,
+      config: this.config,
+      applied,
+      ...featuresAt(this.featureVersion),
+    };
   }
 
   get ids(): NodeId[] {

@@ -108,6 +108,8 @@ export function campaignRun<G extends Guarantee>(options: ComplianceOptions<G>, 
       ...base,
       ...absent,
       faults: plan,
+      // A cluster that has not raised its feature version orders its reads.
+      ...(options.quorumReads === true && seed % 5 === 0 ? { featureVersion: 2 } : {}),
       ...(core ? { core } : {}),
       ...(seals ? { seal: true } : {}),
       ...(attack === null ? {} : { attackers: attack }),

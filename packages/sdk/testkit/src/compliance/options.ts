@@ -1,5 +1,6 @@
 import type { Complexity, Guarantee, Micros } from '@hypersync/interface';
 import { ATTACKERS, type AttackerName } from '../attackers/attackers.ts';
+import { misreporting } from '../attackers/misreporting.ts';
 import type { ExploreOptions } from '../explorer/options.ts';
 import type { Attacker, SimulationOptions } from '../simulator/options.ts';
 
@@ -15,6 +16,7 @@ type Shared<G extends Guarantee> = Pick<
   | 'latency'
   | 'diskLatency'
   | 'clockError'
+  | 'reportsCrashes'
   | 'space'
 >;
 
@@ -66,6 +68,8 @@ export interface ComplianceOptions<G extends Guarantee = Guarantee> extends Shar
   readonly byzantine?: readonly AttackerName[];
   /** An additional, protocol-specific attacker, for messages that wrapping the honest code cannot produce. */
   readonly ownAttacker?: Attacker;
+  /** Whether the mechanism uses the kit's `QuorumReads`. It then also faces an attacker that falsifies its replies. */
+  readonly quorumReads?: boolean;
   /**
    * How many nodes the evidence must prove faulty after f + 1 colluding nodes cause a fork: more than a third
    * (`third`), at least one (`some`), or possibly none (`none`). Use the weaker values only if evidence does not span
@@ -94,9 +98,13 @@ export interface ComplianceOptions<G extends Guarantee = Guarantee> extends Shar
 }
 
 /** Returns the attackers to test this mechanism against. */
-export function attackersOf({ byzantine, ownAttacker }: ComplianceOptions): readonly Attacker[] {
+export function attackersOf({ byzantine, ownAttacker, quorumReads }: ComplianceOptions): readonly Attacker[] {
   const known = byzantine?.map((name) => ATTACKERS[name]) ?? Object.values(ATTACKERS);
-  return ownAttacker === undefined ? known : [...known, ownAttacker];
+  return [
+    ...known,
+    ...(ownAttacker === undefined ? [] : [ownAttacker]),
+    ...(quorumReads === true ? [misreporting] : []),
+  ];
 }
 
 /** Combines a mechanism's simulation options and a scenario into the options for `explore`. */
@@ -133,7 +141,7 @@ export function simulationOf<G extends Guarantee>(
   seed: number,
 ): SimulationOptions<G> {
   const { plugin, config, duration, recoverWithin, workload, invariants, sometimes } = options;
-  const { latency, diskLatency, clockError, space } = options;
+  const { latency, diskLatency, clockError, reportsCrashes, space } = options;
   return {
     plugin,
     nodes,
@@ -147,6 +155,7 @@ export function simulationOf<G extends Guarantee>(
     ...(latency === undefined ? {} : { latency }),
     ...(diskLatency === undefined ? {} : { diskLatency }),
     ...(clockError === undefined ? {} : { clockError }),
+    ...(reportsCrashes === undefined ? {} : { reportsCrashes }),
     ...(space === undefined ? {} : { space }),
   };
 }

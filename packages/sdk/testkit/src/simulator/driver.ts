@@ -17,6 +17,7 @@ import {
 } from '@hypersync/interface';
 import type { Administration } from './administration.ts';
 import type { Clients } from './clients.ts';
+import { featuresAt } from '../feature-version.ts';
 import { Coverage } from './coverage.ts';
 import { EVENT } from './event-queue.ts';
 import { InvariantChecks } from './invariant-checks.ts';
@@ -84,6 +85,7 @@ export class Driver<G extends Guarantee> {
       now: node.clock.read(this.#world.now),
       config: this.#world.options.config ?? {},
       applied: node.applied,
+      ...featuresAt(this.#world.options.featureVersion),
     };
     if (node.disk.image().size === 0) this.#inherit(node, init);
     const image = node.disk.image();

@@ -221,6 +221,17 @@ export interface SimulationOptions<G extends Guarantee = Guarantee> {
    */
   readonly clockError?: Micros;
   /**
+   * Whether the peers of a crashed node may get a `suspicion` input at once, as a host gives when a connection closes.
+   * Each is told of half of the crashes, and never of the node's return.
+   * @default false
+   */
+  readonly reportsCrashes?: boolean;
+  /**
+   * The cluster's feature version, for `MechanismInit.featureVersion`.
+   * @default 3
+   */
+  readonly featureVersion?: number;
+  /**
    * The number of events after which the run ends with a liveness violation, to stop a mechanism that floods.
    * @default 20000000
    */

@@ -1,7 +1,16 @@
 import { createHash } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { Prng, WeightTable } from '@hypersync/consensus-kit';
-import type { FaultBounds, Guarantee, Input, Member, Micros, Op, Position } from '@hypersync/interface';
+import {
+  SUSPECT_PHI,
+  type FaultBounds,
+  type Guarantee,
+  type Input,
+  type Member,
+  type Micros,
+  type Op,
+  type Position,
+} from '@hypersync/interface';
 import type { ApproximateSpace } from '../oracles/approximate-space.ts';
 import { oracleFor, type Oracle } from '../oracles/index.ts';
 import { Administration } from './administration.ts';
@@ -218,6 +227,10 @@ export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
     if (node.honest) this.oracle.crashed(node);
     this.clients.crashed(node);
     this.administration.crashed(node);
+    if (this.options.reportsCrashes !== true) return;
+    for (const peer of this.nodes) {
+      if (random.chance(1, 2)) this.driver.later(peer, { t: 'suspicion', node: node.id, phi: SUSPECT_PHI });
+    }
   }
 
   #heal(): void {
