@@ -34,6 +34,11 @@ export class PeerRouter {
   readonly #early = new EarlyMessages();
   /** The level of each peer that the failure detector suspects. */
   readonly #suspected = new Map<NodeId, number>();
+  /**
+   * The peers that have announced that their mechanism is not running. They send heartbeats but count as suspected, so
+   * that nobody waits for a new member to lead while it fetches the state. A peer can announce this only of itself.
+   */
+  readonly #notRunning = new Set<NodeId>();
   #enteredAt = 0;
 
   constructor(routes: PeerRoutes) {
@@ -51,15 +56,19 @@ export class PeerRouter {
   suspect(peer: NodeId, phi: number): void {
     if (phi >= SUSPECT_PHI) this.#suspected.set(peer, phi);
     else this.#suspected.delete(peer);
-    this.#routes.current()?.driver.suspect(peer, phi);
+    this.#routes.current()?.driver.suspect(peer, Math.max(phi, this.#suspicionOf(peer)));
   }
 
   /** Tells a new incarnation of the mechanism which members are suspected. The detector reports only changes. */
   repeatSuspicions(): void {
     const member = this.#routes.current();
-    for (const [peer, phi] of this.#suspected) {
-      if (member?.genesis.epoch.members.some(({ id }) => id === peer)) member.driver.suspect(peer, phi);
-      else this.#suspected.delete(peer);
+    for (const peer of this.#notRunning.union(this.#suspected)) {
+      if (member?.genesis.epoch.members.some(({ id }) => id === peer)) {
+        member.driver.suspect(peer, this.#suspicionOf(peer));
+      } else {
+        this.#suspected.delete(peer);
+        this.#notRunning.delete(peer);
+      }
     }
   }
 
@@ -93,7 +102,22 @@ export class PeerRouter {
     catchUp?.receive(from, message);
     const reason = message.t === 'life' ? catchUp?.reasonToIgnore(from) : null;
     if (reason != null) reports.peerIgnored(reason, from);
-    if (message.t === 'at') epochAnnounced();
+    if (message.t !== 'at') return;
+    this.#setRunning(from, message.runs);
+    epochAnnounced();
+  }
+
+  #setRunning(peer: NodeId, isRunning: boolean): void {
+    const before = this.#suspicionOf(peer);
+    if (isRunning) this.#notRunning.delete(peer);
+    else this.#notRunning.add(peer);
+    const phi = this.#suspicionOf(peer);
+    if (phi !== before) this.#routes.current()?.driver.suspect(peer, phi);
+  }
+
+  /** Returns 0 for a peer that is not suspected. */
+  #suspicionOf(peer: NodeId): number {
+    return this.#suspected.get(peer) ?? (this.#notRunning.has(peer) ? SUSPECT_PHI : 0);
   }
 }
 
