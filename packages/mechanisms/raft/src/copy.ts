@@ -26,10 +26,11 @@ export function cloneNode(node: RaftNode): RaftNode {
 
 /** Writes all state that can affect the node's behavior in canonical form, for `fingerprint()`. */
 export function writeNode(node: RaftNode, state: StateWriter): void {
-  const { fx, rng, log, settings, sessions, ...rest } = node;
+  const { fx, rng, log, settings, sessions, absent, ...rest } = node;
   fx.writeTo(state);
   log.writeTo(state);
   sessions.writeTo(state);
   state.data({ ...settings }).data(rng.state());
   state.data(rest as unknown as Record<string, PlainData>);
+  if (absent.length > 0) state.data(absent);
 }
