@@ -16,8 +16,8 @@ export interface Connection {
 export interface Call {
   readonly connection: Connection;
   /**
-   * Whether the transport writes pieces as they are, as gRPC does. A piece may then end anywhere, which makes its memory
-   * independent of the size of values. Between responses, it may also consist of whole ones with their gRPC prefixes.
+   * Whether the transport writes pieces as they are, as gRPC does. A piece may then end anywhere, which makes its
+   * memory independent of the size of values. Between responses, it may also be whole ones with their gRPC prefixes.
    */
   readonly splitsFields?: boolean;
 

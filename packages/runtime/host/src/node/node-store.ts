@@ -208,7 +208,7 @@ export class NodeStore {
     return new StoreReader(this.#store(), this.#pacer);
   }
 
-  /** @internal Reads a key of this node's copy at once, or returns null if that needs a reader. Do not keep the result. */
+  /** @internal Reads a key of this node's copy in place, or returns null if that needs a reader. */
   viewSmallValue(key: Uint8Array, revision: number, maxValueBytes: number): RecordView | null {
     return viewSmallValue(this.#store().state.keyspace, keyOf(key), revision, maxValueBytes);
   }

@@ -2,8 +2,8 @@ import type { Keyspace } from '../store/keyspace.ts';
 import { offsetOf, SEGMENT_SPAN, viewRecord, type Key, type RecordView } from '../store/record.ts';
 
 /**
- * Returns in place the record that a key has at a revision. Returns null unless that is its latest one, and its value is
- * at most `maxValueBytes` long.
+ * Returns in place the record that a key has at a revision. Returns null unless that is its latest one, and its value
+ * is at most `maxValueBytes` long.
  *
  * @throws HS-2024 if the record is corrupt.
  */

@@ -170,7 +170,7 @@ export class Memtable {
     return gain + (to === null ? this.#chunks[last]!.gain : this.#gainBefore(last, to));
   }
 
-  /** Asks again for each key whether the index file has it. It pauses after each chunk; nothing may change meanwhile. */
+  /** Asks again which keys the index file has. It pauses after each chunk, and nothing may change meanwhile. */
   *recheckStored(): Generator<void> {
     for (const [at, { entries, hiding }] of this.#chunks.entries()) {
       for (const entry of entries) entry.isStored = this.#isStored(entry.version.space, entry.key);

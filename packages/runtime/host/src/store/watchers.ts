@@ -170,8 +170,8 @@ export class Watcher {
   }
 
   /**
-   * Returns how many of the next changes form whole revisions that fit into one batch and into `maxBytes`, as far as that
-   * is known without reading them. The store must not be busy.
+   * Returns how many of the next changes form whole revisions that fit into one batch and into `maxBytes`, as far as
+   * that is known without reading them. The store must not be busy.
    */
   countWithin(maxBytes: number): number {
     if (this.#scanFrom !== null) return 0;
