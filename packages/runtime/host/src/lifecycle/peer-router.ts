@@ -62,7 +62,7 @@ export class PeerRouter {
   /** Tells a new incarnation of the mechanism which members are suspected. The detector reports only changes. */
   repeatSuspicions(): void {
     const member = this.#routes.current();
-    for (const peer of this.#notRunning.union(this.#suspected)) {
+    for (const peer of new Set([...this.#suspected.keys(), ...this.#notRunning])) {
       if (member?.genesis.epoch.members.some(({ id }) => id === peer)) {
         member.driver.suspect(peer, this.#suspicionOf(peer));
       } else {

@@ -10,8 +10,8 @@ const TIMEOUT_MS = 30_000;
 it.each([
   ['raft', { electionTimeoutMs: TIMEOUT_MS }],
   ['pbft', { viewChangeTimeoutMs: TIMEOUT_MS }],
-])('%s: writes do not wait for a timeout while a new member fetches the state', (mechanism, config) =>
-  inWorld({ ...storeCluster(mechanism), config, joiners: [JOINER] }, async (world) => {
+])('%s: writes do not wait for a timeout while a new member fetches the state', async (mechanism, config) => {
+  await inWorld({ ...storeCluster(mechanism), config, joiners: [JOINER] }, async (world) => {
     const writer = new Writer(world);
     await writer.write('a', 8);
     await world.join(JOINER);
@@ -29,5 +29,5 @@ it.each([
     world.forge = ({ bytes }) => bytes;
     await world.waitFor(() => world.node(JOINER).isMember, PATIENCE_MS, 'the new member does not join');
     await writer.write(JOINER, 4);
-  }),
-);
+  });
+});
