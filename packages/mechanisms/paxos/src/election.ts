@@ -10,12 +10,25 @@ export function endRound(node: PaxosNode): void {
   const { election } = node;
   [election.enough, election.hurried] = [null, false];
   if (election.round > 0) evaluate(node);
-  // Until the first leader is elected, a round ends as soon as all peers have replied.
-  if (sameBallot(election.leader, NO_BALLOT)) election.enough = node.peers.length;
+  if (sameBallot(election.leader, NO_BALLOT)) election.enough = expectedReplies(node);
   election.round++;
   election.replies = new Map();
   election.endsAt = node.now + node.settings.electionTimeout;
   send(node, 'all', { type: 'heartbeat', round: election.round }, 'none');
+}
+
+/** Until the first leader is elected, a round ends once a quorum has replied, including every peer that is present. */
+function expectedReplies({ election, peers, settings }: PaxosNode): number {
+  const present = peers.length - (election.absent?.length ?? 0);
+  return Math.max(present, settings.readQuorum - 1, settings.writeQuorum - 1);
+}
+
+/** Clients are waiting for a later epoch's first leader, and a peer may be down or still be fetching the state. */
+function setAbsent(node: PaxosNode, peer: NodeId, isAbsent: boolean): void {
+  const { election } = node;
+  election.absent = node.peers.filter((id) => (id === peer ? isAbsent : election.absent?.includes(id)));
+  election.enough = expectedReplies(node);
+  if (election.replies.size >= election.enough) election.endsAt = node.now;
 }
 
 function evaluate(node: PaxosNode): void {
@@ -51,6 +64,8 @@ function replaceLeader(election: Election): void {
  */
 export function onSuspicion(node: PaxosNode, suspect: NodeId, phi: number): void {
   const { election } = node;
+  // The members of the first epoch start at different times, so a suspicion says little there.
+  if (node.epoch > 1 && sameBallot(election.leader, NO_BALLOT)) return setAbsent(node, suspect, phi >= SUSPECT_PHI);
   if (phi < SUSPECT_PHI || suspect !== election.leader.pid || election.hurried) return;
   election.hurried = true;
   election.replies.delete(suspect);

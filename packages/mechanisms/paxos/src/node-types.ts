@@ -74,6 +74,8 @@ export interface Election {
   enough: number | null;
   /** Whether this round has already been shortened because the leader was suspected. */
   hurried: boolean;
+  /** Until the first leader of a later epoch is elected: the peers that the host suspects, if it has reported any. */
+  absent?: readonly NodeId[];
 }
 
 /** The leader's replication state for one acceptor. */

@@ -9,6 +9,7 @@ const TIMEOUT_MS = 30_000;
 
 it.each([
   ['raft', { electionTimeoutMs: TIMEOUT_MS }],
+  ['paxos', { electionTimeoutMs: TIMEOUT_MS }],
   ['pbft', { viewChangeTimeoutMs: TIMEOUT_MS }],
 ])('%s: writes do not wait for a timeout while a new member fetches the state', async (mechanism, config) => {
   await inWorld({ ...storeCluster(mechanism), config, joiners: [JOINER] }, async (world) => {
