@@ -13,6 +13,22 @@ const WRITE = { kind: 'append', value: Uint8Array.of(1) } as const;
 /** Fifty message delays, and a fifth of the shortest default timeout. */
 const PROMPTLY = 50_000;
 
+it('tendermint recovers after a restart of members that had skipped two proposers by themselves', () => {
+  const cluster = new Cluster(tendermint, [...IDS, 'e', 'f']);
+  const ahead = ['e', 'f'];
+  cluster.partition(IDS, ahead);
+  for (const id of ahead) {
+    for (const node of IDS) cluster.step(id, [{ t: 'suspicion', node, phi: SUSPECT_PHI }]);
+  }
+  for (const id of ['a', 'e']) cluster.propose(id, WRITE);
+  cluster.run(PROMPTLY);
+  expect(cluster.site('f').mechanism.status().detail['round']).toBeGreaterThan(1);
+  for (const id of ahead) cluster.crash(id);
+  cluster.heal();
+  for (const id of ahead) cluster.start(id);
+  cluster.until(() => cluster.site('f').decisions.length > 0);
+});
+
 describe.each([
   ['pbft', pbft, {}],
   ['simple-bft', simpleBft, {}],

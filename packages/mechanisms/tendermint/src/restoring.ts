@@ -68,7 +68,8 @@ function restoreInstance(s: State, { signed, blocks, pols }: Restored): void {
   if (last === undefined) return;
   resume(s, last);
   if (s.broken) return;
-  for (const { round, statement } of here) if (round >= last.round - 1) signAgain(s, statement);
+  // A third of the weight can end rounds by itself, but cannot make the others skip them. They need its earlier votes.
+  for (const { statement } of here) signAgain(s, statement);
 }
 
 function keep(s: State, block: Block): void {
