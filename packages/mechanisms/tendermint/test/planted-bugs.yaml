@@ -124,6 +124,7 @@
   replacement: "const round = null as number | null;"
   story: >-
     Line 55 is omitted, so a node that is some rounds behind never joins the others.
+  run: { test: { file: test/algorithm.test.ts, name: skips to a later round only when more than a third } }
 - id: unlocking-called-amnesia
   file: src/evidence.ts
   anchor: "choice.round > lock.round && choice.polRound < lock.round;"
