@@ -47,10 +47,10 @@ function restApi(): string {
 }
 
 function parametersOf({ parameters = {}, idempotent }: Operation): readonly string[] {
-  const rows = Object.entries(parameters).map(
-    ([name, { in: place, description, example }]) =>
-      `- \`${name}\` (${place}): ${description} Example: \`${example}\`.`,
-  );
+  const rows = Object.entries(parameters).map(([name, { in: place, description, example }]) => {
+    const row = `- \`${name}\` (${place}): ${description}`;
+    return example === undefined ? row : `${row} Example: \`${example}\`.`;
+  });
   const key = '- `Idempotency-Key` (header): Identifies the request. Send the same key with every retry.';
   const all = idempotent === undefined ? rows : [...rows, key];
   return all.length === 0 ? [] : ['', ...all];
